@@ -25,17 +25,14 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client's connection mode that sends each request through a balancer, which enforces the
- * caller's permissions and limits, instead of directly to the nodes. The same connection serves the
- * sharded keys (spread over the groups by slot) and the keyspaces (etcd-style MVCC stores, each in
- * one group).
+ * The {@link ClusterPath} that sends each request through a balancer, which enforces the caller's
+ * permissions and limits. The same connection serves the sharded keys and the keyspaces.
  */
 record BalancerPath(Balancers balancers, BalancerService service) implements ClusterPath {
 
   /**
    * Connects to the balancers and logs in.
    *
-   * @param events receives the requests' metrics
    * @throws IllegalArgumentException if none of the addresses is a balancer's
    * @throws NotAppliedException if no balancer of the cluster accepts the client
    */
@@ -68,8 +65,7 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
   }
 
   private void logIn(ConnectionSettings settings) throws ExecutionException, InterruptedException {
-    // The first request authenticates, and fetches the layout (the cluster's id, groups and slot
-    // owners).
+    // The first request authenticates, and fetches the layout.
     KvAnswer.Failed failed =
         service.fetchLayout(new CallOptions(settings.timeout().toNanos(), null)).get().orElse(null);
     if (failed != null) {
@@ -114,7 +110,6 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
     return service.fetchLayout(options).thenApply(Optional::isEmpty);
   }
 
-  /** Fetches each group's next log index, from which a watch can start. */
   @Override
   public CompletableFuture<Outcome<WatchPosition>> currentWatchPosition(
       KeyInterval range, CallOptions options) {
@@ -125,9 +120,6 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
         failed -> new Outcome.NotApplied<>(Outcome.Reason.of(failed.code()), failed.message()));
   }
 
-  /**
-   * Has a delete by prefix authorized and audited. Completes with the rejection, if there is one.
-   */
   @Override
   public CompletableFuture<Optional<KvAnswer.Failed>> authorizeDeletion(
       KeyInterval prefix, CallOptions options) {

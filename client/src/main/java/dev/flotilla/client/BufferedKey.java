@@ -82,11 +82,9 @@ final class BufferedKey {
   }
 
   /**
-   * Returns the value with the buffered writes applied. {@code ADD} increments a counter, and
-   * {@code TOUCH} changes only the TTL.
+   * Returns the value with the buffered writes applied.
    *
-   * @throws NotAppliedException if an addition overflows, or is applied to a value that is not a
-   *     number
+   * @throws NotAppliedException if an addition overflows, or the value is not a number
    */
   Optional<StoredValue> value() {
     Optional<StoredValue> value = stored;

@@ -18,9 +18,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reports the client's request metrics to Micrometer's global registry. The events come from the
- * router, which sends and retries the requests. This class is loaded only if Micrometer is on the
- * class path.
+ * Reports the router's request metrics to Micrometer's global registry. This class is loaded only
+ * if Micrometer is on the class path.
  */
 final class ClientMeters implements RouterEvents {
   private static final String TASK_FAILURES = "flotilla.client.task.failures";

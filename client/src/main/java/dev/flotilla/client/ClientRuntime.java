@@ -45,9 +45,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The connections and threads behind a {@link FlotillaClient}, shared with the clients that {@link
- * FlotillaClient#withTimeout} derives. Traces, sends and awaits requests. A request addresses
- * either the sharded keys, which are spread over the groups by slot, or a keyspace, which is an
- * etcd-compatible MVCC store in one Raft group.
+ * FlotillaClient#withTimeout} derives. Traces, sends and awaits requests.
  */
 final class ClientRuntime implements AutoCloseable {
   /** How long a blocking call keeps waiting for a response after its deadline. */
@@ -58,12 +56,10 @@ final class ClientRuntime implements AutoCloseable {
   private final ThreadTimer timer;
   private final RequestTracer tracer;
 
-  /** Orders this client's transactions that conflict on the same keys. */
   private final AttemptQueue transactionQueue;
 
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
 
-  /** The transport, which leads either directly to the nodes or through balancers. */
   final ClusterPath path;
 
   /** This client's etcd-style leases, which are revoked when it closes. */
@@ -71,10 +67,7 @@ final class ClientRuntime implements AutoCloseable {
 
   private volatile boolean closed;
 
-  /**
-   * A request that awaits its response. Failures that the client creates itself have 0 as their
-   * group id and term.
-   */
+  /** A request that awaits its response. The client's own failures have group and term 0. */
   private record Pending(boolean isWrite, Consumer<KvAnswer.Failed> answer) {
     void abandon() {
       answer.accept(
@@ -182,9 +175,8 @@ final class ClientRuntime implements AutoCloseable {
 
   /** Starts requests together, so that their writes can be batched into shared Raft commands. */
   List<CompletableFuture<KvAnswer>> executeAll(List<KvRequest> requests, CallOptions options) {
-    // An identity is a client id and sequence number that the application supplies to deduplicate
-    // its retries. Request i then needs its own number, that number plus i, but a shared Raft
-    // command has only one. So the loop below starts such writes one by one.
+    // With an identity, request i needs its own sequence number, but a shared Raft command has only
+    // one. So the loop below starts such writes one by one.
     List<KvRequest> writes =
         options.identity() == null
             ? requests.stream().filter(KvRequest::isWrite).toList()
@@ -224,10 +216,7 @@ final class ClientRuntime implements AutoCloseable {
     return failOnClose(isWrite, answer, answer::complete);
   }
 
-  /**
-   * Returns {@code answer}, and calls {@code abandon} if the client closes before the future
-   * completes.
-   */
+  /** Returns {@code answer}, and calls {@code abandon} if the client closes first. */
   private <A> CompletableFuture<A> failOnClose(
       boolean isWrite, CompletableFuture<A> answer, Consumer<KvAnswer.Failed> abandon) {
     if (!answer.isDone()) {
@@ -270,10 +259,7 @@ final class ClientRuntime implements AutoCloseable {
             + (name == null ? ", which would hold these keys" : " named " + name));
   }
 
-  /**
-   * Returns the names of the groups that store user data and fail to commit a probe (a write that
-   * changes no key) in time.
-   */
+  /** Returns the names of the groups with user data that fail to commit a probe in time. */
   List<String> unavailableGroups(CallOptions options) {
     checkMayBlock();
     CompletableFuture<Boolean> refreshed = path.refreshGroups(options);
@@ -299,9 +285,8 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   /**
-   * Returns the position (one log index per group) of a watch on sharded keys that begins now.
-   *
-   * @throws NotAppliedException when a group did not answer in time
+   * Returns the position of a watch on sharded keys that begins now. Throws {@link
+   * NotAppliedException} when a group did not answer in time.
    */
   WatchPosition currentPosition(KeyInterval keys, CallOptions options) {
     checkMayBlock();
@@ -345,9 +330,7 @@ final class ClientRuntime implements AutoCloseable {
     return progress.deleted();
   }
 
-  /**
-   * Requests permission and an audit record for deleting a range. Returns the rejection, if any.
-   */
+  /** Calls {@link ClusterPath#authorizeDeletion}, and returns the rejection, if any. */
   private Optional<KvAnswer.Failed> authorizeDeletion(KeyInterval keys, CallOptions options) {
     checkMayBlock();
     CompletableFuture<Optional<KvAnswer.Failed>> refusal = path.authorizeDeletion(keys, options);
@@ -361,10 +344,7 @@ final class ClientRuntime implements AutoCloseable {
                     0, 0, FailureCode.TIMEOUT, /* isWrite= */ false, message)));
   }
 
-  /**
-   * Returns the loop that runs the caller's transaction function for {@link
-   * FlotillaClient#transact}, and reruns it after a conflict.
-   */
+  /** Returns the retry loop for {@link FlotillaClient#transact}. */
   TransactionLoop transactions(CallOptions options) {
     if (options.identity() != null) {
       throw new NotAppliedException(
@@ -383,8 +363,7 @@ final class ClientRuntime implements AutoCloseable {
 
   private KvAnswer await(KvRequest request, CallOptions options, RequestTracer requestTracer) {
     checkMayBlock();
-    // Send nothing if interrupted, because the thread could not await the outcome of a
-    // transaction's commit.
+    // Send nothing if interrupted, because the thread could not await a commit's outcome.
     if (Thread.currentThread().isInterrupted()) {
       return KvAnswer.Failed.unanswered(
           0, 0, FailureCode.UNAVAILABLE, /* isWrite= */ false, "interrupted");

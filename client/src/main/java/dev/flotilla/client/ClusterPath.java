@@ -24,10 +24,7 @@ interface ClusterPath extends PagedScan, AutoCloseable {
    */
   record OpenWatch(Runnable resume, Runnable close) {}
 
-  /**
-   * Returns the service for the keys that are spread over the groups by slot, as opposed to those
-   * of {@link #keyspaces}.
-   */
+  /** Returns the service for the sharded keys. */
   KvService shardedKeys();
 
   /** Returns the service for keyspaces (etcd-compatible MVCC stores, each in one Raft group). */
@@ -36,16 +33,10 @@ interface ClusterPath extends PagedScan, AutoCloseable {
   /** Reads a value of any size. */
   CompletableFuture<KvAnswer> read(KvRequest.Read get, CallOptions options);
 
-  /**
-   * Refreshes the list of groups in {@link #shardedKeys}, and completes with whether that
-   * succeeded.
-   */
+  /** Refreshes the groups of {@link #shardedKeys}, and completes with whether that succeeded. */
   CompletableFuture<Boolean> refreshGroups(CallOptions options);
 
-  /**
-   * Queries the position (one log index per group) of a watch that starts now. The caller may
-   * complete the future to cancel the query.
-   */
+  /** Queries the position of a watch that starts now. Completing the future cancels the query. */
   CompletableFuture<Outcome<WatchPosition>> currentWatchPosition(
       KeyInterval range, CallOptions options);
 
@@ -55,10 +46,7 @@ interface ClusterPath extends PagedScan, AutoCloseable {
         Outcome.Reason.UNAVAILABLE, "not all groups gave their position in time");
   }
 
-  /**
-   * Requests authorisation and an audit record for a delete by prefix. Completes with the
-   * rejection, if there is one.
-   */
+  /** Has a delete by prefix authorized and audited. Completes with the rejection, if any. */
   CompletableFuture<Optional<KvAnswer.Failed>> authorizeDeletion(
       KeyInterval prefix, CallOptions options);
 

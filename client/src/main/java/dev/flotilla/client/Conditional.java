@@ -31,11 +31,6 @@ public final class Conditional<T> extends Request<T> {
     this.wrapped = wrapped;
   }
 
-  /**
-   * Creates a request for one conditional operation.
-   *
-   * @param decoder converts the operation's response to the result
-   */
   static <T> Conditional<T> of(Command op, Function<KvAnswer, T> decoder) {
     if (!CommandOperation.of(op).isReadOnly()) {
       return new Conditional<>(new KvRequest.Write(op), decoder);

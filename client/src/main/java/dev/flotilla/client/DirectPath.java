@@ -42,9 +42,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transport that bypasses balancers: its own {@link Router} sends each request to the leader of
- * the key's group. It keeps the cluster's layout (the groups, their members and the owner of each
- * slot) current by following the metadata group.
+ * The {@link ClusterPath} that bypasses balancers: its own {@link Router} sends each request to the
+ * leader of the key's group. It keeps the layout current by following the metadata group.
  */
 final class DirectPath implements ClusterPath {
   /** The options for the requests of open watches, which retry indefinitely after a timeout. */
@@ -78,13 +77,11 @@ final class DirectPath implements ClusterPath {
             Coordinator::new);
     this.mergingScan = new MergingScan(router, System::nanoTime, environment.timer());
     this.values = new ValueReader(router, System::nanoTime);
-    // DirectFeeds polls the groups' change histories separately for each watch.
     this.watches =
         new KeyWatches(router, router, new DirectFeeds(router, loop, WATCH_CALL), loop, WATCH_CALL);
     this.deletions = new DeletionReporter(network, () -> router.layout().memberAddresses());
     // While a group is unreachable, fetch the layout from the configured addresses again.
     Rediscovery.attach(router, () -> rediscover(sources.get(), environment), environment.timer());
-    // Starts finding each group's leader.
     router.warmUp();
     this.layoutFollower = MetaLayout.follow(router, environment);
   }
@@ -123,16 +120,11 @@ final class DirectPath implements ClusterPath {
         .whenComplete((layout, failure) -> sources.close());
   }
 
-  /** Returns the service for the keys that are spread over the groups by slot. */
   @Override
   public KvService shardedKeys() {
     return router;
   }
 
-  /**
-   * Returns the service for keyspaces: etcd-compatible stores, each in one group, that are separate
-   * from the sharded keys.
-   */
   @Override
   public MvccService keyspaces() {
     return router;
@@ -156,8 +148,7 @@ final class DirectPath implements ClusterPath {
   @Override
   public CompletableFuture<Outcome<WatchPosition>> currentWatchPosition(
       KeyInterval range, CallOptions options) {
-    // Queries every group for its log position, until all responses have the same epoch (version of
-    // the slot table).
+    // Queries every group for its log position, until all responses have the same epoch.
     EpochRound<MvccAnswer> round = watches.queryPositions(options, /* retryFailures= */ false);
     CompletableFuture<Outcome<WatchPosition>> position =
         round.result().thenApply(DirectPath::currentWatchPosition);

@@ -54,9 +54,7 @@ public final class FlotillaClient implements AutoCloseable {
   private final ClientRuntime runtime;
   private final CallOptions options;
 
-  /**
-   * Whether {@link #close} closes the connections. False for clients that share those of another.
-   */
+  /** Whether {@link #close} closes the connections, which derived clients only share. */
   private final boolean ownsRuntime;
 
   FlotillaClient(ClientRuntime runtime, CallOptions options, boolean ownsRuntime) {

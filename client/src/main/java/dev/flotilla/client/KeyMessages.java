@@ -16,10 +16,7 @@ import dev.flotilla.proto.operation.Conditions;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Builds the protobuf messages of {@link Request}s; kv.proto explains their fields. Arrays are not
- * copied.
- */
+/** Builds the protobuf messages (kv.proto) of {@link Request}s. Arrays are not copied. */
 final class KeyMessages {
   private KeyMessages() {}
 

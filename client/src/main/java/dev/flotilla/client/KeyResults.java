@@ -11,11 +11,7 @@ import java.util.function.Function;
 final class KeyResults {
   private KeyResults() {}
 
-  /**
-   * Converts a response to an outcome.
-   *
-   * @param decoder extracts the result if the request took effect
-   */
+  /** Converts a response to an outcome, using {@code decoder} if the request took effect. */
   static <T> Outcome<T> outcome(KvRequest request, KvAnswer answer, Function<KvAnswer, T> decoder) {
     return switch (answer.outcome()) {
       case APPLIED -> new Outcome.Applied<>(decoder.apply(answer));
@@ -41,8 +37,7 @@ final class KeyResults {
 
   /**
    * Returns the value from a request that also deleted the key or set its time to live, or empty if
-   * the key was absent. The response has the value's revision, but not the change revision, which
-   * also advances when only the time to live changes.
+   * the key was absent. The response has the value's revision, but not the change revision.
    *
    * @param ttlMillis the value's time to live, or -1 if there is none
    */

@@ -26,9 +26,7 @@ import java.util.Optional;
  * <p>All methods block and throw a {@link FlotillaException} like those of the client.
  */
 public final class Keyspace {
-  /**
-   * The TTL of the lease behind a lock or election. A process that pauses longer loses its locks.
-   */
+  /** The TTL of a lock's or election's lease. A process that pauses longer loses its locks. */
   private static final Duration LOCK_TTL = Duration.ofSeconds(10);
 
   private static final Duration FOREVER = Duration.ofDays(36_500);

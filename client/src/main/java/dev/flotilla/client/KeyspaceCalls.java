@@ -35,7 +35,6 @@ final class KeyspaceCalls {
 
   private static final String LEASE_ENDED = "the lease has ended";
 
-  /** The client's connections and threads. */
   private final ClientRuntime runtime;
 
   private final CallOptions options;
@@ -146,8 +145,6 @@ final class KeyspaceCalls {
   Optional<HistoryReader.Batch> history(Cursor from, KeyInterval keys, long waitNanos) {
     HistoryReader reader = new HistoryReader(runtime::execute, group, options);
     CallOptions wait = new CallOptions(Math.clamp(waitNanos, 1, options.timeoutNanos()), null);
-    // awaitSteps blocks on a sequence of requests. Its second argument builds the result if there
-    // is no response.
     HistoryReader.Result result =
         runtime.awaitSteps(
             () -> reader.next(from, keys, /* withPrevious= */ false, wait),

@@ -28,10 +28,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class Lease implements AutoCloseable {
   private static final long RETRY_NANOS = 200_000_000L;
 
-  /**
-   * Sends requests to the keyspace (an etcd-compatible store in one Raft group), and supplies the
-   * client's timer and its open leases.
-   */
   private final KeyspaceCalls calls;
 
   /** Logs and counts failed renewals, in the process-wide registry of periodic tasks. */
@@ -43,10 +39,7 @@ public final class Lease implements AutoCloseable {
   private final AtomicBoolean revoking = new AtomicBoolean();
   private final CompletableFuture<Void> revoked = new CompletableFuture<>();
 
-  /**
-   * The local expiry time. It is measured from when the request was sent, so it precedes the expiry
-   * in the cluster.
-   */
+  /** The expiry counts from when the request was sent, so it precedes that in the cluster. */
   private volatile long expiryNanos;
 
   private Lease(KeyspaceCalls calls, CommandResult granted, long sentNanos) {
@@ -117,9 +110,7 @@ public final class Lease implements AutoCloseable {
     return Duration.ofNanos(ended.isDone() ? 0 : Math.max(0, expiryNanos - System.nanoTime()));
   }
 
-  /**
-   * Ends the lease locally, then in the cluster. Completes when the cluster has answered or failed.
-   */
+  /** Ends the lease locally, then in the cluster. Completes on the answer or a failure. */
   CompletableFuture<Void> revoke() {
     ended.complete(null);
     if (revoking.compareAndSet(false, true)) {

@@ -20,16 +20,9 @@ import java.util.concurrent.CompletableFuture;
  * machine, prescribes.
  */
 final class LockQueueEntry implements AutoCloseable {
-  /**
-   * The interval at which a waiter checks its lease, and a lock holder checks that its key still
-   * exists.
-   */
+  /** How often a waiter checks its lease, and a holder checks that its key still exists. */
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
 
-  /**
-   * Sends requests to the etcd-compatible store that holds the queue, and supplies the client's
-   * timer.
-   */
   private final KeyspaceCalls calls;
 
   /** Logs and counts the failures of {@link #checkKey}. */

@@ -15,12 +15,7 @@ final class OpenLeases {
   private final Set<Lease> leases = ConcurrentHashMap.newKeySet();
   private final BooleanSupplier isClientThread;
 
-  /**
-   * Creates an empty set of leases.
-   *
-   * @param isClientThread tests whether the current thread belongs to the client and so must not
-   *     block
-   */
+  /** {@code isClientThread} tests whether the current thread is the client's and must not block. */
   OpenLeases(BooleanSupplier isClientThread) {
     this.isClientThread = isClientThread;
   }

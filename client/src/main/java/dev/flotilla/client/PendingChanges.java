@@ -12,8 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Buffers the key changes that a {@link KeyWatch} reads from the cluster until the application
- * polls them, and applies backpressure when full. A watch's position is the next log index to read
- * in each group. Thread-safe.
+ * polls them, and applies backpressure when full. Thread-safe.
  */
 final class PendingChanges implements KeyWatch.Listener {
   /** A watch that is not polled for this long stops reading, so it need not be closed. */
@@ -49,10 +48,7 @@ final class PendingChanges implements KeyWatch.Listener {
     this.lastTakeNanos = nanoTime.getAsLong();
   }
 
-  /**
-   * Returns a future that completes when there are changes, or none will come. Call {@link #take}
-   * next.
-   */
+  /** Completes when there are changes, or none will come. Call {@link #take} next. */
   synchronized CompletableFuture<Void> whenAvailable() {
     CompletableFuture<Void> available = new CompletableFuture<>();
     waiter = available;
@@ -83,10 +79,7 @@ final class PendingChanges implements KeyWatch.Listener {
     return bytes < MAX_BYTES && lossReason == null;
   }
 
-  /**
-   * Returns whether the watch should keep running: no changes were lost, and the application still
-   * polls.
-   */
+  /** Returns whether no changes were lost, and the application still polls. */
   @Override
   public synchronized boolean mayContinue() {
     return lossReason == null

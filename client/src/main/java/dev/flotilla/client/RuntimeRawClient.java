@@ -8,12 +8,7 @@ import dev.flotilla.client.routing.request.RawClient;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * Implements {@link RawClient}, the internal API for requests that the public API lacks, on the
- * connections of a client. The runtime's {@code path} is its transport: directly to the nodes, or
- * through balancers. Requests go to the sharded keys, which are spread over the groups by slot,
- * unlike etcd's keys.
- */
+/** Implements {@link RawClient} on the connections of a client. */
 final class RuntimeRawClient extends RawClient {
   private final ClientRuntime runtime;
   private final CallOptions options;
@@ -33,10 +28,6 @@ final class RuntimeRawClient extends RawClient {
     return runtime.executeAll(requests, options);
   }
 
-  /**
-   * Returns whether {@link #sendAll} may put several writes into one log entry, which depends on
-   * the transport.
-   */
   @Override
   public boolean combinesWrites() {
     return runtime.path.shardedKeys().combinesWrites(options);

@@ -76,7 +76,6 @@ public final class ShardedWatch implements AutoCloseable {
    *     client is closed
    */
   public List<Change> next(Duration timeout) {
-    // Throws on the client's own threads, where waiting would deadlock.
     runtime.checkMayBlock();
     long startNanos = System.nanoTime();
     while (true) {
@@ -89,7 +88,6 @@ public final class ShardedWatch implements AutoCloseable {
       boolean inTime = await(current.buffer.whenAvailable(), leftNanos);
       PendingChanges.Batch taken = current.buffer.take();
       position = taken.position();
-      // A loss reason says why some changes can no longer be delivered, such as compaction.
       if (taken.lossReason() != null || taken.ended()) {
         stop();
       } else {
@@ -114,16 +112,13 @@ public final class ShardedWatch implements AutoCloseable {
     Subscription current = subscription;
     if (current == null) {
       PendingChanges buffer = new PendingChanges(position, System::nanoTime);
-      // The path is the client's transport: directly to the nodes, or through balancers.
       current = new Subscription(runtime.path.watch(keys, position, buffer), buffer);
       subscription = current;
     }
     return current;
   }
 
-  /**
-   * Waits for the future. Returns false on timeout or interrupt, and preserves the interrupt flag.
-   */
+  /** Returns false on timeout or interrupt, and preserves the interrupt flag. */
   private boolean await(CompletableFuture<Void> available, long timeoutNanos) {
     runtime.completeOnClose(available);
     try {

@@ -16,10 +16,7 @@ import java.util.OptionalLong;
  * }
  */
 public final class StoredValue {
-  /**
-   * The placeholder for the {@linkplain #changeRevision() change revision} of a value that was
-   * returned by a write or is not yet committed.
-   */
+  /** The change revision of a value that was returned by a write or is not yet committed. */
   static final long UNKNOWN_CHANGE_REVISION = -1;
 
   private final ByteString bytes;
@@ -37,11 +34,7 @@ public final class StoredValue {
             : Math.max(0, found.expiresAtMillis() - found.clockMillis()));
   }
 
-  /**
-   * Creates a value.
-   *
-   * @param millisLeft the remaining time to live, or -1 if the key never expires
-   */
+  /** {@code millisLeft} is the remaining time to live, or -1 if the key never expires. */
   StoredValue(ByteString bytes, long revision, long changeRevision, long millisLeft) {
     this.bytes = bytes;
     this.revision = revision;

@@ -47,10 +47,7 @@ final class TransactionFuture<T> extends CompletableFuture<T> {
     return super.get(timeout, unit);
   }
 
-  /**
-   * Rejects a wait on one of the client's threads, which would deadlock because those threads
-   * deliver the responses.
-   */
+  /** Rejects a wait on one of the client's threads, which deliver the responses. */
   private void checkMayWait() {
     if (isDone()) {
       return;

@@ -18,9 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The retry loop of optimistic concurrency control behind {@link FlotillaClient#transact}. Runs the
- * user's function until its read set passes validation. A run is one attempt, which {@link
- * TransactionRun#end} closes to further reads and writes, and which {@link TransactionRun#finish}
- * then validates and, if its argument is true, commits.
+ * user's function until its read set passes validation. Each attempt is a {@link TransactionRun}.
  *
  * @param cluster sends a request and waits for the response. Each request gets the full timeout,
  *     because a commit with only the remaining time could time out with an unknown outcome
@@ -56,8 +54,6 @@ record TransactionLoop(
       Function<KvRequest, KvAnswer> sender,
       BooleanSupplier stopped) {
     long startNanos = nanoTime.getAsLong();
-    // The scheduler gives a retry exclusive access to its contended keys among this client's
-    // transactions, from awaitRetry() until end().
     TransactionScheduler scheduler = new TransactionScheduler(queue);
     try {
       for (int runs = 1; ; runs++) {
@@ -70,8 +66,7 @@ record TransactionLoop(
           result = apply(function, run);
           // other JVM languages can throw undeclared checked exceptions
         } catch (Exception | AssertionError e) {
-          // If the function merely propagated the failure of one of the run's reads or writes, it
-          // is not rerun.
+          // A function that merely propagated the failure of a read or write is not rerun.
           Optional<ByteString> changedKey =
               run.failedWith(e) || isInDoubt(e) ? Optional.empty() : validateReads(run, e);
           if (changedKey.isEmpty()) {

@@ -34,9 +34,7 @@ final class TransactionRun {
    */
   private final Map<ByteString, BufferedKey> keys = new LinkedHashMap<>();
 
-  /**
-   * The number of read requests. The reads of a single request are consistent without validation.
-   */
+  /** The reads of a single request are consistent without validation. */
   private int readRequests;
 
   private boolean ended;
@@ -50,11 +48,6 @@ final class TransactionRun {
   /** The key whose read failed validation, or null if there has been no conflict. */
   private @Nullable ByteString changedKey;
 
-  /**
-   * Starts an attempt.
-   *
-   * @param sender sends a request and waits for its answer
-   */
   TransactionRun(Function<KvRequest, KvAnswer> sender) {
     this.sender = sender;
   }
@@ -141,10 +134,7 @@ final class TransactionRun {
     }
   }
 
-  /**
-   * Rejects all later reads and writes, so that {@link #keys} and {@link #finish} can run without
-   * the lock.
-   */
+  /** Rejects later reads and writes, so that {@link #keys} and {@link #finish} need no lock. */
   void end() {
     lock.lock();
     ended = true;

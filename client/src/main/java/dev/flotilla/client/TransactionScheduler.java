@@ -12,19 +12,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules one optimistic transaction (a call of {@code FlotillaClient.transact}) among the others
- * of its client, to prevent starvation: the loser of a conflict could otherwise lose to every new
- * transaction. A retry gets exclusive access to its contended keys, and the commits of first
- * attempts wait for the retry. A {@link TransactionRun} is one attempt. Correctness does not depend
- * on this class.
+ * Schedules one optimistic transaction among the others of its client, to prevent starvation: the
+ * loser of a conflict could otherwise lose to every new transaction. A retry gets exclusive access
+ * to its contended keys, and the commits of first attempts wait for the retry. Correctness does not
+ * depend on this class.
  */
 final class TransactionScheduler {
   private static final AtomicLong ARRIVALS = new AtomicLong();
 
-  /**
-   * The client's local table of shared and exclusive key locks, which serves older transactions
-   * first.
-   */
   private final AttemptQueue queue;
 
   private final long arrivalOrder = ARRIVALS.incrementAndGet();
@@ -72,10 +67,7 @@ final class TransactionScheduler {
     }
   }
 
-  /**
-   * Releases the ticket (this transaction's request for keys in the queue), even if it is granted
-   * after the wait for it has ended.
-   */
+  /** Releases the ticket, even if it is granted after the wait for it has ended. */
   void end() {
     if (ticket != null) {
       var unused = ticket.whenGranted().thenRun(ticket::end);

@@ -39,8 +39,6 @@ public final class Watch {
   Watch(KeyspaceCalls calls, KeyInterval keys, long revision) {
     this.calls = calls;
     this.keys = keys;
-    // A cursor has the next revision, the Raft log index seen so far, and whether the watch has
-    // caught up.
     this.cursor = new Cursor(revision, 0, /* upToDate= */ false);
   }
 
@@ -111,11 +109,7 @@ public final class Watch {
     }
   }
 
-  /**
-   * Converts an event to the public type.
-   *
-   * @param kv the key, value and revision to report instead of the event's own
-   */
+  /** Reports the key, value and revision of {@code kv} instead of the event's own. */
   static Change toChange(Event event, KeyValue kv) {
     return event.getType() == EventType.DELETE
         ? new Change.Deleted(kv.getKey().toString(StandardCharsets.UTF_8), kv.getModRevision())

@@ -9,10 +9,7 @@ import java.util.concurrent.CompletableFuture;
  * must be idempotent.
  */
 public interface GroupCalls {
-  /**
-   * Proposes an internal command (one that comes from a node rather than a client), and returns the
-   * state machine's result.
-   */
+  /** Proposes an internal command, and returns the state machine's result. */
   CompletableFuture<ByteString> command(int group, ByteString command, long timeoutNanos);
 
   /** Runs a linearizable query. */

@@ -11,11 +11,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/**
- * The status that each node reported in one poll of the cluster.
- *
- * @param nodes the status of each node that responded, by node id
- */
+/** The status of each node that responded to one poll of the cluster, by node id. */
 public record NodeReports(SortedMap<Integer, NodeStatus> nodes) {
 
   /** Requests the status of all nodes concurrently. */
@@ -62,10 +58,7 @@ public record NodeReports(SortedMap<Integer, NodeStatus> nodes) {
         .filter(replica -> replica.getGroup() == group);
   }
 
-  /**
-   * Returns why the node cannot accept a new replica of the group, such as {@code has a full disk},
-   * or empty if it can.
-   */
+  /** Returns why the node cannot accept a new replica, such as {@code has a full disk}. */
   public Optional<String> replicaRejectionReason(int node, int group) {
     NodeStatus status = nodes.get(node);
     if (status == null) {

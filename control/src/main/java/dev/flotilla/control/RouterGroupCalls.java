@@ -10,9 +10,8 @@ import dev.flotilla.client.routing.request.RawRequest;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Sends the control plane's commands and queries to Raft groups through a router, which finds each
- * group's leader. The router's connections must use the nodes' gRPC service {@code Control}, which
- * accepts internal commands that clients may not send.
+ * Implements {@link GroupCalls} with a router, whose connections must use the nodes' gRPC service
+ * {@code Control}. That service accepts internal commands that clients may not send.
  */
 public final class RouterGroupCalls implements GroupCalls {
   private final Router router;
@@ -33,7 +32,6 @@ public final class RouterGroupCalls implements GroupCalls {
         timeoutNanos);
   }
 
-  /** Returns the round-trip time to the farthest node, or 0 within one data centre. */
   @Override
   public long wanRttNanos() {
     return router.wanRttNanos();

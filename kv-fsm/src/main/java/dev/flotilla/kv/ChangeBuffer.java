@@ -48,11 +48,7 @@ final class ChangeBuffer {
     return end;
   }
 
-  /**
-   * Appends a change.
-   *
-   * @param tag a number from 0 to 255 whose meaning the caller defines
-   */
+  /** Appends a change. The tag is a number from 0 to 255 whose meaning the caller defines. */
   void add(long index, ByteString key, long revision, @Nullable ByteString value, int tag) {
     int size = sizeOf(key, value);
     while (bytes() + size > buffer.capacity()) {

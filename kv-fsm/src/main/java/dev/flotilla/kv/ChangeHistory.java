@@ -28,17 +28,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A watch position is a log index, which all changes of that entry share. The etcd-style
  * messages carry that index as the "revision", and the key's revision as the "version". A write may
- * carry a <i>note</i>: opaque bytes for the watchers that request them. A key's <i>change
- * revision</i> is the revision of the last change to its value or expiry. A <i>collection</i> is a
- * key of a Redis type other than string.
+ * carry a <i>note</i>: opaque bytes for the watchers that request them.
  */
 final class ChangeHistory {
   private static final int MAX_PAGE_EVENTS = 1_000;
   private static final int MAX_PAGE_BYTES = 1 << 20;
 
-  /**
-   * The mask for the key's type number in a change's tag. The remaining bits are the flags below.
-   */
+  /** The mask for the key's type number in a change's tag. The other bits are the flags below. */
   private static final int TYPE_MASK = 0x0F;
 
   private static final int EXPIRED = 0x80;
@@ -47,10 +43,7 @@ final class ChangeHistory {
   /** Marks a Redis hash that was removed because its last field expired. */
   private static final int EMPTIED = EXPIRED | EVICTED;
 
-  /**
-   * Marks a note, which does not change the key's value. The stored value is the note's content,
-   * which may be empty.
-   */
+  /** Marks a note, which does not change the key. The stored value is its content, if any. */
   private static final int NOTE = 0x20;
 
   /** Marks the flush of the Redis database whose prefix is the key. */
@@ -60,9 +53,8 @@ final class ChangeHistory {
   private static final int HAS_NOTE = 0x10;
 
   /**
-   * Marks a change whose stored value is an id in {@link LargeValues}, a shared cache of values
-   * that are too large for the history. The bit can be shared with {@link #EXPIRED} because an
-   * expiry never has a value.
+   * Marks a change whose stored value is an id in {@link LargeValues}. The bit can be shared with
+   * {@link #EXPIRED} because an expiry never has a value.
    */
   private static final int LARGE = EXPIRED;
 
@@ -96,9 +88,8 @@ final class ChangeHistory {
   }
 
   /**
-   * Drops the changes after {@code appliedIndex}, when the state machine has reloaded its stored
-   * state at that index. Clears the history if the index has jumped ahead, as after installing a
-   * snapshot.
+   * Drops the changes after the index at which the state machine has reloaded its stored state.
+   * Clears the history if the index has jumped ahead, as after installing a snapshot.
    */
   void reset(long appliedIndex) {
     changes.truncateFrom(appliedIndex + 1);
@@ -187,9 +178,8 @@ final class ChangeHistory {
   }
 
   /**
-   * Records a change revision that differs from the revision of the key's value, as a note. The two
-   * differ if only the expiry changed, or if an import wrote the value with the revision that it
-   * had in the exported data.
+   * Records, as a note, a change revision that differs from the value's revision. The two differ if
+   * only the expiry changed, or if an import wrote the value with its exported revision.
    */
   void raiseChangeRevision(byte[] recordKey, long changeRevision) {
     if (pendingFlags == HAS_NOTE) {
@@ -199,11 +189,7 @@ final class ChangeHistory {
     }
   }
 
-  /**
-   * Runs a write, and records its note after it.
-   *
-   * @param store the write, which must change the key at most once
-   */
+  /** Runs a write, which must change the key at most once, and records its note after it. */
   void withNote(byte[] recordKey, ByteString note, Runnable store) {
     pendingFlags = HAS_NOTE;
     lastRevision = 0;
@@ -247,10 +233,7 @@ final class ChangeHistory {
         .setCompactRevision(oldest);
   }
 
-  /**
-   * Reads a page of events. The page ends at a log entry boundary, unless a single entry is larger
-   * than a page.
-   */
+  /** A page ends at a log entry boundary, unless a single entry is larger than a page. */
   QueryResult.Builder read(ReadEvents query) {
     if (query.getRevision() < oldest) {
       return resultWithBounds().setStatus(Status.STATUS_COMPACTED);
@@ -266,9 +249,8 @@ final class ChangeHistory {
   }
 
   /**
-   * Builds a page, or returns null if its first entry cannot be delivered. That happens if the
-   * entry writes a collection and the client knows only strings, or if a requested large value is
-   * no longer retained.
+   * Builds a page, or returns null if its first entry cannot be delivered: it writes a collection
+   * and the client knows only strings, or a requested large value is no longer retained.
    */
   private @Nullable EventPage page(ReadEvents query) {
     KeyInterval interval =
@@ -347,9 +329,7 @@ final class ChangeHistory {
         : stored;
   }
 
-  /**
-   * Returns the event at a position, or null if its value was requested but is no longer retained.
-   */
+  /** Returns the event at a position, or null if its requested value is no longer retained. */
   private @Nullable Event eventAt(long position, ByteString key, ReadEvents query) {
     KeyValue.Builder kv =
         KeyValue.newBuilder()

@@ -45,20 +45,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Applies one command from the Raft log to a group's key-value state. Invalid client input yields
- * an error result, never an exception, which would stop every replica at the same entry (H30 in
- * docs/internals/hazards.md). Results report the group's epoch (the version of its slot assignment)
- * where a client may need it.
+ * an error result, never an exception, which would stop every replica at the same entry (H30).
+ * Results report the group's epoch where a client may need it.
  *
  * <p>The checks run in this order: the command is valid; the group serves the slot when the command
  * is applied, regardless of when it was sent; the size limits hold; the command is not a duplicate;
  * the key is not locked; the write's condition holds. Only a result that reaches the last check is
  * stored in the client's session, which deduplicates retries. A command that fails an earlier check
  * has no effect, so its retry is simply checked again, by the group that then owns the slot.
- *
- * <p>Transactions use two-phase commit: Prepare locks keys, Commit stores the decision in the
- * primary slot, Resolve applies or drops the locked writes, and Forget deletes the decision. A
- * large transaction spans many log entries, and stores its locks and pending writes as per-key
- * intents.
  */
 final class CommandExecutor {
   /** Bounds the size of the result that a session stores for a batch. */
@@ -68,7 +62,6 @@ final class CommandExecutor {
   private final Runnable reclaimSpace;
   private final SessionTable sessions;
 
-  /** Executes single-key operations. */
   private final KeyValues keyValues;
 
   private final ParticipantSteps participantSteps;
@@ -77,16 +70,13 @@ final class CommandExecutor {
   private final FlushSteps flushes;
   private final RecordStore records;
 
-  /** Applies the steps of slot migrations. */
   private final MoveExecutor slotMoves;
 
-  /** Applies the commands of storage quotas, which set their rules, count keys and evict keys. */
   private final QuotaSteps quotas;
 
   /**
-   * Whether sessions store a fingerprint (hash) of each command, to distinguish a retry from a
-   * reused sequence number. False while replaying commands migrated from the oldest data directory
-   * format (format 1), which had none.
+   * Whether sessions store each command's fingerprint, to distinguish a retry from a reused
+   * sequence number. False while replaying commands from data directory format 1, which had none.
    */
   private boolean useFingerprints = true;
 
@@ -166,7 +156,6 @@ final class CommandExecutor {
               ? invalid("clients may not raise limits")
               : raiseValueLimit(command.getRaiseValueLimit());
       case TICK -> {
-        // A tick changes no key, but its entry's timestamp advances the clock by which keys expire.
         if (command.getTick().getBackgroundExpiry() && !fromClient) {
           state.advanceSweepMode(SweepMode.BACKGROUND);
         }
@@ -257,7 +246,6 @@ final class CommandExecutor {
 
   private byte[] applyAll(Batch batch) {
     BatchResult results = new BatchResult(batch.getCommandsCount());
-    // The keys that certainly do not exist yet, and so need no lookup.
     Set<ByteString> newKeys = NewKeys.of(batch, state);
     for (Command command : batch.getCommandsList()) {
       KeyOperation operation = KeyOperations.of(command);
@@ -290,7 +278,6 @@ final class CommandExecutor {
     if (problem != null) {
       return new Refused(problem);
     }
-    // Parts are the sub-records of a collection, such as the pages of its B+tree.
     if (command.getPut().getKeepParts() || command.getPut().getEditsCount() > 0) {
       return new Refused("only a transaction can keep or edit parts");
     }
@@ -320,10 +307,7 @@ final class CommandExecutor {
         : withEpoch(Status.STATUS_SLOT_MOVING).toBuilder().setLocked(lock.toProto()).build();
   }
 
-  /**
-   * Deduplicates a transaction's commit through the client's session in the primary slot of the
-   * two-phase commit (the "anchor" on the wire).
-   */
+  /** Deduplicates a transaction's commit through the client's session in the primary slot. */
   private final class PrimarySession implements PrimarySteps.SessionEntry {
     private final Command command;
     private final int primarySlot;

@@ -14,10 +14,8 @@ import java.util.Set;
 import java.util.function.IntFunction;
 
 /**
- * The two-phase commit decisions of all groups at a backup's consistent cut (one log position per
- * group). A restore uses them to commit or roll back each lock that was held at the cut. An {@link
- * Attempt} identifies one try of a transaction, and its decision lists a {@link SlotLock} for each
- * slot in which it has locks to commit.
+ * The two-phase commit decisions of all groups at a backup's cut. A restore uses them to commit or
+ * roll back each lock that was held at the cut.
  */
 public final class CutDecisions {
   private final Map<Attempt, Set<SlotLock>> committed = new HashMap<>();

@@ -54,7 +54,6 @@ final class FullDisk {
   }
 
   private static boolean isTransactionStepWithOnly(Command step, Predicate<Command> allOperations) {
-    // A large step is one piece of a transaction that does not fit into a single log entry.
     return (step.hasPrepare() || step.hasCommit() || step.hasLargeStep())
         && CommandOperation.of(step).nestedCommands(step).stream().allMatch(allOperations);
   }

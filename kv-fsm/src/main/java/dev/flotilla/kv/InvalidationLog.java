@@ -35,10 +35,7 @@ final class InvalidationLog implements RecordStore.KeyChanges {
   private long logId;
   private long appliedIndex;
 
-  /**
-   * A ring buffer with the key hash and the revision of each change, indexed by position modulo the
-   * capacity.
-   */
+  /** A ring buffer with each change's key hash and revision, indexed by position. */
   private long[] ring = NONE;
 
   private long end;

@@ -15,10 +15,9 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Serves the queries with which a balancer keeps its read cache current. A response contains the
- * changed keys from the invalidation log (the "journal" on the wire), and the records that the
- * balancer has requested for its cache. The balancer itself confirms that this replica is the
- * leader.
+ * Serves the roll calls with which a balancer keeps its read cache current. A response contains the
+ * changed keys from the {@link InvalidationLog}, and the records that the balancer has requested.
+ * The balancer itself confirms that this replica is the leader.
  */
 final class InvalidationLogQueries {
   /** The largest cacheable value. A larger one would evict many others from a balancer's cache. */
@@ -50,10 +49,8 @@ final class InvalidationLogQueries {
   }
 
   /**
-   * Serves the request if that is possible without reading records, or returns empty. May be called
-   * from any thread.
-   *
-   * @param minIndex the Raft index that the invalidation log must have reached
+   * Serves the request if the log has reached the Raft index {@code minIndex} and no record must be
+   * read, or returns empty. May be called from any thread.
    */
   Optional<byte[]> tryServe(byte[] bytes, long minIndex) {
     ReadJournal request =
@@ -76,8 +73,7 @@ final class InvalidationLogQueries {
     }
     countCacheHits(request);
     JournalPage.Builder page = state.invalidationLog().read(request, state.applied().index());
-    // The served hashes identify the keys that had cache hits. A storage quota that evicts the
-    // least recently used keys must count those as reads.
+    // A quota that evicts the least recently used keys must count cache hits as reads.
     for (int i = 0; i < request.getServedHashesCount(); i++) {
       state.quotas().recordCachedRead(request.getServedHashes(i));
     }
@@ -93,10 +89,7 @@ final class InvalidationLogQueries {
     return encode(page);
   }
 
-  /**
-   * Adds the reads that the balancer's cache has served to the load statistics. Fetching a record
-   * into the cache is not counted separately.
-   */
+  /** Adds the cache's hits to the load statistics. Fetches are not counted separately. */
   private void countCacheHits(ReadJournal request) {
     if (request.getServedKeys() > 0) {
       state.countCachedReads(request.getServedKeys(), request.getServedSlotsList());
@@ -104,9 +97,8 @@ final class InvalidationLogQueries {
   }
 
   private byte[] encode(JournalPage.Builder page) {
-    // The flags tell the balancer whether an optimistic transaction holds advisory locks
-    // (reservations, or "claims") that its writes must respect, and whether to report cache hits
-    // ("uses") for LRU eviction.
+    // The flags tell the balancer whether its writes must respect reservations, and whether to
+    // report cache hits for LRU eviction.
     return page.setHasClaims(!state.reservations().isEmpty())
         .setSlowReads(readsAreSlow.getAsBoolean())
         .setWantsUses(state.quotas().tracksReads())
@@ -138,8 +130,6 @@ final class InvalidationLogQueries {
     if (record.valueBytes() > MAX_VALUE_BYTES) {
       return TOO_LARGE;
     }
-    // Unlike the revision, the change revision also covers expiry changes. Parts are the
-    // sub-records of a collection.
     return JournalRecord.newBuilder()
         .setState(JournalRecord.State.STATE_PRESENT)
         .setValue(record.value())

@@ -30,8 +30,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lists one page of keys from the ordered key index. The page limits bound the work, so a listing
  * cannot delay the applying of log entries for long. A page ends before a key that is blocked by a
- * transaction's lock, or by an intent (the per-key lock of a transaction that spans many log
- * entries).
+ * transaction's lock or intent.
  *
  * <p>Records are stored by slot and not in key order, so each costs a separate read. A listing of
  * names alone needs only the indexes.
@@ -43,21 +42,13 @@ final class KeyListing {
   private static final int MAX_KEYS = 1_000;
   private static final int MAX_BYTES = 1 << 20;
 
-  /**
-   * Bounds the bytes read per page. Unless a record has a summary (a separate copy of its
-   * metadata), its value is read even if it is not listed.
-   */
+  /** Bounds the bytes read per page. Without a summary, even an unlisted value is read. */
   private static final int MAX_READ_BYTES = 8 << 20;
 
-  /**
-   * A page ends after skipping this many keys that do not contain the requested infix (substring).
-   */
+  /** A page ends after skipping this many keys that do not contain the requested infix. */
   private static final int MAX_SKIPPED_KEYS = 1_024;
 
-  /**
-   * The length to which an infix is truncated. This many bytes are selective enough, and bound the
-   * work per key.
-   */
+  /** An infix is cut to this length, which is selective enough and bounds the work per key. */
   private static final int MAX_INFIX_BYTES = 32;
 
   /** The number of records whose size is sampled to estimate how many more to prefetch. */
@@ -76,10 +67,7 @@ final class KeyListing {
   /** User keys in the range. If {@code truncated}, the last one starts the next page. */
   private final java.util.List<ByteString> names = new ArrayList<>();
 
-  /**
-   * The keys of expired records, including all those in this page, or null if each record must be
-   * read to check its expiry.
-   */
+  /** The keys of expired records, including all in this page, or null if each must be read. */
   private @Nullable Set<ByteString> expired;
 
   private int skippedKeys;
@@ -104,8 +92,7 @@ final class KeyListing {
     this.range = new KeyInterval(list.getFrom(), list.getTo().isEmpty() ? null : list.getTo());
     this.result =
         QueryExecutor.result(state, Status.STATUS_OK, nowMillis)
-            // The frozen flag warns the caller that the page omits slots that are being handed over
-            // to another group.
+            // The frozen flag warns that the page omits slots that are being handed over.
             .setFrozen(state.slotMigrations().hasSlotsInHandover());
   }
 
@@ -143,8 +130,7 @@ final class KeyListing {
     }
     if (list.getNamesOnly() && count > 0) {
       KeyInterval page = new KeyInterval(names.getFirst(), KeyInterval.after(names.get(count - 1)));
-      // A client that lists keys in order to delete them throttles itself by the number of watch
-      // messages that each delete causes.
+      // A client that lists keys in order to delete them throttles itself by this number.
       result.setMessagesPerDelete(state.watches().watchMessagesPerDelete(page, nowMillis));
     }
     expired = list.getNamesOnly() && query.getKnowsTypes() ? expiredRecords(count) : null;
@@ -238,10 +224,7 @@ final class KeyListing {
         .collect(Collectors.toSet());
   }
 
-  /**
-   * Returns whether the page lies within one of Redis's numbered databases, and that database's
-   * count of due (expired but still stored) keys is known to be 0.
-   */
+  /** Returns whether the page lies within a Redis database that is known to have no due keys. */
   private boolean hasNoExpiredKeysInPage() {
     byte[] first = KeyCodec.dataKey(names.getFirst());
     byte[] last = KeyCodec.dataKey(names.getLast());
@@ -271,10 +254,7 @@ final class KeyListing {
         .toList();
   }
 
-  /**
-   * Collects one key from the index. Records are read later, because a scan visitor must not read
-   * them.
-   */
+  /** Collects one key from the index. A scan visitor must not read records, so that comes later. */
   private boolean collect(byte[] key) {
     if (!hasInfix(key) && ++skippedKeys <= MAX_SKIPPED_KEYS) {
       return true;
@@ -331,8 +311,7 @@ final class KeyListing {
       return false;
     }
     lastType = record.type();
-    // A lazy record was built from its summary, and loads its value on demand. Reporting a
-    // collection's size causes that load.
+    // Reporting a collection's size loads the value of a lazy record.
     readBytes += record.isCollection() && record.lazyRecord() != null ? record.valueBytes() : 0;
     result.addKeys(describe(name, record, withValue));
     return true;

@@ -70,12 +70,9 @@ final class KeySizes {
     if (!state.serves(step.getSlots(0))) {
       return result.setStatus(state.notServedStatus(step.getSlots(0))).build();
     }
-    // scanSeries runs readSlots once, and makes each scan in it cheaper if it begins after the
-    // previous one.
     engine.scanSeries(this::readSlots);
     prefixSums.forEach((name, sum) -> sums.addFolders(sum.setName(name)));
-    // From the count of client requests, the balancer estimates the group's load and throttles the
-    // scan.
+    // From the count of client requests, the balancer estimates the load and throttles the scan.
     return result.setSizes(sums.addAllLargest(largest).setRequests(state.requestCount())).build();
   }
 

@@ -21,10 +21,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evaluates single-key operations against a group's state, checks the storage quotas of key
- * prefixes, and stores the resulting writes. Each write is also added to the watch history (the
- * recent changes that watchers read), together with its note (opaque bytes that a client attaches
- * for watchers), if any. Transactions use the same state through {@link TxnGroup}.
+ * Evaluates single-key operations against a group's state, checks the quotas, and stores the
+ * resulting writes. Each write is also added to the {@link ChangeHistory}, with its note, if any.
+ * Transactions use the same state through {@link TxnGroup}.
  */
 final class KeyValues implements TxnGroup {
   private final KvState state;
@@ -35,18 +34,13 @@ final class KeyValues implements TxnGroup {
     this.records = records;
   }
 
-  /**
-   * Evaluates an operation and stores its write.
-   *
-   * @param isNew whether the key is known to have no record, which saves a read
-   */
+  /** Evaluates an operation and stores its write. A key that {@code isNew} needs no read. */
   KeyResult execute(KeyOperation operation, Command command, int slot, boolean isNew) {
     byte[] key = KeyCodec.dataKey(slot, operation.metadata().key(command));
     KeyState before =
         new KeyState(
             isNew ? null : records.data(key), state.revision(slot) + 1, state.clockMillis());
     Evaluation evaluation = operation.evaluate(command, before);
-    // The exhausted quota that covers the key, or null if there is none or the write is exempt.
     QuotaRule fullQuota = state.quotas().fullQuotaFor(command, key);
     if (fullQuota != null && addsBytes(key, before, evaluation.write())) {
       state.quotas().countRefusals(fullQuota.getPrefix(), 1);
@@ -95,8 +89,7 @@ final class KeyValues implements TxnGroup {
       state.watchHistory().expire(key, stored);
     }
     records.replaceKey(key, stored, record);
-    // A write that only changes the expiry has no put or delete event. The history records just the
-    // key's new change revision: the revision of the last change to its value or expiry.
+    // A change of only the expiry has no event. The history records just the change revision.
     if (!write.notifiesWatchers()) {
       if (record != null) {
         state.watchHistory().raiseChangeRevision(key, record.changeRevision());
@@ -123,10 +116,7 @@ final class KeyValues implements TxnGroup {
     return state.serves(slot);
   }
 
-  /**
-   * Returns the rejection for a slot that this group does not serve. The epoch is the version of
-   * the group's slot assignment.
-   */
+  /** Returns the rejection for a slot that this group does not serve. */
   @Override
   public CommandResult notServedResult(int slot) {
     return CommandResult.newBuilder()
@@ -142,18 +132,14 @@ final class KeyValues implements TxnGroup {
 
   @Override
   public void raiseRevision(int slot) {
-    // Increments the slot's revision counter, from which its keys get their revisions. The second
-    // argument is a lower bound on the result.
     state.raiseRevision(slot, 0);
   }
 
-  /** Counts a client request in the load statistics of the group and the slot. */
   @Override
   public void countRequest(int slot) {
     state.countRequest(slot);
   }
 
-  /** Returns the advisory key reservations that keep optimistic transactions from starving. */
   @Override
   public ReservationTable reservations() {
     return state.reservations();

@@ -24,8 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Bulk-loads the initial state of a cluster's groups from keys that arrive in any order. Records
  * and index entries go through an external sort, so each storage engine is written once, in key
- * order. A collection is loaded as a root record and its parts (sub-records, such as the pages of
- * its B+tree).
+ * order. A collection is loaded as a root record and its parts.
  */
 public final class KvBulkLoad implements AutoCloseable {
   private final Function<String, ExternalSorter> sorters;
@@ -34,21 +33,14 @@ public final class KvBulkLoad implements AutoCloseable {
   private final ExternalSorter records;
 
   /**
-   * The last {@link PartsId} assigned in each slot, counted from 1. Such an id links a key to its
-   * parts. Its field is named {@code revision}, because a running group uses its current revision
-   * as the id. Those revisions start at the Unix time in microseconds, far above any id assigned
-   * here.
+   * The last {@link PartsId} assigned in each slot, counted from 1. A running group uses its
+   * revisions as ids, which start at the Unix time in microseconds, far above any id assigned here.
    */
   private final int[] partIds = new int[Slots.COUNT];
 
   private long bytes;
 
-  /**
-   * Creates a loader.
-   *
-   * @param sorters creates a sorter whose file has the given name
-   * @param revision the revision that every key gets
-   */
+  /** {@code sorters} creates a sorter for a file name. Every key gets the given revision. */
   public KvBulkLoad(
       Function<String, ExternalSorter> sorters, IntUnaryOperator groupOfSlot, long revision) {
     this.sorters = sorters;
@@ -57,18 +49,12 @@ public final class KvBulkLoad implements AutoCloseable {
     records = sorters.apply("records");
   }
 
-  /**
-   * Starts adding a key. A key that is never {@linkplain NewKey#finish finished} is discarded with
-   * its parts.
-   */
+  /** Starts adding a key, which is discarded unless it is {@linkplain NewKey#finish finished}. */
   public NewKey begin(ByteString name) {
     return new NewKey(name);
   }
 
-  /**
-   * Returns the size of all records added so far, which is the total of the progress that {@link
-   * #build} reports.
-   */
+  /** Returns the size of all records so far, which is the total progress of {@link #build}. */
   public long bytes() {
     return bytes;
   }
@@ -87,8 +73,7 @@ public final class KvBulkLoad implements AutoCloseable {
       KvEngine engine,
       Consumer<ByteString> duplicates,
       LongConsumer progress) {
-    // The 0 is the size of the buffer of recent changes for watchers, which a bulk load does not
-    // need.
+    // The 0 is the size of the change history, which a bulk load does not need.
     KvState state = new KvState(engine, 0);
     BulkWriter writer = new BulkWriter(engine);
     try (ExternalSorter index = sorters.apply("index")) {
@@ -110,7 +95,6 @@ public final class KvBulkLoad implements AutoCloseable {
       index.drain(group, writer::put);
     }
     writer.finish();
-    // Store the group's slots, settings and initial log position.
     restore.finish(state);
   }
 
@@ -144,16 +128,13 @@ public final class KvBulkLoad implements AutoCloseable {
     }
 
     /**
-     * Completes the key by adding its main record.
-     *
-     * @param value a string, or the root of a collection
-     * @param expiresAtMillis the expiry time, or 0 if the key never expires
+     * Completes the key by adding its main record: a string, or the root of a collection. The
+     * expiry time is 0 if the key never expires.
      */
     public void finish(ValueType type, ByteString value, long expiresAtMillis) {
       long expiry = Math.min(expiresAtMillis, TxnLimits.MAX_EXPIRES_AT_MILLIS);
       add(
           KeyCodec.dataKey(slot, name),
-          // The key's value, creation and last change all have the same revision.
           DataRecord.of(revision, revision, revision, expiry, type, parts, value));
     }
 
@@ -165,8 +146,7 @@ public final class KvBulkLoad implements AutoCloseable {
 
   /**
    * Keeps only the last of the sorted records that share a key, and drops the parts that no
-   * remaining key owns. A slot's keys sort before its parts, so the owners are known when the parts
-   * arrive.
+   * remaining key owns. A slot's keys sort before its parts, so the owners are known in time.
    */
   private static final class Deduplicator {
     private final BiConsumer<byte[], RecordValue> sink;

@@ -25,8 +25,7 @@ import java.util.stream.LongStream;
 
 /**
  * Reads the stored state of a group that is not running, for a restore. The state may be from the
- * middle of a move (slot migration), whose slots are frozen (owned but not served) during the
- * handover. Create a new instance after the engine's content has changed.
+ * middle of a move. Create a new instance after the engine's content has changed.
  */
 public final class KvCopy {
   private static final byte[] EMPTY = new byte[0];
@@ -39,10 +38,7 @@ public final class KvCopy {
     this.state = new KvState(engine, 0);
   }
 
-  /**
-   * Returns whether an internal command gives up the ownership of frozen slots, after which their
-   * records are deleted.
-   */
+  /** Returns whether an internal command gives up frozen slots, whose records are then deleted. */
   public static boolean isRelease(byte[] command) {
     MoveCommand step = MoveExecutor.parse(command);
     return step != null && step.hasRelease();
@@ -92,19 +88,13 @@ public final class KvCopy {
         && !state.deferredExpiry().hasEntriesToReinsert();
   }
 
-  /**
-   * Returns the slot's revision, which increases with every write to the slot, even across moves
-   * between groups.
-   */
+  /** Returns the slot's revision, which increases with every write to it, even across moves. */
   public long revisionOf(int slot) {
     byte[] record = engine.get(KeyCodec.slotRevisionKey(slot));
     return record == null ? 0 : RecordFormat.slotRevision(record);
   }
 
-  /**
-   * Returns the maximum of the applied index, the slot table's epoch (version) and the revisions of
-   * the complete slots.
-   */
+  /** Returns the maximum of the applied index, the epoch and the complete slots' revisions. */
   public long highestCounter() {
     return LongStream.concat(
             LongStream.of(state.applied().index(), epoch()),
@@ -126,10 +116,7 @@ public final class KvCopy {
     return state.clockMillis();
   }
 
-  /**
-   * Returns the number of keys, including those in unserved slots and expired keys that are still
-   * stored.
-   */
+  /** Returns the number of stored keys, including expired ones and those in unserved slots. */
   public long keys() {
     return state.keys();
   }
@@ -144,9 +131,7 @@ public final class KvCopy {
     return state.locks().lockedKeys();
   }
 
-  /**
-   * Returns the number of stored transaction commit decisions, including those in unserved slots.
-   */
+  /** Returns the number of stored commit decisions, including those in unserved slots. */
   public int decisions() {
     return state.locks().decisions().size();
   }
@@ -176,10 +161,7 @@ public final class KvCopy {
     return largest[0];
   }
 
-  /**
-   * Visits a slot's keys in a range until the visitor returns false, including expired keys that
-   * are still stored.
-   */
+  /** Visits a slot's stored keys in a range, even expired ones, until the visitor returns false. */
   public void scanKeys(int slot, KeyInterval range, BiPredicate<ByteString, DataRecord> visitor) {
     ByteString end = range.end();
     byte[] stored = engine.get(KeyCodec.tombstone(slot));
@@ -193,10 +175,7 @@ public final class KvCopy {
         });
   }
 
-  /**
-   * Returns one part (a sub-record, such as a B+tree page) of a collection, or empty bytes if there
-   * is no such part.
-   */
+  /** Returns one part of a collection, or empty bytes if there is no such part. */
   public ByteString part(int slot, DataRecord root, long number) {
     byte[] stored =
         root.parts() == null ? null : engine.get(KeyCodec.part(slot, root.parts(), number));
@@ -206,8 +185,7 @@ public final class KvCopy {
   /** Returns the number of stored keys that expire at or before the given time. */
   public long countExpiredBy(long millis) {
     long[] count = {0};
-    // An entry of the expiry index is a fixed-length prefix with the time, and then the record's
-    // key.
+    // An expiry index entry is a fixed-length prefix with the time, and then the record's key.
     int recordAt = RecordKeys.expiry(0, EMPTY).length;
     engine.scan(
         RecordKeys.expiry(0, EMPTY),
@@ -269,10 +247,7 @@ public final class KvCopy {
     return state.owns(slot);
   }
 
-  /**
-   * Visits the records of the slots in {@code [fromSlot, toSlot)}. A record's key begins with its
-   * slot.
-   */
+  /** Visits the records of the slots in {@code [fromSlot, toSlot)}. */
   void scan(int fromSlot, int toSlot, KvEngine.Visitor visitor) {
     engine.scan(
         RecordKeys.allocateWithPrefix(fromSlot, 0),

@@ -8,10 +8,9 @@ import java.util.function.IntSupplier;
  * The initial slots and settings of a group's state machine. The leader proposes them until the
  * group has a slot assignment; only the assignment in the Raft log is authoritative.
  *
- * @param initialEpoch the epoch (version) of the initial slot table, or 0 to propose no assignment
+ * @param initialEpoch the epoch of the initial slot table, or 0 to propose no assignment
  * @param initialSlots the initial slot ranges, which must not overlap
- * @param featureLevel supplies the feature level (the cluster-wide version that enables new
- *     formats), as far as this node knows it
+ * @param featureLevel supplies the feature level, as far as this node knows it
  */
 public record KvOptions(
     long initialEpoch,
@@ -33,10 +32,7 @@ public record KvOptions(
     this(initialEpoch, initialSlots, KvSettings.DEFAULT);
   }
 
-  /**
-   * Returns the options for a group that joins a running cluster and receives its slots by
-   * migration.
-   */
+  /** Returns the options for a group that joins a running cluster and gets its slots by moves. */
   public static KvOptions withoutSlots(KvSettings settings) {
     return new KvOptions(1, List.of(), settings);
   }

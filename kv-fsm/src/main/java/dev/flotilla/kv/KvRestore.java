@@ -28,18 +28,15 @@ import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 
 /**
- * Builds the initial state of a restored group from the slots of the backed-up groups. A {@link
- * KvCopy} reads the stored state of one such old group. Keys keep their revisions, client sessions
- * are preserved, and no move (slot migration) is in progress afterwards. The locks and commit
- * decisions of two-phase commits remain until {@link #endTransactions} is called.
+ * Builds the initial state of a restored group from the slots of the backed-up groups. Keys keep
+ * their revisions, client sessions are preserved, and no move is in progress afterwards. The locks
+ * and commit decisions of two-phase commits remain until {@link #endTransactions} is called.
  *
  * @param origin the log position of the new state. Its index also becomes the value of every slot's
  *     revision counter, so it must exceed every revision that the slots ever had
- * @param epoch the version of the slot assignment
  * @param slots the slots that the new group owns
  * @param ttlShiftMillis the time added to the expiry of every key that had not expired
- * @param lastMoveId the highest move id whose steps the group rejects as outdated, or 0 if there is
- *     none
+ * @param lastMoveId the highest move id whose steps the group rejects as outdated, or 0 for none
  */
 public record KvRestore(
     AppliedPosition origin,
@@ -50,10 +47,7 @@ public record KvRestore(
     long lastMoveId) {
   private static final byte[] EMPTY = new byte[0];
 
-  /**
-   * The numbers of locked keys whose transactions had committed ({@code applied}) and had not
-   * ({@code dropped}).
-   */
+  /** The numbers of locked keys whose transactions had committed, and had not. */
   public record ResolvedLocks(int applied, int dropped) {}
 
   /**
@@ -88,8 +82,7 @@ public record KvRestore(
           continue;
         }
         KvCopy old = found.get();
-        // The group's replicated clock, by which keys expire, must not be behind the old group's,
-        // or a key that was read as expired would reappear.
+        // The clock must not be behind the old group's, or a key read as expired would reappear.
         state.advanceClock(old.clockMillis());
         long bytesBefore = state.keyAndValueBytes();
         old.scan(
@@ -107,11 +100,10 @@ public record KvRestore(
   }
 
   /**
-   * Applies the locked writes of the transactions that had committed at the backup's consistent cut
-   * (one log position per group), drops all other locks and all decisions, and fences off
-   * transaction attempts that began earlier. Call this method after {@link #build} or {@link
-   * #reuse}, and only if the cluster's feature level (the cluster-wide format version) is at least
-   * that of release 0.4, which introduced two-phase commits.
+   * Applies the locked writes of the transactions that had committed at the backup's cut, drops all
+   * other locks and all decisions, and fences off attempts that began earlier. Call this method
+   * after {@link #build} or {@link #reuse}, and only from the feature level of release 0.4 on,
+   * which introduced two-phase commits.
    */
   public ResolvedLocks endTransactions(KvEngine engine, CutDecisions cut) {
     KvState state = new KvState(engine, 0);
@@ -136,9 +128,8 @@ public record KvRestore(
     }
     new TreeMap<>(state.locks().decisions())
         .forEach((key, decision) -> records.replace(key, decision, null));
-    // Each slot has a fence record, which rejects the commits of transaction attempts whose ballot
-    // (timestamp) is at most that of the newest aborted attempt. Keep that ballot, and also reject
-    // commits whose locks predate the restore.
+    // Keep the ballot of each slot's fence, and also reject commits whose locks predate the
+    // restore.
     state
         .slotTable()
         .forEachOwned(slot ->
@@ -162,9 +153,7 @@ public record KvRestore(
     }
   }
 
-  /**
-   * Applies or drops the write intents (stored per-key locks) of a large transaction in one slot.
-   */
+  /** Applies or drops the write intents of a large transaction in one slot. */
   private void resolveIntents(
       KvState state, RecordStore records, LockTable.Locks header, boolean commits) {
     Resolve resolve =
@@ -190,15 +179,13 @@ public record KvRestore(
 
   /**
    * Updates the counters and the state digest for a record that is written directly to the engine.
-   * The record's index entries, and the summary (metadata copy) of a large record, are passed to
-   * {@code index}.
+   * The record's index entries, and a large record's summary, are passed to {@code index}.
    */
   static void updateCountersAndIndexes(
       byte[] key, RecordValue value, KvState state, BiConsumer<byte[], byte[]> index) {
     RecordKind kind = RecordKind.of(key);
     state.adjustCounts(kind.countedKeys(), kind.countedBytes(key, value));
     if (value instanceof DataRecord record) {
-      // Count the new key in the statistics of its numbered Redis database, if it belongs to one.
       state.databaseCounters().beforeReplace(key, null, record);
     }
     if (kind.hidesKeys()) {

@@ -6,10 +6,9 @@ import dev.flotilla.proto.operation.ValueLimits;
 
 /**
  * The settings that affect a command's result. The settings are replicated with the slot
- * assignment, because replicas with different limits would diverge. A session stores a client's
- * recent responses, so that retries are deduplicated.
+ * assignment, because replicas with different limits would diverge.
  *
- * @param sessionWindow the number of responses kept per slot and client
+ * @param sessionWindow the number of responses that a retry session keeps per slot and client
  * @param sessionTtlMillis how long responses are kept after a client's last command in a slot
  * @param sessionRetiredMillis how long after that a late retry is still recognized and rejected
  */
@@ -27,9 +26,7 @@ public record KvSettings(
   private static final int MAX_WINDOW = 64 << 10;
   private static final long MAX_MILLIS = 3_660L * 24 * 3_600 * 1_000;
 
-  /**
-   * The defaults. The legacy value limit, 1 MiB, is that of clusters created before release 0.5.
-   */
+  /** The defaults. The legacy value limit, 1 MiB, is that of clusters from before release 0.5. */
   public static final KvSettings DEFAULT =
       new KvSettings(
           /* maxKeyBytes= */ 4 << 10,
@@ -47,9 +44,8 @@ public record KvSettings(
   }
 
   /**
-   * Converts the protobuf message, using the default for each field that is 0.
-   *
-   * @throws IllegalArgumentException if a value is out of range
+   * Converts the message, using the default for each field that is 0. Throws {@code
+   * IllegalArgumentException} if a value is out of range.
    */
   public static KvSettings of(Settings settings) {
     return new KvSettings(

@@ -28,25 +28,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one replica of a key-value group: the slots that it owns, their records, and the
- * indexes and in-memory tables around them. These include the invalidation log, which lists changed
- * keys for the balancers' caches, and the state of moves (slot migrations). The counts and the
- * digest, a hash of all records, are maintained incrementally and verified by {@link StateAudit}.
+ * indexes and in-memory tables around them. The counts and the digest, a hash of all records, are
+ * maintained incrementally and verified by {@link StateAudit}.
  */
 final class KvState extends MovableState implements QuotaGroup {
   private static final long NOT_LOADED = -1;
 
   private final long[] slotRevisions = new long[Slots.COUNT];
 
-  /**
-   * The buffer of recent changes that watches read. Large values are kept outside it, in the
-   * process-wide {@link LargeValues} cache.
-   */
   private final ChangeHistory watchHistory;
 
-  /**
-   * A Bloom filter that saves the storage lookup for a client's new deduplication session. Its
-   * {@code add} returns true if the session is certainly new.
-   */
   private final SessionFilter sessionFilter;
 
   private final LockTable locks = new LockTable(this, this::owns);
@@ -133,10 +124,7 @@ final class KvState extends MovableState implements QuotaGroup {
     return sessionFilter.add(key) ? null : get(key);
   }
 
-  /**
-   * Returns the counter from which the slot's writes take their revisions, or 0 if the slot has
-   * never been written.
-   */
+  /** Returns the counter from which the slot's writes take their revisions, initially 0. */
   @Override
   public long revision(int slot) {
     if (slotRevisions[slot] == NOT_LOADED) {
@@ -165,10 +153,6 @@ final class KvState extends MovableState implements QuotaGroup {
     return locks;
   }
 
-  /**
-   * Returns the index that holds the metadata of large records, so that their values need not be
-   * read.
-   */
   RecordSummaries summaries() {
     return summaries;
   }
@@ -178,33 +162,24 @@ final class KvState extends MovableState implements QuotaGroup {
     return fieldExpiryIndex;
   }
 
-  /**
-   * Returns the key counts of the Redis databases, which are stored at the end of the header (the
-   * metadata record that every commit rewrites).
-   */
+  /** Returns the key counts of the Redis databases, which are stored at the end of the header. */
   DatabaseCounters databaseCounters() {
     return databaseCounters;
   }
 
-  /** Returns the advisory key reservations that keep optimistic transactions from starving. */
   ReservationTable reservations() {
     return reservations;
   }
 
-  /**
-   * Returns the storage quotas' accounting, which sees this group's slots as a {@link QuotaGroup}.
-   */
   QuotaLedger quotas() {
     return quotas;
   }
 
   /**
-   * Creates the store through which records are read and changed. The store updates the counters
-   * and indexes on each change, and reports expired keys to watches. Call this method once, and
-   * keep the store.
+   * Creates the store through which records are read and changed, which updates the counters and
+   * indexes, and reports expired keys to watches. Call this method once, and keep the store.
    */
   RecordStore openRecords(ExpiryIndex expiry) {
-    // The databases' counters also track the keys that have expired but are still stored ("due").
     expiry.setListener(databaseCounters.dueKeyCounter());
     SessionTable table = new SessionTable(this, expiry, () -> slotTable.settings());
     return new RecordStore(
@@ -223,18 +198,10 @@ final class KvState extends MovableState implements QuotaGroup {
         invalidationLog);
   }
 
-  /**
-   * Returns the throttle that slows the applying of large transactions, so that watchers can keep
-   * up.
-   */
   ResolveThrottle resolveThrottle() {
     return resolveThrottle;
   }
 
-  /**
-   * Returns the key ranges whose watchers have recently been sent delete events. Mass deletions in
-   * these ranges are throttled, so that the watchers can keep up.
-   */
   RecentWatches watches() {
     return watches;
   }
@@ -253,8 +220,7 @@ final class KvState extends MovableState implements QuotaGroup {
 
   /**
    * Clears the invalidation log, and stops recording until a balancer next reads it. The log would
-   * be incomplete, because another group may change the keys of a slot while this group does not
-   * serve it.
+   * be incomplete, because another group may change the keys of a slot that is not served here.
    */
   @Override
   protected void servedSlotsChanged() {
@@ -277,10 +243,7 @@ final class KvState extends MovableState implements QuotaGroup {
     stagedWrites().put(KeyCodec.SLOT_TABLE, slotTableRecord);
   }
 
-  /**
-   * Returns whether clients may read and write the slot: the group owns it, and it is not in
-   * handover (the phase of a move in which neither group serves it).
-   */
+  /** Returns whether the group owns the slot, and the slot is not in handover. */
   @Override
   public boolean serves(int slot) {
     return slotTable.owns(slot) && !slotMigrations().isInHandover(slot);
@@ -293,7 +256,6 @@ final class KvState extends MovableState implements QuotaGroup {
         : Status.STATUS_WRONG_SHARD;
   }
 
-  /** Returns the version of the group's slot assignment. */
   @Override
   public long slotTableEpoch() {
     return slotTable.epoch();
@@ -311,7 +273,6 @@ final class KvState extends MovableState implements QuotaGroup {
 
   @Override
   protected void acquireSlots(BitSet slots, MovedIn arrival) {
-    // The arrival is the event that notifies watchers that these slots have migrated here.
     assign(slotTable.with(slots, arrival.getEpoch()));
     watchHistory.recordSlotArrival(arrival);
   }
@@ -351,9 +312,7 @@ final class KvState extends MovableState implements QuotaGroup {
     return requests + slotSampler.cachedReads();
   }
 
-  /**
-   * Encodes the state that belongs to no key, for the hash by which replicas compare their states.
-   */
+  /** Encodes the state that belongs to no key, for the state hash. */
   @Override
   protected byte[] groupMetadataRecord() {
     // Empty sections are omitted, so that a group that has never had a move or a quota has the same

@@ -38,11 +38,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The key-value state machine of one Raft group. Commands, queries and their results are the
  * serialized {@code Command}, {@code CommandResult}, {@code Query} and {@code QueryResult} messages
- * of kv.proto. Nodes may also send the messages of quota.proto and of move.proto, which migrates
- * slots between groups.
- *
- * <p>The state machine also answers roll calls. A roll call is a balancer's ReadIndex-style quorum
- * check, which confirms the leader and returns the keys that the balancer's cache must invalidate.
+ * of kv.proto. Nodes may also send the messages of quota.proto and of move.proto. The state machine
+ * also answers the balancers' roll calls.
  */
 public final class KvStateMachine extends EngineStateMachine<KvState> {
   /**
@@ -52,10 +49,9 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   public static final int SCANNED_PREFIX = KeyCodec.ORDERED_INDEX;
 
   /**
-   * The command that advances the replicated clock (the latest timestamp in the applied log), so
-   * that keys expire without writes. The node polls {@link #wake} for the next command to propose,
-   * and compares the arrays by reference, so a new array for each poll would look like a different
-   * command.
+   * The command that advances the replicated clock, so that keys expire without writes. The node
+   * polls {@link #wake} for the next command to propose, and compares the arrays by reference, so a
+   * new array for each poll would look like a different command.
    */
   private static final byte[] TICK = encode(Tick.newBuilder());
 
@@ -67,10 +63,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   /** How long before its first record expires a group advances its {@link SweepMode}. */
   private static final long ENABLE_AHEAD_MILLIS = 1_000;
 
-  /**
-   * The result of a write to a key that an older optimistic transaction has reserved ("claimed" on
-   * the wire) to avoid starvation.
-   */
+  /** The result of a write to a key that an older optimistic transaction has reserved. */
   private static final byte[] KEY_RESERVED =
       CommandResult.newBuilder().setStatus(Status.STATUS_CLAIMED).build().toByteArray();
 
@@ -85,9 +78,6 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private final MoveQueries moveQueries;
   private final InvalidationLogQueries rollCalls;
 
-  /**
-   * Executes the commands and queries of storage quotas (limits on the bytes under a key prefix).
-   */
   private final QuotaSteps quotas;
 
   private final SlotSampler sampler;
@@ -103,20 +93,14 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     this(engine, options, KvMemory.MAX_HISTORY_BYTES);
   }
 
-  /**
-   * Loads the state from the engine.
-   *
-   * @param historyBytes the memory for the change history that watches read, capped at 8 MiB
-   */
+  /** {@code historyBytes} is the memory for the {@link ChangeHistory}, capped at 8 MiB. */
   public KvStateMachine(KvEngine engine, KvOptions options, int historyBytes) {
     this(engine, options, historyBytes, InvalidationLog.MAX_CHANGES);
   }
 
   /**
-   * Loads the state from the engine.
-   *
-   * @param maxInvalidations the capacity of the invalidation log, the list of changed keys that
-   *     roll calls read. A balancer's cache that falls further behind is cleared
+   * {@code maxInvalidations} is the capacity of the {@link InvalidationLog}. A balancer's cache
+   * that falls further behind is cleared.
    */
   public KvStateMachine(
       KvEngine engine, KvOptions options, int historyBytes, int maxInvalidations) {
@@ -190,8 +174,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     } else {
       state().reservations().clear(); // they were those of an earlier leader
     }
-    // Records whose expiry sweep() has deferred return to the expiry index once their slots have
-    // stopped migrating.
+    // Deferred records return to the expiry index once their slots have stopped migrating.
     state().deferredExpiry().reinsert(expiry());
     records.parts().beginSweep(sweepMode(), entry.fromClients());
   }
@@ -218,9 +201,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   /**
-   * Returns whether an oversized request is acceptable. Only the commands of a transaction's commit
-   * protocol (its steps) and its snapshot reads may exceed the size of one key and its value. A
-   * "large step" belongs to a transaction that is too large to commit in one step.
+   * Returns whether an oversized request is acceptable. Only a transaction's steps and its snapshot
+   * reads may exceed the size of one key and its value.
    */
   @Override
   public boolean acceptsLarge(byte[] request, boolean isCommand) {
@@ -281,11 +263,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     state().reservations().clear();
   }
 
-  /**
-   * Answers an internal query, which comes from a node rather than a client.
-   *
-   * @param groupMillis the group's wall-clock time at the query
-   */
+  /** Answers a query from a node rather than a client, at the group's time {@code groupMillis}. */
   @Override
   public byte[] queryOwn(byte[] query, long groupMillis) {
     checkUsable();
@@ -302,10 +280,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return rollCalls.serve(request);
   }
 
-  /**
-   * Answers a roll call from any thread, or returns empty if that is slow or {@code minIndex} is
-   * not applied yet.
-   */
+  /** Answers from any thread, or returns empty if that is slow or the index is not yet applied. */
   @Override
   public Optional<byte[]> tryRollCall(byte[] request, long minIndex) {
     return rollCalls.tryServe(request, minIndex);
@@ -313,10 +288,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   protected void onStateChanged() {
-    // Make the keys that have just changed visible to roll calls.
     state().invalidationLog().publish(applied().index());
-    // If the key counts of Redis's numbered databases are missing, continue the scan that rebuilds
-    // them.
     state().databaseCounters().afterCommit();
     stats = state().stats();
   }
@@ -333,9 +305,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return StateAudit.of(engine(), state());
   }
 
-  /**
-   * Returns a description of each Redis database's key counter that differs from a full scan. Slow.
-   */
+  /** Describes each Redis database's key counter that differs from a full scan. Slow. */
   public List<String> auditDatabaseCounts() {
     checkUsable();
     return state().databaseCounters().audit();
@@ -347,10 +317,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return QuotaAudit.findMismatches(engine(), state().quotas(), state());
   }
 
-  /**
-   * Returns the next internal command that the leader should propose, and when. The slot table's
-   * epoch (version) is 0 until the first assignment.
-   */
+  /** Returns the next internal command that the leader should propose, and when. */
   @Override
   public Optional<Wake> wake() {
     checkUsable();
@@ -360,7 +327,6 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     if (state().deferredExpiry().hasEntriesToReinsert()) {
       return Optional.of(new Wake(0, tick(applied().index())));
     }
-    // The usage of a new storage quota is counted by scanning its keys, one step per command.
     byte[] quotaScanStep = quotas.nextScanStep();
     if (quotaScanStep != null) {
       return Optional.of(new Wake(0, quotaScanStep));
@@ -374,7 +340,6 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   private Optional<Wake> wakeForSweep() {
-    // The tick for the earliest expiry, if any.
     Optional<Wake> sweep = wakeForExpiry(KvStateMachine::tick);
     int level = options.featureLevel().getAsInt();
     boolean mayPace = level >= Levels.V0_7 && sweepMode().isBefore(SweepMode.PACED);
@@ -405,10 +370,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return afterIndex == 0 ? TICK : encode(Tick.newBuilder().setAfterIndex(afterIndex));
   }
 
-  /**
-   * Returns why the group cannot serve clients, if it cannot. A group is in service once it has a
-   * slot assignment, even an empty one.
-   */
+  /** A group is in service once it has a slot assignment, even an empty one. */
   @Override
   public Optional<String> outOfService() {
     return stats.epoch() > 0 ? Optional.empty() : Optional.of("owns no slots");

@@ -10,9 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A process-wide FIFO cache for the large values of recent writes. A single large value would evict
- * everything else from a group's {@link ChangeHistory} (the buffer that watches read), or not fit
- * at all. All histories therefore keep such values here, within a memory budget that does not grow
- * with the number of groups. Thread-safe.
+ * everything else from a group's {@link ChangeHistory}, or not fit at all. All histories therefore
+ * keep such values here, in a budget that does not grow with the number of groups. Thread-safe.
  */
 public final class LargeValues {
   /** The minimum budget, which retains a value while two more of the maximum size are written. */

@@ -20,9 +20,7 @@ import java.util.Set;
  * keys are rarely close together, and a scan between them could pass many tombstones.
  */
 final class NewKeys {
-  /**
-   * The smallest batch for which a scan is worthwhile, since a scan costs as much as many lookups.
-   */
+  /** The smallest batch for which a scan, which costs as much as many lookups, is worthwhile. */
   static final int MIN_PUTS = 64;
 
   /** The scan is abandoned once it has found one stored key per this many puts. */
@@ -30,10 +28,7 @@ final class NewKeys {
 
   private NewKeys() {}
 
-  /**
-   * Returns a mutable set with some or all of the keys that the batch puts and that have no record
-   * yet.
-   */
+  /** Returns a mutable set with some or all of the batch's put keys that have no record yet. */
   static Set<ByteString> of(Batch batch, KvState state) {
     List<ByteString> ascending = new ArrayList<>();
     for (Command command : batch.getCommandsList()) {

@@ -10,18 +10,11 @@ import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.proto.operation.ValueLimits;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Validates an operation on a single key. Each validation method returns an error message, or null
- * if the operation is valid.
- */
+/** Validates an operation on a single key. Each method returns an error message, or null. */
 final class OperationChecks {
   private OperationChecks() {}
 
-  /**
-   * Runs the checks that do not depend on a group's settings.
-   *
-   * @param write the write operation, or null if the command only reads
-   */
+  /** Runs the checks that do not depend on settings. {@code write} is null for a read. */
   static @Nullable String validateFields(
       @Nullable KeyOperation write, Command command, ByteString key) {
     if (write != null) {
@@ -41,7 +34,6 @@ final class OperationChecks {
         return "a key has either a time to live or a time of expiry";
       }
     }
-    // A note is an opaque payload that a write passes on to watchers.
     if (command.getNote().size() > (write == null ? 0 : TxnLimits.MAX_NOTE_BYTES)) {
       return "the note is too long, or not of a write";
     }
@@ -62,11 +54,7 @@ final class OperationChecks {
         : null;
   }
 
-  /**
-   * Returns whether the condition is {@code absent = false} or {@code present = false}, which
-   * protobuf allows but which has no meaning. The other conditions compare a number: the revision
-   * of the key's last write, or that of the last change to its value or expiry.
-   */
+  /** Protobuf allows {@code absent = false} and {@code present = false}, which mean nothing. */
   private static boolean isSetToFalse(Condition condition) {
     return switch (condition.getTestCase()) {
       case ABSENT -> !condition.getAbsent();

@@ -12,10 +12,9 @@ import java.util.List;
 import java.util.function.IntConsumer;
 
 /**
- * The immutable slot table of a group: the slots that it owns at one epoch (version of the slot
- * assignment), and its replicated settings. During a move (slot migration), the source group owns a
- * slot until it releases the slot, even after it has stopped serving it. {@link MoveStates} tracks
- * the state of moves.
+ * The immutable slot table of a group: the slots that it owns at one epoch, and its replicated
+ * settings. During a move, the source group owns a slot until it releases the slot, even after it
+ * has stopped serving it. {@link MoveStates} tracks the state of moves.
  */
 final class OwnedSlots {
   /** The table of a group that has not received its first assignment. */
@@ -41,11 +40,7 @@ final class OwnedSlots {
     this.owned = owned;
   }
 
-  /**
-   * Creates a table that owns the given ranges.
-   *
-   * @throws IllegalArgumentException if ranges overlap
-   */
+  /** Creates a table, or throws {@code IllegalArgumentException} if the ranges overlap. */
   static OwnedSlots of(long epoch, KvSettings settings, List<SlotRange> ranges) {
     BitSet owned = new BitSet(Slots.COUNT);
     for (SlotRange range : ranges) {
@@ -62,11 +57,6 @@ final class OwnedSlots {
     return epoch;
   }
 
-  /**
-   * Returns the size limits, and the limits of the client sessions that deduplicate retries. A
-   * session's window is the number of responses that it keeps. An expired session is "retired" for
-   * a while, during which late retries are rejected.
-   */
   KvSettings settings() {
     return settings;
   }
@@ -89,9 +79,8 @@ final class OwnedSlots {
   }
 
   /**
-   * Returns the table with the slots of an incoming move added. Each move creates a new epoch. The
-   * higher epoch is kept, because a concurrent move out of this group may already have set a newer
-   * one.
+   * Returns the table with the slots of an incoming move added. The higher epoch is kept, because a
+   * concurrent move out of this group may already have set a newer one.
    */
   OwnedSlots with(BitSet slots, long moveEpoch) {
     BitSet more = (BitSet) owned.clone();

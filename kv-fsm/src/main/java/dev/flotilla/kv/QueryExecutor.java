@@ -28,13 +28,11 @@ import java.util.function.Supplier;
 /**
  * Executes the read-only queries of a key-value group. The executor checks slot ownership, because
  * a slot may have migrated to another group since the client sent the read. An expired key is
- * treated as absent even if no log entry has removed it yet, because the group's clock (the time
- * against which keys expire) also advances without writes.
+ * treated as absent even if no log entry has removed it yet, because the group's clock also
+ * advances without writes.
  *
- * <p>Results carry the epoch (the version of the group's slot assignment) and the flag {@code
- * frozen} (some slots are between two groups in a migration, and served by neither). A client sets
- * {@code followsMoves} if it checks both, and {@code knowsTypes} if it can handle Redis
- * collections.
+ * <p>Results carry the epoch and the flag {@code frozen} (some slots are in handover). A client
+ * sets {@code followsMoves} if it checks both, and {@code knowsTypes} if it can handle collections.
  */
 final class QueryExecutor {
   private static final String OUTDATED_CLIENT_MESSAGE =
@@ -45,13 +43,8 @@ final class QueryExecutor {
   private final RecordStore records;
   private final TxnQueries transactions;
 
-  /** Executes the requests about storage quotas on key prefixes. */
   private final QuotaSteps quotas;
 
-  /**
-   * Answers the queries behind Redis's DBSIZE and INFO, from stored counts of the keys in each
-   * numbered Redis database.
-   */
   private final CountQueries counts;
 
   QueryExecutor(
@@ -69,11 +62,8 @@ final class QueryExecutor {
   }
 
   /**
-   * Executes a serialized query and returns its result.
-   *
-   * @param fromNode whether the query comes from a node rather than a client
-   * @param groupMillis the group's current time, which is ignored if it is behind the clock of the
-   *     applied state
+   * Executes a serialized query. {@code groupMillis} is the group's current time, which is ignored
+   * if it is behind the clock of the applied state.
    */
   MessageLite execute(byte[] bytes, boolean fromNode, long groupMillis) {
     long nowMillis = Math.max(state.clockMillis(), groupMillis);
@@ -89,8 +79,6 @@ final class QueryExecutor {
       case EVENTS ->
           queryHistory(
               query.getEvents().getFollowsMoves(), () -> events(query.getEvents(), nowMillis));
-      // The oldest and newest revision that watches can read, and whether a compaction of the
-      // storage engine is still reclaiming space.
       case STATE ->
           queryHistory(
               query.getState().getFollowsMoves(),
@@ -100,19 +88,15 @@ final class QueryExecutor {
                       .resultWithBounds()
                       .setState(
                           StoreState.newBuilder().setReclaiming(engine.usage().reclaiming())));
-      // A transaction's read of several keys at one instant.
       case SNAPSHOT ->
           transactions.snapshot(
               query.getSnapshot(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
-      // The locks and commit decisions of unfinished transactions.
       case UNFINISHED ->
           transactions.listUnfinished(
               query.getUnfinished(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
-      // One page of a scan that sums the stored bytes by key prefix, and finds the largest keys.
       case SIZES -> new KeySizes(engine, state, query.getSizes(), nowMillis).run();
       case COUNT ->
           counts.answer(query.getCount(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
-      // The Redis hashes that have expired fields to remove.
       case DUE_KEYS -> dueKeys(query.getDueKeys(), nowMillis);
       // Storage quota queries have a separate message type, so the bytes are parsed again.
       case OP_NOT_SET -> {
@@ -157,8 +141,6 @@ final class QueryExecutor {
 
   private dev.flotilla.proto.mvcc.v1.QueryResult.Builder events(ReadEvents query, long nowMillis) {
     var result = state.watchHistory().read(query);
-    // Remember the key ranges whose watchers receive deletes. A bulk deletion such as FLUSHDB slows
-    // down in those ranges, so that the watchers keep up.
     state.watches().recordDeliveredEvents(query, result.getEvents(), nowMillis);
     return result;
   }
@@ -198,7 +180,6 @@ final class QueryExecutor {
     if (record == null || !record.isLive(nowMillis)) {
       return result.setStatus(Status.STATUS_NOT_FOUND).build();
     }
-    // Updates the key's access time, for storage quotas that evict keys.
     state.quotas().recordRead(key, record);
     if (record.isCollection() && !query.getKnowsTypes()) {
       result
@@ -213,7 +194,6 @@ final class QueryExecutor {
     return result
         .setType(record.type())
         .setRevision(record.revision())
-        // Unlike the revision, the change revision also covers expiry changes.
         .setChangeRevision(record.changeRevision())
         .setExpiresAtMillis(record.expiresAtMillis())
         .build();

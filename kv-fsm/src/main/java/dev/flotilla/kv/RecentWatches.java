@@ -17,10 +17,7 @@ import java.util.SequencedMap;
 final class RecentWatches {
   private static final int MAX_WATCHES = 64;
 
-  /**
-   * How long a watch is remembered. The time is long because a watcher that is still working
-   * through earlier events requests no new ones.
-   */
+  /** A watch is remembered for long, because a busy watcher requests no new events. */
   private static final long RETENTION_MILLIS = 30_000;
 
   private record Watch(KeyInterval keys, int watchMessagesPerDelete) {}
@@ -54,10 +51,7 @@ final class RecentWatches {
     return event.getType() == Event.EventType.DELETE;
   }
 
-  /**
-   * Returns the maximum number of messages that one watcher receives per delete in the range, or 0
-   * if the range has no watchers.
-   */
+  /** Returns the most messages that one watcher receives per delete in the range, or 0. */
   int watchMessagesPerDelete(KeyInterval range, long nowMillis) {
     lastDeleteMillis.values().removeIf(millis -> nowMillis - millis > RETENTION_MILLIS);
     return lastDeleteMillis.keySet().stream()

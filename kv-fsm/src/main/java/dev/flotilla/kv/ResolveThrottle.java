@@ -7,21 +7,15 @@ import dev.flotilla.slot.Slots;
 
 /**
  * A token bucket that throttles the Resolve steps of large transactions, so that a mass deletion
- * does not produce events faster than the keys' watchers can receive them. Each Resolve applies a
- * portion of a transaction that is too large for one log entry.
- *
- * <p>The throttle runs on the leader, because Resolves come from both the transaction's coordinator
- * and the resolver (the background task that finishes abandoned transactions). No log entry's
- * result depends on the throttle. Thread-safe.
+ * does not produce events faster than the keys' watchers can receive them. It runs on the leader,
+ * because Resolves come from both the transaction's coordinator and the lock resolver. No log
+ * entry's result depends on the throttle. Thread-safe.
  */
 final class ResolveThrottle {
   /** The message rate that all groups share. */
   private static final int MESSAGES_PER_SECOND = 10_000;
 
-  /**
-   * The burst size, expressed as time at the full rate. A burst fits into a subscriber's buffer, so
-   * most transactions never wait.
-   */
+  /** The burst, as time at the full rate. It fits into a subscriber's buffer, so few must wait. */
   private static final long BURST_MILLIS = 10_000;
 
   private static final long COORDINATOR_ACTIVE_MILLIS = 1_000;
@@ -32,12 +26,7 @@ final class ResolveThrottle {
   private long coordinatorUntilMillis;
   private volatile boolean isActive;
 
-  /**
-   * Charges the watch messages that a Resolve has caused.
-   *
-   * @param ownedSlots the number of slots that the group owns, which determines its share of the
-   *     rate
-   */
+  /** Charges a Resolve's watch messages. The group's slots determine its share of the rate. */
   synchronized void add(long messages, int ownedSlots, long nowMillis) {
     long millis = 1_000 * messages * Slots.COUNT / Math.max(1, ownedSlots) / MESSAGES_PER_SECOND;
     // A group with few slots has a low rate. Cap the charge, or the next Resolve could be delayed
@@ -65,8 +54,7 @@ final class ResolveThrottle {
     Resolve resolve = command.getResolve();
     // A coordinator always sets maxRecords, and the resolver never does.
     boolean fromResolver = resolve.getMaxRecords() == 0;
-    // Only large transactions are delayed. They are recognized by a reserved ballot (priority
-    // number).
+    // Only large transactions, which have a reserved ballot, are delayed.
     return resolve.getAttempt().getBallot() == TxnLimits.LARGE_BALLOT
         && (fromResolver ? isActive : exceedsBurst);
   }

@@ -9,21 +9,16 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A per-slot Bloom filter of client sessions (the records that deduplicate retries), with one bit
- * per client. Sessions are stored per slot, so most writes of a new client create a session. The
- * filter saves the storage lookup for those writes.
- *
- * <p>The filter exists only in memory and affects no result. With very many clients all bits are
- * set, and every lookup goes to the storage engine.
+ * A per-slot Bloom filter of retry sessions, with one bit per client. Sessions are stored per slot,
+ * so most writes of a new client create a session. The filter saves the storage lookup for those
+ * writes. It exists only in memory and affects no result. With very many clients all bits are set,
+ * and every lookup goes to the storage engine.
  */
 final class SessionFilter {
   static final int MAX_BITS = 512;
   static final int BYTES_PER_BIT = Slots.COUNT / Byte.SIZE;
 
-  /**
-   * The number of clients after which a slot's stored sessions are loaded. That scan costs about as
-   * much as this many lookups.
-   */
+  /** A slot's sessions are loaded after this many clients, whose lookups cost about as much. */
   private static final int CLIENTS_BEFORE_SCAN = 3;
 
   private final ReplicatedState state;
@@ -48,9 +43,7 @@ final class SessionFilter {
     this.state = state;
   }
 
-  /**
-   * Clears the filter. Must be called after loading the state, which may contain unknown sessions.
-   */
+  /** Clears the filter. Call after loading the state, which may contain unknown sessions. */
   void reset() {
     Arrays.fill(slotsByBit, null);
     Arrays.fill(clients, (byte) 0);
@@ -59,10 +52,7 @@ final class SessionFilter {
     complete.set(0, Slots.COUNT, isEmpty);
   }
 
-  /**
-   * Invalidates a slot's filter. Must be called when the slot receives sessions that did not pass
-   * through {@link #add}.
-   */
+  /** Invalidates a slot's filter. Call when the slot gets sessions that bypass {@link #add}. */
   void reset(int slot) {
     scanned.clear(slot);
     complete.clear(slot);
@@ -78,10 +68,7 @@ final class SessionFilter {
     return set(slot, key) && complete.get(slot);
   }
 
-  /**
-   * Adds the slot's stored sessions. Returns false if there are too many for the filter to be
-   * useful.
-   */
+  /** Adds the slot's stored sessions. Returns false if they are too many for a useful filter. */
   private boolean addStored(int slot) {
     int[] seen = {0};
     // A slot's sessions sort directly before its data records.

@@ -21,9 +21,8 @@ import java.util.Set;
 
 /**
  * Lists one page of keys in storage order, slot by slot. This is a sequential read, whereas {@link
- * KeyListing} lists in key order and so looks up each record separately. A slot is listed only by
- * the group that serves it, and only while no transaction's lock or write intent (the provisional
- * write of a transaction that spans several log entries) is about to change its keys.
+ * KeyListing} looks up each record separately. A slot is listed only by the group that serves it,
+ * and only while no transaction's lock or write intent is about to change its keys.
  */
 final class SlotListing {
   private static final int MAX_RECORDS = 2_048;
@@ -76,10 +75,8 @@ final class SlotListing {
           .setLocked(KeyListing.describeBlockingLock(state, lock))
           .build();
     }
-    // Grouping the scans lets the engine speed up each that begins after the previous one.
     engine.scanSeries(() -> readSlots(locks.keySet()));
-    // The cursor is the number of completed slots, followed by the key at which the next slot
-    // resumes.
+    // The cursor is the number of completed slots, and the key at which the next slot resumes.
     ByteString done =
         ByteString.copyFrom(ByteBuffer.allocate(Short.BYTES).putShort(0, (short) slotsDone));
     return result.setNextKey(done.concat(resumeKey)).build();

@@ -15,18 +15,10 @@ public final class SlotSampler {
   /** The number of samples retained, enough to estimate a share to about four percentage points. */
   private static final int RESERVOIR_SIZE = 512;
 
-  /**
-   * Bounds the work of one call of {@link #countCachedReads}. No balancer reports this many
-   * requests.
-   */
+  /** Bounds the work of {@link #countCachedReads}. No balancer reports this many requests. */
   private static final int MAX_CACHED_READS = 1 << 20;
 
-  /**
-   * The busiest slot of a sampling interval.
-   *
-   * @param requests the estimated number of requests to all slots
-   * @param share the busiest slot's fraction of the requests, from 0 to 1
-   */
+  /** An interval's busiest slot, with its share, from 0 to 1, of the estimated requests. */
   public record BusiestSlot(long requests, int slot, double share) {}
 
   // Used by the counting thread only.
@@ -82,10 +74,7 @@ public final class SlotSampler {
     samples++;
   }
 
-  /**
-   * Returns a pseudorandom number below the bound. Uses xorshift, because a state machine has no
-   * source of randomness.
-   */
+  /** Uses xorshift, because a state machine has no source of randomness. */
   private int nextRandom(int bound) {
     random ^= random << 13;
     random ^= random >>> 17;

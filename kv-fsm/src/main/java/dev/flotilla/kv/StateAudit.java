@@ -32,17 +32,13 @@ import java.util.TreeSet;
  * hash of a set of records is the sum of their hashes, each of which is {@code
  * StateDigest.change(key, null, value)}.
  *
- * <p>The audit also checks parts (sub-records of a key, such as the pages of a collection). Each
- * set of parts must have exactly one owner: a key, a large transaction's write intent, or a garbage
- * record that schedules their deletion. A large transaction is one that spans several log entries,
- * and stores each key's lock and pending write as an intent. An attempt is one try of a
- * transaction.
+ * <p>The audit also checks that each set of parts has exactly one owner: a key, a large
+ * transaction's write intent, or a garbage record that schedules their deletion.
  *
  * @param actualIndexHash the hash of the actual entries of all indexes and of the lock table
  * @param expectedIndexHash the hash of the entries that the records require. This hash also differs
- *     from {@code actualIndexHash} if parts do not have exactly one owner, or if a large record's
- *     summary (its separately stored metadata), a quota counter or a Redis database's key count is
- *     wrong
+ *     from {@code actualIndexHash} if parts do not have exactly one owner, or if a record's
+ *     summary, a quota counter or a Redis database's key count is wrong
  */
 public record StateAudit(
     long stateHash, long keys, long keyBytes, long actualIndexHash, long expectedIndexHash) {
@@ -73,17 +69,13 @@ public record StateAudit(
         .forEach((key, decision) ->
             sums.actualIndexHash += StateDigest.change(key, null, decision.bytes()));
     engine.scan(EMPTY, sums::visit);
-    // Add the index of the Redis hashes that have expiring fields.
     sums.actualIndexHash += state.fieldExpiryIndex().digest();
-    // Check the key counts of Redis's numbered databases, the large records' summaries and the
-    // storage quotas' usage. Each check adds its number of mismatches, which makes the hashes
-    // differ.
+    // Each check adds its number of mismatches, which makes the hashes differ.
     sums.expectedIndexHash += state.databaseCounters().audit().size();
     sums.expectedIndexHash += state.summaries().countMismatches();
     sums.expectedIndexHash += QuotaAudit.findMismatches(engine, state.quotas(), state).size();
     sums.owners.forEach((parts, owners) -> {
-      // Migrating slots are exempt, because a migration copies and deletes their records one by
-      // one.
+      // Migrating slots are exempt, because their records are copied and deleted one by one.
       if (owners != 1 && !state.slotMigrations().isMoving(KeyCodec.slotOf(parts))) {
         sums.expectedIndexHash += StateDigest.change(parts, null, EMPTY);
       }
@@ -111,16 +103,10 @@ public record StateAudit(
      */
     private final Set<ByteBuffer> deferred = new TreeSet<>();
 
-    /**
-     * The number of owners of each set of parts, keyed by the key that its garbage record would
-     * have.
-     */
+    /** The number of owners of each set of parts, by the key of its would-be garbage record. */
     private final Map<byte[], Integer> owners = new TreeMap<>(Arrays::compareUnsigned);
 
-    /**
-     * The number of intents that each intent header (a transaction's summary record in one slot)
-     * declares, minus the number found, keyed by the header's key.
-     */
+    /** The number of intents that each intent header declares, minus those found, by its key. */
     private final Map<byte[], Integer> missingIntents = new TreeMap<>(Arrays::compareUnsigned);
 
     /** The entries that the expiry index should have for expired keys. */
@@ -136,8 +122,6 @@ public record StateAudit(
     boolean visit(byte[] key, byte[] value) {
       int slot = KeyCodec.slotOf(key);
       // Key prefixes above the slots hold the indexes and, last, the group's metadata.
-      // ORDERED_INDEX lists all user keys in order, TXN_INDEX the locks and commit decisions, and
-      // PENDING_KEYS the keys that intents are about to create.
       if (slot == RecordKeys.GROUP_METADATA) {
         return false;
       }

@@ -12,8 +12,7 @@
  * <p>A replica halts on an unknown internal command (one proposed by a node). An unknown command
  * from a client is rejected instead, so a client cannot halt a replica. But replicas would diverge
  * if an older release rejected a command that a newer one applied. Clients therefore send a new
- * command, such as {@code Batch}, only once the cluster has reached the feature level (cluster-wide
- * version) that introduced it, which excludes replicas of older releases.
+ * command, such as {@code Batch}, only from the feature level that introduced it.
  */
 @NullMarked
 package dev.flotilla.kv;

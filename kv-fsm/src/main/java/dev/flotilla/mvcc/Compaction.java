@@ -5,16 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Compacts the history of the etcd-style MVCC store. Reads below the compact revision fail
- * immediately. Older events and the values that they replaced are deleted incrementally, a limited
- * number per log entry. An event's offset is its position within its revision (etcd's
- * sub-revision).
+ * Compacts the history of the MVCC store. Reads below the compact revision fail immediately. Older
+ * events and the values that they replaced are deleted incrementally, a limited number per entry.
  */
 final class Compaction {
-  /**
-   * The limit for {@link #raiseRevision}, which leaves more revisions before overflow than any
-   * store will use.
-   */
+  /** The limit for {@link #raiseRevision}. No store can overflow from this revision. */
   private static final long MAX_RAISED_REVISION = 1L << 62;
 
   private final MvccState state;
@@ -33,10 +28,7 @@ final class Compaction {
     state.compact(revision);
   }
 
-  /**
-   * Raises the store's revision to at least the given one, and compacts all history before the
-   * given revision.
-   */
+  /** Raises the store's revision to at least {@code revision}, and compacts up to that one. */
   void raiseRevision(long revision) {
     if (revision < 1 || revision > MAX_RAISED_REVISION) {
       throw new RefusedException(
@@ -47,9 +39,8 @@ final class Compaction {
   }
 
   /**
-   * Compacts automatically, keeping {@code keepRevisions} revisions. Each compaction cancels the
-   * watches that still need the removed revisions, so it runs only once twice that number have
-   * accumulated.
+   * Compacts automatically, keeping {@code keepRevisions} revisions. A compaction cancels the
+   * watches that need the removed revisions, so it waits until twice that number have accumulated.
    */
   void autoCompact() {
     long keep = state.settings().keepRevisions();
@@ -58,10 +49,7 @@ final class Compaction {
     }
   }
 
-  /**
-   * Deletes the next batch of compacted history, starting where the previous batch ended ({@code
-   * removedRevision} and {@code removedOffset}).
-   */
+  /** Deletes the next batch of compacted history, starting where the previous batch ended. */
   void removeNextBatch() {
     if (!state.hasHistoryToRemove()) {
       return;
@@ -78,8 +66,7 @@ final class Compaction {
       // The storage key of the value that this change replaced.
       byte[] past = MvccKeys.past(change.key(), change.revision(), change.offset());
       if (change.delete()) {
-        // A delete of many keys only marks their values as deleted, and later log entries move them
-        // to the history. Move this value now if that has not happened, so that it can be removed.
+        // Move a deferred delete's value to the history now, so that it can be removed.
         state.deferredDeletes().moveToHistory(change.key());
       }
       byte[] replaced = state.get(past);

@@ -19,22 +19,14 @@ final class DeferredDeletes {
   private static final int FORMAT = 1;
   private static final byte[] EMPTY = new byte[0];
 
-  /**
-   * The lower bound of the storage keys of the markers, one of which is stored for each deferred
-   * delete.
-   */
+  /** The lower bound of the storage keys of the markers. Each deferred delete has one marker. */
   private static final byte[] FIRST = MvccKeys.deferred(ByteString.EMPTY);
 
   private static final int MAX_BATCH_BYTES = 2 << 20;
 
-  /**
-   * The stored records. {@code replace} takes a record's old and new value, each null if absent.
-   */
   private final MvccState state;
 
-  /**
-   * False only if there are no deferred deletes, which saves a lookup for each key that is read.
-   */
+  /** False only if there are no deferred deletes, which saves a lookup for each key read. */
   private boolean mayExist;
 
   DeferredDeletes(MvccState state) {
@@ -50,10 +42,7 @@ final class DeferredDeletes {
     return mayExist;
   }
 
-  /**
-   * Marks the key as deleted by the change at the given revision and offset (etcd's sub-revision),
-   * and leaves its value in place.
-   */
+  /** Marks the key as deleted by the given change, and leaves its value in place. */
   void add(ByteString key, long revision, int offset) {
     mayExist = true;
     byte[] position =
@@ -67,19 +56,13 @@ final class DeferredDeletes {
     return mayExist && state.get(MvccKeys.deferred(key)) != null;
   }
 
-  /**
-   * Decodes a past record of the key, reading the value from the current record if the past record
-   * is a placeholder.
-   */
+  /** Decodes a past record of the key. A placeholder gets the current record's value. */
   VersionedValue pastValue(ByteString key, byte[] record) {
     return VersionedValue.parse(
         record.length > 0 ? record : Objects.requireNonNull(state.get(MvccKeys.current(key))));
   }
 
-  /**
-   * Moves the key's value to the history if its delete was deferred. Returns the number of bytes
-   * moved.
-   */
+  /** Moves the key's value to the history if its delete was deferred. Returns the bytes moved. */
   int moveToHistory(ByteString key) {
     byte[] position = mayExist ? state.get(MvccKeys.deferred(key)) : null;
     if (position == null) {
@@ -94,7 +77,6 @@ final class DeferredDeletes {
     return value.length;
   }
 
-  /** Moves the next batch of values to the history. */
   void moveNextBatch() {
     if (!mayExist) {
       return;

@@ -71,8 +71,7 @@ final class EventReader {
           });
       addEvents();
       if (nextOffset != 0 && nextRevision > query.getRevision()) {
-        // The page ends within a revision other than its first. Leave that whole revision to the
-        // next page.
+        // The page ends within a revision other than its first, so leave that to the next page.
         while (!events.isEmpty() && events.getLast().getKv().getModRevision() == nextRevision) {
           events.removeLast();
         }

@@ -29,10 +29,7 @@ final class KeyCounts {
   /** Ranges with fewer keys than this are counted without the cache. */
   private static final int MIN_CACHED_KEYS = 32;
 
-  /**
-   * The number of revisions with cached blocks, so that readers at distant revisions do not evict
-   * each other's blocks.
-   */
+  /** Several revisions are cached, so that distant readers do not evict each other's blocks. */
   private static final int MAX_REVISIONS = 4;
 
   /** Bounds of the limit on the history events that are replayed to adjust cached counts. */
@@ -45,11 +42,7 @@ final class KeyCounts {
 
   private static final int BLOCK_OVERHEAD_BYTES = 160;
 
-  /**
-   * A possibly partial count.
-   *
-   * @param next the first key that was not counted, or null if the count is complete
-   */
+  /** A count, with the first key that was not counted, or null if the count is complete. */
   record Count(long keys, @Nullable ByteString next) {}
 
   private record Block(ByteString end, long keys) {}
@@ -165,10 +158,7 @@ final class KeyCounts {
       memoryBytes += BLOCK_OVERHEAD_BYTES + start.size() + end.size();
     }
 
-    /**
-     * Adjusts the counts to another revision. Returns false, and changes nothing, if recounting
-     * would be cheaper.
-     */
+    /** Adjusts the counts to another revision, or only returns false if recounting is cheaper. */
     boolean moveTo(long target) {
       int maxEvents = Math.clamp((long) blocks.size() * BLOCK_KEYS / 4, MIN_EVENTS, MAX_EVENTS);
       if (Math.abs(target - revision) > maxEvents) {
@@ -192,10 +182,7 @@ final class KeyCounts {
       return true;
     }
 
-    /**
-     * Adjusts a block's count for one change. If the change replaced a value, the history has a
-     * "past" record under the change's revision and offset (etcd's sub-revision).
-     */
+    /** Adjusts a block's count for one change, which has a past record if it replaced a value. */
     private void apply(VersionedStore.Change change, int direction) {
       Map.Entry<ByteString, Block> known = containing(change.key());
       if (known == null

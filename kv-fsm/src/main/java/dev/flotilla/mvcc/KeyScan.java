@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * with the past values that were replaced after the revision.
  */
 final class KeyScan {
-  /** Size limits of a {@link Chunk}. */
   private static final int MAX_CHUNK_KEYS = 256;
 
   private static final int FIRST_CHUNK_KEYS = 32;
@@ -62,10 +61,7 @@ final class KeyScan {
     }
   }
 
-  /**
-   * Visits the current values. Skips deferred deletes: values that are deleted, but have not been
-   * moved to the history yet.
-   */
+  /** Visits the current values, skipping {@link DeferredDeletes}. */
   private void scanCurrent(KeyInterval interval, Visitor visitor) {
     if (interval.isOneKey()) {
       // A lookup costs a fraction of a scan.
@@ -105,10 +101,7 @@ final class KeyScan {
       return end == null ? found : found.headMap(end, false);
     }
 
-    /**
-     * Adds the current values that existed at the revision. Returns the chunk's end key, or null if
-     * the chunk reaches the end of the interval.
-     */
+    /** Adds current values that existed at the revision. Returns the end key, or null if last. */
     @Nullable ByteString addCurrent(KeyInterval interval) {
       @Nullable ByteString[] end = new @Nullable ByteString[1];
       scanCurrent(
@@ -145,8 +138,7 @@ final class KeyScan {
 
     /**
      * Finds, for each key, the first value that was replaced after the revision. Past values are
-     * sorted by key, and then by the revision and offset (etcd's sub-revision) of the change that
-     * replaced them.
+     * sorted by key, and then by the revision and offset of the change that replaced them.
      */
     private final class PastCursor {
 
@@ -176,8 +168,6 @@ final class KeyScan {
           return skip();
         }
         versionFound = true;
-        // A deferred delete's past record is a placeholder, whose value is still in the current
-        // record.
         VersionedValue value = state.deferredDeletes().pastValue(key, record);
         if (value.revision() <= revision) {
           found.put(key, value);

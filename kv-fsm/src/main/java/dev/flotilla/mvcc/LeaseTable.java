@@ -31,9 +31,8 @@ final class LeaseTable {
   private static final long MAX_SECONDS = 9_000_000_000L;
 
   /**
-   * Added to each TTL. The holder counts the TTL from the renewal's reply, which is later than the
-   * renewal itself. Without this grace period, the lease's keys would be deleted while the holder
-   * still considers the lease valid.
+   * Added to each TTL. The holder counts the TTL from the renewal's reply, so the lease's keys
+   * would otherwise be deleted while the holder still considers the lease valid.
    */
   private static final long GRACE_MILLIS = 500;
 
@@ -46,8 +45,7 @@ final class LeaseTable {
    *
    * @param indexedAtMillis the time of the lease's entry in the expiry index
    * @param ended whether the lease has expired or was revoked, but still has keys to delete
-   * @param owner the user who requested the lease, which may be empty, or null if the lease was
-   *     granted below feature level 3 (the cluster-wide format version)
+   * @param owner the requesting user, possibly empty, or null if granted below feature level 3
    */
   private record Lease(
       long ttlSeconds,
@@ -82,9 +80,8 @@ final class LeaseTable {
     }
 
     /**
-     * Returns whether deleting the lease's keys may leave work to later log entries. A delete moves
-     * the old value to the MVCC history, which is deferred if the values are large. A lease granted
-     * below feature level 3 must be deleted exactly as in release 0.1, which moves all values
+     * Returns whether the lease's keys may use {@link DeferredDeletes}. A lease granted below
+     * feature level 3 must be deleted exactly as in release 0.1, which moves all values
      * immediately.
      */
     boolean mayDefer() {
@@ -117,10 +114,7 @@ final class LeaseTable {
     return empty[0];
   }
 
-  /**
-   * Returns the lease, or null if it does not exist or has ended, even if its keys are not deleted
-   * yet.
-   */
+  /** Returns the lease, or null if it does not exist or has ended, even if it still has keys. */
   private @Nullable Lease findLive(long id) {
     byte[] record = state.get(MvccKeys.lease(id));
     Lease lease = record == null ? null : Lease.decode(record);
@@ -131,12 +125,7 @@ final class LeaseTable {
 
   record Granted(long id, long ttlSeconds) {}
 
-  /**
-   * Grants a lease.
-   *
-   * @param requestedId the requested id, or 0 to generate one
-   * @param owner the requesting user, or null below feature level 3
-   */
+  /** Grants a lease. An id of 0 generates one. The owner is null below feature level 3. */
   Granted grant(long requestedId, long requestedSeconds, @Nullable String owner) {
     if (requestedSeconds > MAX_SECONDS) {
       throw new RefusedException(Status.STATUS_LEASE_TTL_TOO_LARGE);
@@ -200,11 +189,7 @@ final class LeaseTable {
     deleteKeys(id, lease);
   }
 
-  /**
-   * Handles a lease whose index entry is due.
-   *
-   * @return how many keys were deleted
-   */
+  /** Handles a lease whose index entry is due. Returns how many keys were deleted. */
   int sweep(ExpiryIndex.DueEntry due) {
     byte[] record = state.get(due.recordKey());
     if (record == null) {
@@ -228,17 +213,13 @@ final class LeaseTable {
     return expiresAtMillis(lease.ttlSeconds(), lease.renewedAtMillis());
   }
 
-  /** Returns the time at which a lease expires unless it is renewed. */
   private long expiresAtMillis(long ttlSeconds, long renewedAtMillis) {
     return Math.max(renewedAtMillis, state.termStartMillis())
         + ttlSeconds * MILLIS_PER_SECOND
         + GRACE_MILLIS;
   }
 
-  /**
-   * Deletes the keys of a lease and then the lease. If they are more keys or bytes than one
-   * revision may delete, the next log entry continues.
-   */
+  /** Deletes a lease's keys and then the lease, over several log entries if they are too many. */
   private int deleteKeys(long id, Lease lease) {
     List<ByteString> keys = keys(id, ByteString.EMPTY, state.settings().maxChanges());
     state.beginRevision();
@@ -269,10 +250,7 @@ final class LeaseTable {
     return deleted;
   }
 
-  /**
-   * Returns up to {@code limit} of the lease's keys in order, starting at {@code from}. An
-   * attachment is the index record that links a lease to one of its keys.
-   */
+  /** Returns up to {@code limit} of the lease's keys in order, starting at {@code from}. */
   private List<ByteString> keys(long id, ByteString from, int limit) {
 
     List<ByteString> keys = new ArrayList<>();
@@ -283,11 +261,7 @@ final class LeaseTable {
     return keys;
   }
 
-  /**
-   * Returns a lease's TTL and owner, and optionally a page of its keys.
-   *
-   * @param nowMillis the group's current time
-   */
+  /** Returns a lease's TTL at the group's time, its owner, and optionally a page of its keys. */
   LeaseInfo describe(long id, boolean withKeys, ByteString afterKey, long nowMillis) {
     Lease lease = findLive(id);
     if (lease == null) {

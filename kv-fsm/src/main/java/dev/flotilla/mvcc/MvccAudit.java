@@ -15,9 +15,8 @@ import dev.flotilla.kv.state.StateDigest;
 public record MvccAudit(long stateHash, long keyspaceHash, long keys, long keyBytes) {
 
   /**
-   * Scans all records except the index of expiry times and the metadata, which sort last. A
-   * record's area (key prefix) selects its kind. A current value with a "deferred" marker is
-   * already deleted and only awaits its move to the history, so it does not count as a key.
+   * Scans all records except the index of expiry times and the metadata, which sort last. A current
+   * value whose delete is deferred does not count as a key.
    */
   static MvccAudit of(KvEngine engine, MvccState state) {
     // The digest of all records, the hash of the current keys, their number, and their size.
@@ -29,8 +28,7 @@ public record MvccAudit(long stateHash, long keyspaceHash, long keys, long keyBy
           if (area >= RecordKeys.EXPIRY) {
             return false;
           }
-          // The digest is a sum of hashes, so the change from no record to this one is the record's
-          // hash.
+          // The digest is a sum of hashes, so the change from no record is the record's hash.
           long change = StateDigest.change(key, null, value);
           sums[0] += change;
           ByteString userKey = MvccKeys.userKeyOfCurrent(key);

@@ -22,11 +22,7 @@ import java.io.IOException;
 final class MvccCommandExecutor {
   private static final Hasher64 XXH3 = Hashing.xxh3_64();
 
-  /**
-   * The feature level (cluster-wide format version) from which a large delete leaves it to later
-   * log entries to move the deleted values to the history, and a lease records the user who owns
-   * it.
-   */
+  /** The feature level from which large deletes are deferred and leases record their owner. */
   private static final int LEVEL_3 = 3;
 
   private static final String UNKNOWN_OPERATION = "no operation this version knows";
@@ -68,11 +64,7 @@ final class MvccCommandExecutor {
         };
   }
 
-  /**
-   * Executes a serialized command and returns the serialized result.
-   *
-   * @param fromClient whether a client sent the command. Clients may not change the settings
-   */
+  /** Executes a serialized command. A command from a client may not change the settings. */
   byte[] execute(byte[] bytes, boolean fromClient) {
     Command command = Messages.parse(Command.parser(), bytes);
     if (command == null) {
@@ -161,13 +153,11 @@ final class MvccCommandExecutor {
           if (!level3) {
             throw new RefusedException(Status.STATUS_INVALID, UNKNOWN_OPERATION);
           }
-          // Skips ahead and compacts the history, so that a copy of another store continues above
-          // that store's revisions.
+          // This lets a copy of another store continue above that store's revisions.
           compaction.raiseRevision(command.getRaiseRevision().getRevision());
         }
         case TICK -> {
-          // A tick advances the store's clock, which the log entry's timestamp has already done. A
-          // tick may also make each replica reclaim the disk space of removed records.
+          // The entry's timestamp has already advanced the store's clock.
           if (command.getTick().getReclaimSpace()) {
             reclaimSpace.run();
           }

@@ -7,11 +7,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes the storage keys of the etcd-style MVCC store. The first two bytes of a key
- * are its area, which selects the kind of record: a client session, a lease, a key attached to a
- * lease, a current or past value, an event, or a deferred delete. A delete of many keys only marks
- * each with a deferred delete, and later log entries turn their current values into past ones. The
- * package documentation has the full layout.
+ * Encodes and decodes the storage keys of the MVCC store. The first two bytes of a key are its
+ * area, which selects the kind of record. The package documentation has the full layout.
  */
 final class MvccKeys {
   static final int SESSION = 0x0010;
@@ -22,16 +19,10 @@ final class MvccKeys {
   static final int EVENT = 0x0060;
   static final int DEFERRED = 0x0070;
 
-  /**
-   * The key of the store's metadata record, one of the numbered records that describe the whole
-   * Raft group.
-   */
+  /** The key of the store's metadata record. */
   static final byte[] STORE = RecordKeys.group(0x01);
 
-  /**
-   * An offset that sorts after all real ones. An offset is the position of a change within its
-   * revision (etcd's sub-revision).
-   */
+  /** An offset within a revision (etcd's sub-revision) that sorts after all real ones. */
   static final int MAX_OFFSET = Integer.MAX_VALUE;
 
   private static final int AREA_BYTES = 2;
@@ -39,10 +30,7 @@ final class MvccKeys {
 
   private MvccKeys() {}
 
-  /**
-   * Returns the key of the record that deduplicates a client's retries, given the halves of its
-   * 128-bit id.
-   */
+  /** Returns the key of a client's retry session, given the halves of its 128-bit id. */
   static byte[] session(long clientHigh, long clientLow) {
     byte[] key = RecordKeys.allocateWithPrefix(SESSION, 16);
     RecordKeys.putLong(key, AREA_BYTES, clientHigh);
@@ -65,10 +53,7 @@ final class MvccKeys {
     return RecordKeys.getLong(attachment, AREA_BYTES);
   }
 
-  /**
-   * Key of the record that attaches a key to a lease. With an empty {@code userKey}, returns the
-   * prefix of all attachments of the lease.
-   */
+  /** Key of the record that attaches a key to a lease. An empty key gives the lease's prefix. */
   static byte[] attachment(long id, ByteString userKey) {
     byte[] key = RecordKeys.allocateWithPrefix(LEASE_KEY, 8 + userKey.size());
     RecordKeys.putLong(key, AREA_BYTES, id);
@@ -76,10 +61,7 @@ final class MvccKeys {
     return key;
   }
 
-  /**
-   * Returns the exclusive upper bound of a lease's attachments, or null if they extend to the end
-   * of the area.
-   */
+  /** Returns the exclusive end of a lease's attachments, or null for the end of the area. */
   static byte @Nullable [] afterAttachments(long id) {
     return id == -1 ? null : attachment(id + 1, ByteString.EMPTY);
   }

@@ -13,9 +13,7 @@ import dev.flotilla.proto.mvcc.v1.StoreState;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.proto.mvcc.v1.TxnResponse;
 
-/**
- * Executes the read-only queries of the etcd-style MVCC store, each with a bounded amount of work.
- */
+/** Executes the read-only queries of the MVCC store, each with a bounded amount of work. */
 final class MvccQueryExecutor {
   private static final int MAX_PAGE_KEYS = 10_000;
   private static final int MAX_PAGE_BYTES = 1 << 20;
@@ -42,12 +40,7 @@ final class MvccQueryExecutor {
     this.leases = leases;
   }
 
-  /**
-   * Executes a serialized query.
-   *
-   * @param groupMillis the Raft group's current time, which may be later than the last applied
-   *     entry's timestamp
-   */
+  /** Executes a query at the group's time, which may be later than the last applied entry's. */
   QueryResult execute(byte[] bytes, long groupMillis) {
     long nowMillis = Math.max(state.clockMillis(), groupMillis);
     QueryResult.Builder result =
@@ -94,11 +87,7 @@ final class MvccQueryExecutor {
     return result.build();
   }
 
-  /**
-   * Reads one page of a range.
-   *
-   * @param requestedBytes the requested page size. The maximum is used if this is 0 or too large
-   */
+  /** Reads one page of a range. A requested size that is 0 or too large means the maximum. */
   private RangePage range(RangeRequest range, int requestedBytes) {
     int bytes = requestedBytes > 0 ? Math.min(requestedBytes, MAX_PAGE_BYTES) : MAX_PAGE_BYTES;
     RangeReader.Chunk chunk =

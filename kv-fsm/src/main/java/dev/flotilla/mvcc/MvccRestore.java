@@ -7,10 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 
-/**
- * Reads and rewrites the stored state of an etcd-style MVCC store offline, during a restore from a
- * backup.
- */
+/** Reads and rewrites the stored state of an MVCC store offline, during a restore. */
 public final class MvccRestore {
   private MvccRestore() {}
 
@@ -38,10 +35,7 @@ public final class MvccRestore {
     finish(new MvccState(engine), origin);
   }
 
-  /**
-   * Writes the given keys at the revision {@code origin.index()}, and then rebases the state like
-   * {@link #rebase(KvEngine, AppliedPosition)}.
-   */
+  /** Writes the keys at the revision {@code origin.index()}, and then rebases the state. */
   public static void rebase(
       KvEngine engine, AppliedPosition origin, SortedMap<String, ByteString> keys) {
     MvccState state = new MvccState(engine);

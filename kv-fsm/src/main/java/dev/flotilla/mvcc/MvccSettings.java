@@ -37,11 +37,7 @@ public record MvccSettings(
   private static final int MAX_COUNT = 1 << 20;
   private static final long MAX_MILLIS = 3_660L * 24 * 3_600 * 1_000;
 
-  /**
-   * The defaults: commands of 1.5 MiB, 128 operations per list, 100,000 changes per revision,
-   * results of 4 MiB, leases of at least 2 seconds, cleanup batches of 1,000, 1,024 responses per
-   * session kept for an hour, late retries rejected for a week, and no auto-compaction.
-   */
+  /** The defaults, which include no auto-compaction. */
   public static final MvccSettings DEFAULT =
       new MvccSettings(
           /* maxCommandBytes= */ 3 << 19,
@@ -71,8 +67,7 @@ public record MvccSettings(
   }
 
   /**
-   * Converts the protobuf message, using the default for each field that is 0. The message calls
-   * the cleanup batch size "step".
+   * Converts the protobuf message, using the default for each field that is 0.
    *
    * @throws IllegalArgumentException if a value is out of range
    */

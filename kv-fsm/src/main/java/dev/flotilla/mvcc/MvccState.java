@@ -13,7 +13,6 @@ import dev.flotilla.proto.mvcc.v1.Status;
 final class MvccState extends ReplicatedState {
   private static final int FORMAT = 1;
 
-  /** Revision of an empty store. */
   private static final long FIRST_REVISION = 1;
 
   private final DeferredDeletes deferredDeletes = new DeferredDeletes(this);
@@ -27,10 +26,7 @@ final class MvccState extends ReplicatedState {
   /** The oldest revision that can be read. */
   private long compactRevision;
 
-  /**
-   * The revision up to which compacted history has been physically removed. {@code removedOffset}
-   * is the position within that revision.
-   */
+  /** The revision and offset up to which compacted history has been physically removed. */
   private long removedRevision;
 
   private int removedOffset;
@@ -53,7 +49,6 @@ final class MvccState extends ReplicatedState {
   MvccState(KvEngine engine) {
     super(engine);
     load();
-    // Include this metadata in each batch of writes to the storage engine.
     beforeCommit(() -> stagedWrites().put(MvccKeys.STORE, groupMetadataRecord()));
   }
 
@@ -117,10 +112,6 @@ final class MvccState extends ReplicatedState {
     keyspaceHash = savedHash;
   }
 
-  /**
-   * Returns the tracker of deleted values that have yet to move to the MVCC history. A large delete
-   * leaves that work to later log entries, so as not to stall the group.
-   */
   DeferredDeletes deferredDeletes() {
     return deferredDeletes;
   }
@@ -142,9 +133,7 @@ final class MvccState extends ReplicatedState {
     return revision;
   }
 
-  /**
-   * Makes the next change start a new revision. The revision does not advance if nothing changes.
-   */
+  /** Makes the next change start a new revision. Without a change, the revision stays. */
   void beginRevision() {
     changes = 0;
   }
@@ -165,7 +154,6 @@ final class MvccState extends ReplicatedState {
     return changes++;
   }
 
-  /** Updates the hash of the current keys by the given difference. */
   void addToKeyspaceHash(long change) {
     keyspaceHash += change;
   }

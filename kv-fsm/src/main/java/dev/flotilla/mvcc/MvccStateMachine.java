@@ -26,18 +26,10 @@ import org.jspecify.annotations.Nullable;
 public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   private static final int MAX_TICK_BYTES = 16;
 
-  /**
-   * The lowest key prefix of the records for which the storage engine must provide fast range
-   * scans. The prefix is the first two bytes of a record's key, and identifies the record's kind
-   * (its "area").
-   */
+  /** The lowest area for which the storage engine must provide fast range scans. */
   public static final int SCANNED_PREFIX = MvccKeys.LEASE_KEY;
 
-  /**
-   * A tick: the command that advances the replicated clock (the latest timestamp of any applied
-   * entry), by which leases and client sessions expire. The array is shared, and must not be
-   * modified.
-   */
+  /** The command that advances the replicated clock. The array is shared and must not change. */
   private static final byte[] TICK = encode(Tick.newBuilder());
 
   private final MvccSettings initialSettings;
@@ -55,8 +47,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
    * Loads the state from the engine. Closing the state machine closes the engine.
    *
    * @param initialSettings the settings that the first leader proposes. Settings take effect only
-   *     through the log. Later leaders propose only their {@code keepRevisions}, the number of
-   *     revisions that auto-compaction retains
+   *     through the log. Later leaders propose only their {@code keepRevisions}
    */
   public MvccStateMachine(KvEngine engine, MvccSettings initialSettings) {
     super(engine, MvccState::new);
@@ -83,8 +74,6 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
     state().recordTermStart(entry.term(), entry.stampMillis());
     compaction.autoCompact();
     compaction.removeNextBatch();
-    // A key's current value and its past versions are separate records, so a delete has to move the
-    // value. A large delete leaves that work to later log entries, so as not to stall the group.
     state().deferredDeletes().moveNextBatch();
     deletesLeft = state().settings().cleanupBatchSize();
   }
@@ -103,9 +92,6 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
     }
   }
 
-  /**
-   * Returns whether the command only shrinks the state, and so is accepted on a nearly full disk.
-   */
   @Override
   public boolean freesSpace(byte[] command) {
     return MvccCommandExecutor.freesSpace(command);
@@ -153,9 +139,6 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
     return MvccAudit.of(engine(), state());
   }
 
-  /**
-   * Returns the next maintenance command that the leader should propose, and when to propose it.
-   */
   @Override
   public Optional<Wake> wake() {
     checkUsable();
@@ -180,9 +163,8 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   }
 
   /**
-   * Returns {@link BackgroundKind#CLEANUP} for a tick that continues a backlog. Every entry also
-   * ends the leases that are due, so holding such a tick back delays only leases that expire en
-   * masse.
+   * Returns {@link BackgroundKind#CLEANUP} for a tick that continues a backlog. Every entry ends
+   * the leases that are due, so holding the tick back delays only leases that expire en masse.
    */
   @Override
   public @Nullable BackgroundKind backgroundKind(ByteString request, boolean isCommand) {

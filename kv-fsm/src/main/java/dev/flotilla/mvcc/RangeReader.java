@@ -53,11 +53,7 @@ final class RangeReader {
     }
   }
 
-  /**
-   * The portion of a range that fit into the budget.
-   *
-   * @param next the first key that was not read, or null if the range is complete
-   */
+  /** The portion of a range that fit into the budget, and the first unread key, if any. */
   record Chunk(RangeResponse.Builder response, long revision, @Nullable ByteString next) {}
 
   /**
@@ -73,9 +69,8 @@ final class RangeReader {
   }
 
   /**
-   * Like {@link #read}, but where only the number of keys is needed, reuses counts that earlier
-   * queries have cached. How much of the range fits the budget then depends on those queries, so
-   * replicated commands, which must be deterministic, may not use this method.
+   * Like {@link #read}, but reuses cached counts where only the number of keys is needed. How much
+   * fits the budget then depends on earlier queries, so replicated commands may not use this.
    */
   Chunk readPage(RangeRequest range, ReadBudget budget) {
     long revision = revisionOf(range);

@@ -2,10 +2,7 @@ package dev.flotilla.mvcc;
 
 import dev.flotilla.proto.mvcc.v1.Status;
 
-/**
- * Aborts a command or query. Caught inside the state machine, which rolls back the command's
- * changes.
- */
+/** Aborts a command or query. The state machine catches it and rolls back the changes. */
 final class RefusedException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

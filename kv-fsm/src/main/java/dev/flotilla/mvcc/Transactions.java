@@ -51,8 +51,7 @@ final class Transactions {
   /**
    * Validates and executes a transaction.
    *
-   * @param mayDefer whether a large delete may leave it to later log entries to move the deleted
-   *     values to the history of past versions ({@link DeferredDeletes})
+   * @param mayDefer whether a large delete may use {@link DeferredDeletes}
    * @throws RefusedException if the transaction is rejected, possibly after some of its writes
    */
   TxnResponse execute(TxnRequest txn, boolean mayDefer) {
@@ -68,9 +67,7 @@ final class Transactions {
     private final boolean mayDefer;
     private long deletedBytes;
 
-    /**
-     * The comparison result of the transaction and of each nested transaction, in execution order.
-     */
+    /** The comparison results of the transaction and its nested ones, in execution order. */
     private final Deque<Boolean> comparisonResults = new ArrayDeque<>();
 
     Execution(boolean mayDefer) {
@@ -82,15 +79,11 @@ final class Transactions {
 
     TxnResponse run(TxnRequest txn) {
       evaluateComparisons(txn);
-      // All writes of the transaction share one new revision, which the first write allocates.
       state.beginRevision();
       return execute(txn);
     }
 
-    /**
-     * Evaluates all comparisons up front, so that nested transactions also see the state before the
-     * first write.
-     */
+    /** Evaluates all comparisons up front, so that nested transactions see no write either. */
     private void evaluateComparisons(TxnRequest txn) {
       boolean succeeded = true;
       for (Compare compare : txn.getCompareList()) {
@@ -209,10 +202,7 @@ final class Transactions {
       return response.setHeader(header()).build();
     }
 
-    /**
-     * Deletes as many keys as may be held in memory together. Returns the remaining interval, or
-     * null if the delete is complete.
-     */
+    /** Deletes as many keys as fit in memory. Returns the remaining interval, or null if none. */
     private @Nullable KeyInterval deleteChunk(
         KeyInterval interval, boolean returnPrevious, DeleteRangeResponse.Builder response) {
       record Found(ByteString key, VersionedValue value) {}

@@ -117,9 +117,8 @@ final class TxnCheck {
     }
 
     /**
-     * Adds a delete to the write set, unless its range has no upper bound. etcd's clients replace
-     * all keys by combining an unbounded delete with puts in one transaction, so those puts must
-     * not be rejected as conflicting with the delete.
+     * Adds a delete, unless its range has no upper bound. etcd's clients replace all keys by
+     * combining an unbounded delete with puts, so those must not be rejected as conflicting.
      */
     private void addDelete(DeleteRangeRequest delete) {
       KeyInterval interval = KeyInterval.of(delete.getKey(), delete.getRangeEnd());

@@ -10,23 +10,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Stores the current value of each key of the MVCC store, and the history of all changes. A change
  * writes the current value and an event, and moves the replaced value to a "past" record in the
- * history. A large delete may defer moving its values to later log entries; until then, the past
- * record is a placeholder that {@code pastValue} resolves. The keyspace hash is an incrementally
- * updated hash of all current keys and values.
+ * history, except for {@link DeferredDeletes}.
  */
 final class VersionedStore {
-  /**
-   * The value bytes that one revision moves to the history immediately, if it may defer the rest.
-   */
+  /** The value bytes that one revision moves to the history at once, if it may defer the rest. */
   static final int DEFER_THRESHOLD_BYTES = 2 << 20;
 
   /** The maximum value bytes that one revision may delete without deferral. */
   private static final long MAX_MOVED_BYTES = 64L << 20;
 
-  /**
-   * The maximum value bytes that one revision may delete with deferral, which still reads each
-   * value.
-   */
+  /** The maximum value bytes that one revision may delete with deferral, which reads them all. */
   private static final long MAX_DEFERRED_BYTES = 1L << 30;
 
   /** The minimum size of a deferred value. A smaller value is cheaper to move than to defer. */
@@ -35,11 +28,7 @@ final class VersionedStore {
   private static final int FORMAT = 1;
   private static final byte[] EMPTY = new byte[0];
 
-  /**
-   * An event in the history.
-   *
-   * @param offset the position of the change within its revision
-   */
+  /** An event in the history. The offset is its position within its revision. */
   record Change(long revision, int offset, boolean delete, ByteString key) {
     static Change parse(byte[] key, byte[] record) {
       RecordReader reader = new RecordReader(record, FORMAT);
@@ -59,7 +48,6 @@ final class VersionedStore {
     this.state = state;
   }
 
-  /** Returns the maximum value bytes that one revision may delete. */
   static long maxDeletedBytes(boolean mayDefer) {
     return mayDefer ? MAX_DEFERRED_BYTES : MAX_MOVED_BYTES;
   }
@@ -72,11 +60,7 @@ final class VersionedStore {
     return record == null ? null : VersionedValue.parse(record);
   }
 
-  /**
-   * Puts a key as part of the revision that is being written.
-   *
-   * @param before the key's current value, or null if it is absent
-   */
+  /** Puts a key in the revision being written. {@code before} is null if the key is absent. */
   void put(ByteString key, @Nullable VersionedValue before, ByteString value, long lease) {
     int offset = state.nextChange();
     state.deferredDeletes().moveToHistory(key);
@@ -98,11 +82,7 @@ final class VersionedStore {
     }
   }
 
-  /**
-   * Deletes a key that exists, in the revision that is being written.
-   *
-   * @param defer whether a large value moves to the history later; see {@link DeferredDeletes}
-   */
+  /** Deletes an existing key in the revision being written. Only a large value is deferred. */
   void delete(ByteString key, VersionedValue before, boolean defer) {
     int offset = state.nextChange();
     if (defer && before.valueBytes() >= MIN_DEFERRED_BYTES) {
@@ -150,9 +130,7 @@ final class VersionedStore {
     }
   }
 
-  /**
-   * Returns the value that a change replaced, or null if there was none or it has been compacted.
-   */
+  /** Returns the value that a change replaced, or null if there was none or it was compacted. */
   @Nullable VersionedValue replacedBy(Change change) {
     byte[] record = state.get(MvccKeys.past(change.key(), change.revision(), change.offset()));
     return record == null ? null : state.deferredDeletes().pastValue(change.key(), record);

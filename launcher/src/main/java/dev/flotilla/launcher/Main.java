@@ -20,10 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/**
- * The {@code flotilla} command. The start script of the same name finds a Java runtime and starts
- * this class.
- */
+/** The {@code flotilla} command, which the start script of the same name runs. */
 public final class Main {
   private static final Path COMMAND_LINE = Path.of("/proc/self/cmdline");
 
@@ -45,8 +42,7 @@ public final class Main {
     limitNameCache();
     // Netty derives its channel ids from a MAC address, and warns on a machine without one.
     System.getProperties().putIfAbsent("io.netty.machineId", "02:00:00:00:00:00");
-    // Records the write errors that PrintStream swallows, so that lost output causes a failing exit
-    // code.
+    // Records the write errors that PrintStream swallows, so that lost output fails the command.
     CheckedOutput output = new CheckedOutput(new FileOutputStream(FileDescriptor.out));
     System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
     System.setErr(

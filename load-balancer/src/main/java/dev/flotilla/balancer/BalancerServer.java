@@ -92,19 +92,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running balancer. This class wires together the router (which sends each request to its group's
- * leader), admission control and the HTTP, etcd and Redis servers, and closes them in reverse
- * order. The components follow the metadata group for changes to the layout (the groups, their
- * members and the slot assignment) and to the feature level (the cluster-wide format version). A
- * process may run several balancers.
+ * A running balancer. This class wires together the {@link Router}, admission control and the HTTP,
+ * etcd and Redis servers, and closes them in reverse order. The components follow the layout and
+ * the feature level in the metadata group. A process may run several balancers.
  */
 public final class BalancerServer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(BalancerServer.class);
 
-  /**
-   * The timeout for polling the nodes' status, which is shorter than the three seconds after which
-   * the dashboard marks its data as stale.
-   */
+  /** Shorter than the three seconds after which the dashboard marks its data as stale. */
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
   private static final Duration READY_CHECK_INTERVAL = Duration.ofSeconds(2);
@@ -134,11 +129,7 @@ public final class BalancerServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Starts all components.
-   *
-   * @param closers a stack onto which each resource's close action is pushed
-   */
+  /** Starts all components, and pushes each resource's close action onto {@code closers}. */
   private static BalancerServer start(BalancerOptions options, Deque<Runnable> closers)
       throws IOException {
     Layout cluster = options.cluster();
@@ -177,8 +168,7 @@ public final class BalancerServer implements AutoCloseable {
             options.routing().withDefaultTimeout(options.limits().maxTimeout()),
             requestMetrics,
             Coordinator::new);
-    // Two-phase commits, which the router's Coordinator runs, release their locks after responding.
-    // Let them finish before the connections close.
+    // Two-phase commits release their locks after responding, so let them finish first.
     closers.push(
         () -> router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join());
     LayoutMetrics layoutMetrics = new LayoutMetrics(registry, cluster, router::breakers);
@@ -194,8 +184,7 @@ public final class BalancerServer implements AutoCloseable {
     // Discover the leaders and open the streams before the first request arrives.
     router.warmUp();
     MetaLayout.follow(router, environment).ifPresent(follower -> closers.push(follower::close));
-    // The seeds are the addresses of all known nodes. Also poll the nodes for the layout, because
-    // the metadata group may be down or have moved.
+    // Also poll the nodes for the layout, because the metadata group may be down or have moved.
     List<String> seeds = options.seeds();
     closers.push(new LayoutRefresh(router, seeds, network, environment)::close);
     GrpcClusterAdmin admin = new GrpcClusterAdmin(network, /* balancer= */ true);
@@ -209,8 +198,6 @@ public final class BalancerServer implements AutoCloseable {
     linkMonitor.start();
     AuditTrail audit = createAuditTrail(options, router, network, registry, closers);
     Optional<MetaStore> meta = MetaStore.of(cluster.groups(), router, environment);
-    // Registers this balancer in the metadata group, where the balancers also elect which of them
-    // Redis Sentinel clients are given as the master.
     BalancerMembership membership =
         meta.map(store ->
                 new BalancerMembership(
@@ -227,8 +214,6 @@ public final class BalancerServer implements AutoCloseable {
       loadCollector.setRoster(membership::roster);
     }
     LoadMetrics.register(loadCollector, router::layout, registry.getPrometheusRegistry());
-    // Polls the nodes' status, and streams it to dashboards together with this balancer's request
-    // rates and latencies.
     ClusterWatch clusterWatch =
         new ClusterWatch(
             router,
@@ -242,13 +227,11 @@ public final class BalancerServer implements AutoCloseable {
                     loadCollector.recentLoadSupplier(),
                     System::nanoTime),
             audit::logClusterEvent);
-    // Tracks the usage of the storage quotas on key prefixes.
     QuotaWatch quotas = new QuotaWatch(new RouterGroupCalls(router), environment);
     closers.push(quotas::close);
     clusterWatch.setQuotaSource(quotas::statuses);
     clusterWatch.setInstallation(options.installation());
     QuotaMetrics.register(registry.getPrometheusRegistry(), quotas::statuses);
-    // A site is a data center, and a move is a slot migration.
     SiteMetrics.register(registry.getPrometheusRegistry(), clusterWatch::sites);
     SiteMetrics.registerRoundTrips(registry.getPrometheusRegistry(), clusterWatch::roundTrips);
     layoutMetrics.registerMoveGauges(clusterWatch::progress);
@@ -295,9 +278,7 @@ public final class BalancerServer implements AutoCloseable {
         };
     meta.map(store -> store.follow(StateKeys.PREFIX, onMetadata))
         .ifPresent(follower -> closers.push(follower::close));
-    closers.push(
-        // The recorder passes every finished operation to its listeners, such as tracing.
-        BalancerTraces.start(admission.recorder(), options.version(), groupNames));
+    closers.push(BalancerTraces.start(admission.recorder(), options.version(), groupNames));
     admission.recorder().addListener(loadCollector);
     // Serves clients' key watches from one shared change feed per group.
     KeyFeeds changeFeeds = new KeyFeeds(router, router, environment, network.nextLoop(), memory);
@@ -316,7 +297,6 @@ public final class BalancerServer implements AutoCloseable {
                         System::currentTimeMillis))
                 .orElse(null),
             membership,
-            // The nodes that are available for fault injection, if any.
             options.localNodes(),
             options.version(),
             options.grafana(),
@@ -349,7 +329,6 @@ public final class BalancerServer implements AutoCloseable {
       Optional<BalancerList> balancers =
           BalancerList.join(cluster.groups(), router, environment, etcd.group(), etcd.clientUrl());
       balancers.ifPresent(list -> closers.push(list::close));
-      // RoutedCluster gives etcd's API access to the cluster's status, members and checkpoints.
       EtcdServices services =
           new EtcdServices(
               router,
@@ -370,8 +349,7 @@ public final class BalancerServer implements AutoCloseable {
       closers.push(services::close);
     }
     if (options.redis() != null) {
-      // The services that the Redis port uses. Its client ids start at a random number, so that
-      // they are unlikely to match another balancer's.
+      // Client ids start at a random number, so that they are unlikely to match another balancer's.
       RedisHost host =
           new RedisHost(
               router,
@@ -387,8 +365,7 @@ public final class BalancerServer implements AutoCloseable {
           RedisPort.start(options.redis(), host, readCaches.all(), registry).withRandomClientIds()
               ::close);
     }
-    // The cluster watch and the change feeds are closed before the server, which would otherwise
-    // wait for their open streams.
+    // Closed before the server, which would otherwise wait for their open streams.
     closers.push(clusterWatch::close);
     closers.push(changeFeeds::close);
     // Starts this balancer's registration. On shutdown, it deregisters before the ports close.
@@ -429,11 +406,7 @@ public final class BalancerServer implements AutoCloseable {
         });
   }
 
-  /**
-   * Creates the collector of load statistics, which sends this balancer's figures to aggregators on
-   * the nodes to be summed. The collector gets a dedicated thread, so that its work does not delay
-   * request timers.
-   */
+  /** Creates the load collector on a dedicated thread, so that it delays no request timer. */
   private static ClusterLoad createLoadCollector(
       Router router, Optional<MetaStore> meta, Network network, Deque<Runnable> closers) {
     ThreadTimer timer = new ThreadTimer("balancer-load");
@@ -455,8 +428,7 @@ public final class BalancerServer implements AutoCloseable {
       Network network,
       PrometheusMeterRegistry registry,
       Deque<Runnable> closers) {
-    // Mass deletions, such as flushes and deletes by prefix, are also recorded in the nodes' event
-    // logs, so that the record outlives this balancer.
+    // Mass deletions also go to the nodes' event logs, so that the record outlives this balancer.
     DeletionReporter reporter =
         new DeletionReporter(network, () -> router.layout().memberAddresses());
     closers.push(reporter::close);

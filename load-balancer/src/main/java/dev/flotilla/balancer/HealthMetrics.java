@@ -10,14 +10,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.ToIntFunction;
 
-/**
- * Exports gauges of each node's health, as of this balancer's last status poll. This class is
- * thread-safe.
- */
+/** Exports gauges of each node's health as of the last poll. This class is thread-safe. */
 final class HealthMetrics {
   private final Map<MultiGauge, ToIntFunction<HealthSummary>> gauges = new HashMap<>();
 
-  /** The latest health of each node, keyed by node name. */
   private volatile Map<String, HealthSummary> nodes = Map.of();
 
   HealthMetrics(MeterRegistry registry) {
@@ -49,10 +45,7 @@ final class HealthMetrics {
         MultiGauge.builder("flotilla_health_" + name).description(help).register(registry), value);
   }
 
-  /**
-   * Adopts a new view of the cluster. The gauges read their values at each scrape, so the
-   * registrations change only when nodes are added or removed.
-   */
+  /** Adopts a new view. The registrations change only when nodes are added or removed. */
   synchronized void update(ClusterView view) {
     Map<String, HealthSummary> newest = new HashMap<>();
     view.health()

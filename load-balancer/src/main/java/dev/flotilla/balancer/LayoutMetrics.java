@@ -44,10 +44,7 @@ final class LayoutMetrics {
         .register(registry);
   }
 
-  /**
-   * Adopts a new layout. The gauges read their values at each scrape, so the registrations change
-   * only when groups are added or removed.
-   */
+  /** Adopts a new layout. The registrations change only when groups are added or removed. */
   synchronized void update(Layout newest) {
     layout = newest;
     slotShares.register(rows(this::share));
@@ -82,13 +79,7 @@ final class LayoutMetrics {
         .sum();
   }
 
-  /**
-   * Registers the gauges of slot migrations. A pause is the time for which a migration blocks
-   * requests to its slots.
-   *
-   * @param progress supplies the current progress, or empty if it is unknown, in which case the
-   *     gauges are 0
-   */
+  /** Registers the gauges of slot migrations, which are 0 while the progress is unknown. */
   void registerMoveGauges(Supplier<Optional<Progress>> progress) {
     gauge(progress, "slots_left", "Slots that still have to move.", Progress::slotsLeft);
     gauge(

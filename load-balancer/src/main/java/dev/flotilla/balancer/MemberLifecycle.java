@@ -13,24 +13,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages a balancer's membership: its lease-based registration in the metadata group, through
- * which the balancers also elect a master for each Redis Sentinel name. Starts the membership,
- * exposes it in the status and the metrics, and deregisters before the ports close. The {@link
- * ClusterWatch} publishes that status, and events, to the dashboard.
+ * Manages a balancer's {@link BalancerMembership}: starts it, exposes it in the status and the
+ * metrics, and deregisters before the ports close.
  */
 final class MemberLifecycle implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MemberLifecycle.class);
 
-  /**
-   * The timeout for deregistering, which is short because the metadata group may already be down
-   * when the whole cluster stops.
-   */
+  /** Short, because the metadata group may already be down when the whole cluster stops. */
   private static final long LEAVE_TIMEOUT_MILLIS = 500;
 
-  /**
-   * The timeout for deregistering if Sentinel master roles must be handed over, which may have to
-   * wait for an election in the metadata group.
-   */
+  /** A handover of Sentinel master roles may have to wait for the metadata group's election. */
   private static final long HANDOVER_TIMEOUT_MILLIS = 2_000;
 
   private final BalancerMembership membership;
@@ -69,9 +61,8 @@ final class MemberLifecycle implements AutoCloseable {
   }
 
   /**
-   * Deregisters this balancer. If it was a Sentinel master, which the result of {@code leave()}
-   * reports, waits briefly for the other balancers to learn of the new master. This balancer's
-   * clients will ask them for the master's address as soon as they are disconnected.
+   * Deregisters this balancer. If it was a Sentinel master, waits briefly for the other balancers
+   * to learn of the new one, because its clients will ask them as soon as they are disconnected.
    */
   @Override
   public void close() {

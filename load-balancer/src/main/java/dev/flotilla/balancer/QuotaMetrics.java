@@ -9,10 +9,8 @@ import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Exports the metrics of each quota (a storage limit on a key prefix). The values are cluster-wide,
- * so all balancers export the same values. If a new release counts the same data as larger, an
- * existing quota receives extra capacity, its allowance. The effective limit includes the
- * allowance.
+ * Exports the metrics of each storage quota. The values are cluster-wide, so all balancers export
+ * the same values. The effective limit includes a quota's allowance.
  */
 final class QuotaMetrics {
   private final PrometheusRegistry registry;

@@ -25,9 +25,8 @@ import java.util.stream.DoubleStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the events of the router, which sends each request to its group's leader, as Micrometer
- * metrics. All meters of a group are registered as soon as the group is known, because Prometheus
- * computes no rate for the first event of a counter that is created lazily.
+ * Records the router's events as Micrometer metrics. All meters of a group are registered as soon
+ * as it is known, because Prometheus computes no rate for the first event of a lazy counter.
  */
 public final class RequestMetrics implements RouterEvents {
   private static final Duration[] BUCKETS =
@@ -39,10 +38,7 @@ public final class RequestMetrics implements RouterEvents {
   private final MeterRegistry registry;
   private final Map<Op, Timer> durations;
 
-  /**
-   * The transaction counts by execution path (such as one-phase or two-phase commit) and by
-   * outcome.
-   */
+  /** The transaction counts by execution path and by outcome. */
   private final Map<TxnPath, Map<OutcomeCode, Counter>> transactions;
 
   private final Counter transactionAttempts;
@@ -225,18 +221,12 @@ public final class RequestMetrics implements RouterEvents {
     }
   }
 
-  /**
-   * Returns whether an etcd watch's long poll ({@code MVCC_WATCH}) timed out without changes, which
-   * is not a failure.
-   */
+  /** Returns whether an etcd watch's long poll ended without changes, which is not a failure. */
   private static boolean isPollTimeout(Op op, KvAnswer.Failed response) {
     return op == Op.MVCC_WATCH && response.code() == FailureCode.TIMEOUT;
   }
 
-  /**
-   * Increments one of a group's counters. Requests to unknown groups are not counted, because there
-   * is no group name for the label.
-   */
+  /** Increments a group's counter, unless the group is unknown and so has no name for the label. */
   private void increment(int group, Function<GroupMeters, @Nullable Counter> selector) {
     GroupMeters meters = groups.get(group);
     Counter counter = meters == null ? null : selector.apply(meters);

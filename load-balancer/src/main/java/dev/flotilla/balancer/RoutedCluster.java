@@ -19,9 +19,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Gives the etcd API of one group access to the cluster that hosts the group, through this
- * balancer's status monitor and router (which sends each request to its group's leader). The
- * router's layout (its description of the groups) also supplies the feature level, the cluster-wide
- * version that enables new formats.
+ * balancer's status monitor and router.
  *
  * @param balancers the balancers that serve this group, for etcd's member list
  * @param checkpointSource fetches a copy of the group's state from a node, for etcd's snapshot API
@@ -59,10 +57,7 @@ record RoutedCluster(
     return checkpointSource.checkpoint(group, 0);
   }
 
-  /**
-   * Returns the groups that store the hash-sharded keys of the Redis and HTTP APIs, as opposed to
-   * etcd's keys.
-   */
+  /** Returns the groups of the sharded keyspace. */
   @Override
   public List<Integer> shardedGroups() {
     return router.groups().stream()

@@ -9,9 +9,8 @@ import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Exports the metrics of each site (a data center, identified by its nodes' zone). A site is listed
- * if the placement setting {@code sites} names it. The values describe the whole cluster, as
- * observed by this balancer.
+ * Exports the metrics of each site. A site is listed if the placement setting {@code sites} names
+ * it. The values describe the whole cluster, as observed by this balancer.
  */
 final class SiteMetrics {
   private final PrometheusRegistry registry;

@@ -73,11 +73,7 @@ public final class AdmissionQueue {
 
   private boolean runsCallbacks;
 
-  /**
-   * Creates an empty queue.
-   *
-   * @param wanRttNanos supplies the round-trip time to the farthest site, or 0 if there is only one
-   */
+  /** {@code wanRttNanos} supplies the round trip to the farthest site, or 0 with only one. */
   public AdmissionQueue(LongSupplier nanoTime, Timer timer, LongSupplier wanRttNanos) {
     this.wanRttNanos = wanRttNanos;
     this.nanoTime = nanoTime;
@@ -85,10 +81,7 @@ public final class AdmissionQueue {
     this.bulkLimit = new BulkLimit(nanoTime.getAsLong());
   }
 
-  /**
-   * Returns a ticket if the request may start now, and otherwise null. A request that has started
-   * must be {@linkplain #finish finished}.
-   */
+  /** Returns a ticket to {@link #finish} if the request may start now, and otherwise null. */
   public @Nullable Ticket tryStart(Demand demand) {
     long now = nanoTime.getAsLong();
     Ticket ticket = new Ticket(demand);

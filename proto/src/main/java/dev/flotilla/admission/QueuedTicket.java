@@ -6,9 +6,7 @@ public abstract class QueuedTicket extends Ticket {
   public enum Refusal {
     /** One of its groups has answered nobody for a while. */
     NO_PROGRESS("a group has not answered recently"),
-    /**
-     * The request can no longer meet its deadline, has waited too long, or its client has given up.
-     */
+    /** The request cannot meet its deadline, has waited too long, or its client has given up. */
     OVERLOADED("the cluster is overloaded, and the request has waited too long");
 
     public final String message;
@@ -51,11 +49,7 @@ public abstract class QueuedTicket extends Ticket {
     return false;
   }
 
-  /**
-   * Starts a request that has waited. It is called on any thread.
-   *
-   * @param spentNanos the part of the timeout that the wait has used up
-   */
+  /** Starts a request whose wait has used up this much of its timeout. Called on any thread. */
   protected abstract void start(long spentNanos);
 
   /** Ends a request that has waited, and has had no effect. It is called on any thread. */

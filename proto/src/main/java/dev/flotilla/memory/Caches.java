@@ -32,11 +32,7 @@ public final class Caches {
     this.sumOfLimits = (double) ACCOUNTS.stream().mapToLong(plan::limit).sum();
   }
 
-  /**
-   * Registers a cache.
-   *
-   * @param shrink makes the cache evict down to its {@link Share#limit}; runs on the executor
-   */
+  /** Registers a cache. {@code shrink} runs on the executor, and evicts to {@link Share#limit}. */
   public Share open(Account account, Executor executor, Runnable shrink) {
     Share share = new Share(account, executor, shrink);
     counts.incrementAndGet(account.ordinal());

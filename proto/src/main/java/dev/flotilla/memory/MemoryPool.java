@@ -165,8 +165,7 @@ public final class MemoryPool {
 
     /**
      * Grows as soon as there is room. Waiters are served in order, skipping those that do not fit.
-     *
-     * @return a future of whether it grew; complete it with false to stop waiting
+     * The future says whether it grew. Complete it with false to stop waiting.
      */
     public CompletableFuture<Boolean> add(long more) {
       if (tryAdd(more)) {
@@ -182,14 +181,12 @@ public final class MemoryPool {
       List<Runnable> effects = new ArrayList<>(0);
       synchronized (MemoryPool.this) {
         long more = Math.max(-bytes, isTotal ? amount - bytes : amount);
-        // Adding nothing fails while the limits are exceeded, which lets a caller wait until they
-        // are not.
+        // Adding nothing fails beyond the limits, which lets a caller wait until they are met.
         if (closed || (more >= 0 && available() - more < headroom)) {
           return false;
         }
         book(more);
-        // Connections' buffers change all the time, and by too little to be worth a look at the
-        // waiters.
+        // Connections' buffers change all the time, and by too little to check the waiters.
         if (more < 0 && account != Account.CONNECTIONS && account.kind != DIRECT) {
           grantWaiters(effects);
         } else if (more > 0 && eviction != null) {

@@ -12,12 +12,7 @@ public final class Backoff {
   private final RandomGenerator random;
   private long nominalNanos;
 
-  /**
-   * Creates a backoff.
-   *
-   * @param firstNanos the initial delay, before jitter
-   * @param maxNanos the maximum delay, before jitter
-   */
+  /** Creates a backoff with the given initial and maximum delays, both before jitter. */
   public Backoff(long firstNanos, long maxNanos, RandomGenerator random) {
     if (firstNanos <= 0 || maxNanos < firstNanos) {
       throw new IllegalArgumentException("back-off from " + firstNanos + " to " + maxNanos + " ns");

@@ -19,10 +19,7 @@ public final class ChannelCache implements AutoCloseable {
     this.network = network;
   }
 
-  /**
-   * Returns the channel to an address. A failed channel reconnects immediately, instead of after
-   * gRPC's exponential backoff.
-   */
+  /** Returns the channel to an address. A failed one reconnects at once, without gRPC's backoff. */
   public ManagedChannel channelTo(String address) throws StatusException {
     ManagedChannel channel = getOrCreate(address);
     channel.resetConnectBackoff();

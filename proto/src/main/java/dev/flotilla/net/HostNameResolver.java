@@ -35,9 +35,7 @@ final class HostNameResolver extends NameResolver {
     this.executor = executor;
   }
 
-  /**
-   * Returns the gRPC target string for an address. {@link Provider} must be registered with gRPC.
-   */
+  /** Returns an address's gRPC target string. {@link Provider} must be registered with gRPC. */
   static String target(NodeAddress address) {
     return SCHEME + ":///" + address;
   }

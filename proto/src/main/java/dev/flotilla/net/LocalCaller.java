@@ -10,10 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class LocalCaller {
   private LocalCaller() {}
 
-  /**
-   * Whether both ends of a connection are on this machine: the other end has a loopback address, or
-   * the same address as this one.
-   */
+  /** Whether the remote end has a loopback address, or the same address as the local end. */
   public static boolean isLocal(@Nullable SocketAddress remote, @Nullable SocketAddress local) {
     InetAddress caller = address(remote);
     return caller != null && (caller.isLoopbackAddress() || caller.equals(address(local)));

@@ -73,10 +73,7 @@ public final class Network implements AutoCloseable {
 
   private static final int RESET_WINDOW_SECONDS = 30;
 
-  /**
-   * Replies that clients have not read yet and partially received messages may each use the heap
-   * size divided by this.
-   */
+  /** Unread replies and partially received messages may each use the heap divided by this. */
   private static final int BUFFER_HEAP_DIVISOR = 8;
 
   /** The minimum of each buffer limit, which fits a few messages of the maximum size. */
@@ -104,10 +101,8 @@ public final class Network implements AutoCloseable {
   private final @Nullable Credentials credentials;
 
   /**
-   * Creates a network with default limits. Connections are limited to 4,096, and to a quarter of
-   * the process's file descriptors, because files need descriptors too.
-   *
-   * @param threads the number of event loop threads for the whole process, at least one
+   * Creates a network with at least one event loop thread. Connections are limited to 4,096, and to
+   * a quarter of the process's file descriptors, because files need descriptors too.
    */
   public Network(int threads) {
     this(
@@ -121,12 +116,8 @@ public final class Network implements AutoCloseable {
   }
 
   /**
-   * Creates a network with explicit limits.
-   *
-   * @param threads the number of event loop threads for the whole process, at least one
-   * @param maxConnections the connection limit across all servers
-   * @param maxBufferBytes the memory limit across all servers, applied separately to unread replies
-   *     and to partially received messages
+   * Creates a network with at least one event loop thread. Both limits apply across all servers,
+   * that on buffers separately to unread replies and to partially received messages.
    */
   public Network(int threads, int maxConnections, long maxBufferBytes) {
     if (threads < 1) {
@@ -158,11 +149,9 @@ public final class Network implements AutoCloseable {
   }
 
   /**
-   * Returns a view of this network that uses mutual TLS. Connections are closed soon after their
-   * certificate expires or is revoked. Close either the view or the original; the caller owns the
-   * credentials.
-   *
-   * @param identity the TLS credentials, or null to return this network unchanged
+   * Returns a view of this network that uses mutual TLS, or this network if the identity is null.
+   * Connections are closed soon after their certificate expires or is revoked. Close either the
+   * view or the original; the caller owns the credentials.
    */
   public Network with(@Nullable Credentials identity) {
     if (identity == null) {
@@ -175,10 +164,7 @@ public final class Network implements AutoCloseable {
     return new Network(this, identity, pinnedLoop);
   }
 
-  /**
-   * Returns a view of this network whose {@link #nextLoop} always returns the given loop, which
-   * must be one of this network's.
-   */
+  /** Returns a view whose {@link #nextLoop} always returns this loop of the network. */
   public Network pinnedTo(EventLoop loop) {
     return new Network(this, credentials, loop);
   }
@@ -223,10 +209,7 @@ public final class Network implements AutoCloseable {
     return replies;
   }
 
-  /**
-   * Closes the connection of a server call to free its memory. Closing only the call would keep
-   * unread replies buffered.
-   */
+  /** Closes a server call's connection. Closing only the call would keep its unread replies. */
   public void disconnect(Attributes call) {
     connectionLimit.close(
         call.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR), call.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
@@ -245,10 +228,7 @@ public final class Network implements AutoCloseable {
     return pinnedLoop == null ? loops.next() : pinnedLoop;
   }
 
-  /**
-   * Returns the calling thread's event loop, or any of the loops for other threads, even if this
-   * view is pinned.
-   */
+  /** Returns the calling thread's event loop, or else any loop, even if this view is pinned. */
   public EventLoop currentLoop() {
     for (EventExecutor executor : loops) {
       if (executor.inEventLoop() && executor instanceof EventLoop loop) {

@@ -7,10 +7,8 @@ import java.net.UnknownHostException;
 import java.util.Optional;
 
 /**
- * The address of a server, written as {@code host:port} with IPv6 hosts in brackets.
- *
- * @param host a name or an IP address, without brackets
- * @param port the port from 0 to 65535, where 0 is meaningful only for listening
+ * The address of a server, written as {@code host:port} with IPv6 hosts in brackets. The component
+ * {@code host} has no brackets, and port 0 is meaningful only for listening.
  */
 public record NodeAddress(String host, int port) {
 
@@ -20,11 +18,7 @@ public record NodeAddress(String host, int port) {
     }
   }
 
-  /**
-   * Parses an address.
-   *
-   * @throws IllegalArgumentException if the text is not {@code host:port}
-   */
+  /** Parses {@code host:port}, or throws {@code IllegalArgumentException}. */
   public static NodeAddress parse(String text) {
     int colon = text.lastIndexOf(':');
     String host = colon < 0 ? "" : text.substring(0, colon);

@@ -53,11 +53,7 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
    */
   private final AtomicReference<@Nullable CallTracer> disconnecting = new AtomicReference<>();
 
-  /**
-   * Creates the limiter.
-   *
-   * @param disconnect closes the connection of the call with the given attributes
-   */
+  /** {@code disconnect} closes the connection of the call with the given attributes. */
   PartialMessages(long maxBytes, LongSupplier nanoTime, Consumer<Attributes> disconnect) {
     this.maxBytes = maxBytes;
     this.nanoTime = nanoTime;
@@ -87,10 +83,7 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
     };
   }
 
-  /**
-   * Tracks the buffered bytes of one call. The transport invokes the tracer from one thread at a
-   * time.
-   */
+  /** Tracks one call's buffered bytes. The transport invokes it from one thread at a time. */
   private final class CallTracer extends ServerStreamTracer {
     private volatile @Nullable Attributes connection;
     private volatile long sinceNanos;

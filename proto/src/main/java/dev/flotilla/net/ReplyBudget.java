@@ -42,12 +42,7 @@ public final class ReplyBudget {
     this.lastSearchNanos = new AtomicLong(nanoTime.getAsLong() - SEARCH_EVERY_NANOS);
   }
 
-  /**
-   * Opens the account of a client.
-   *
-   * @param disconnect closes the client's connection, which frees its replies; called from any
-   *     thread
-   */
+  /** Opens a client's account. {@code disconnect} closes its connection, from any thread. */
   public Account open(Runnable disconnect) {
     Account account = new Account(disconnect);
     accounts.add(account);
@@ -74,19 +69,13 @@ public final class ReplyBudget {
 
   /** Tracks the unread replies of one client. Thread-safe. */
   public final class Account {
-    /**
-     * The balance of a closed account, which stays negative regardless of later reservations and
-     * releases.
-     */
+    /** The balance of a closed account, which stays negative whatever is reserved or released. */
     private static final long CLOSED = Long.MIN_VALUE / 2;
 
     private final Runnable disconnect;
     private final AtomicLong bytes = new AtomicLong();
 
-    /**
-     * The number of releases, which is used to detect stalled clients. Only one thread writes this
-     * field.
-     */
+    /** The number of releases, which reveals stalled clients. Only one thread writes it. */
     private volatile long releases;
 
     // Guarded by the budget.
@@ -128,10 +117,7 @@ public final class ReplyBudget {
       }
     }
 
-    /**
-     * Releases the memory of replies that have been sent. This method must be called from a single
-     * thread.
-     */
+    /** Releases the memory of replies that have been sent. Must be called from a single thread. */
     @SuppressWarnings("NonAtomicVolatileUpdate")
     public void release(long sentBytes) {
       releases++;

@@ -6,10 +6,7 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.epoll.EpollTcpInfo;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Counts the TCP retransmissions of one connection. The count is available only on Linux, and is 0
- * elsewhere.
- */
+/** Counts the TCP retransmissions of one connection. The count is 0 except on Linux. */
 public final class Retransmissions {
   private final EpollTcpInfo info = new EpollTcpInfo();
   private volatile @Nullable Channel channel;
@@ -20,10 +17,7 @@ public final class Retransmissions {
     return connection;
   }
 
-  /**
-   * Returns the number of retransmissions since the previous call. This method must be called on
-   * the connection's event loop.
-   */
+  /** Returns the retransmissions since the previous call. Call it on the connection's loop. */
   public long countSinceLastCall() {
     if (!(channel instanceof EpollSocketChannel socket)) {
       return 0;

@@ -3,11 +3,7 @@ package dev.flotilla.range;
 import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A half-open range of keys, {@code [start, end)}, ordered as unsigned bytes.
- *
- * @param end the exclusive upper bound, or null if there is none
- */
+/** A half-open range of keys, {@code [start, end)}, as unsigned bytes. A null end is unbounded. */
 public record KeyInterval(ByteString start, @Nullable ByteString end)
     implements Comparable<KeyInterval> {
   /** The {@code range_end} of etcd's API that means no upper bound: a single zero byte. */
@@ -19,10 +15,7 @@ public record KeyInterval(ByteString start, @Nullable ByteString end)
     return new KeyInterval(key, after(key));
   }
 
-  /**
-   * Converts the bounds of an etcd range request, where an empty end means a single key and {@code
-   * \0} means no upper bound.
-   */
+  /** Converts etcd's bounds, where an empty end means a single key and {@code \0} no bound. */
   public static KeyInterval of(ByteString key, ByteString rangeEnd) {
     if (rangeEnd.isEmpty()) {
       return ofKey(key);

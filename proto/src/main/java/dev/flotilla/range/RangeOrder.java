@@ -13,11 +13,7 @@ public final class RangeOrder {
 
   private RangeOrder() {}
 
-  /**
-   * Returns the comparator for a request, or empty for the natural, ascending key order.
-   *
-   * @throws IllegalArgumentException if the sort target is unknown
-   */
+  /** Returns a request's comparator, or empty for key order. An unknown sort target throws. */
   public static Optional<Comparator<KeyValue>> of(RangeRequest range) {
     Comparator<KeyValue> order =
         switch (range.getSortTarget()) {

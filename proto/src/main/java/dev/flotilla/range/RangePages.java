@@ -86,10 +86,8 @@ public final class RangePages {
 
   /**
    * Lowers the limit to the number of keys collected so far, if the request has a limit and is in
-   * key order. The client then sees {@code more} set, and continues after the last key as if it had
-   * reached its own limit.
-   *
-   * @return whether the limit was lowered
+   * key order, and returns whether it did. The client then sees {@code more} set, and continues
+   * after the last key as if it had reached its own limit.
    */
   public boolean truncate() {
     boolean possible = order.isEmpty() && limit > 0 && !kvs.isEmpty();

@@ -4,8 +4,7 @@ import com.google.protobuf.ByteString;
 
 /**
  * The 64-bit hash that identifies a key when nodes invalidate the balancers' read caches, and when
- * balancers report which keys were accessed. Both sides must agree on the function, so it must
- * never change.
+ * balancers report accessed keys. Both sides must agree on it, so it must never change.
  */
 public final class KeyHash {
   private static final long FNV_OFFSET = 0xcbf29ce484222325L;

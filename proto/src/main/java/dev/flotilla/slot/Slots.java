@@ -20,10 +20,7 @@ public final class Slots {
     return of(key, key.length);
   }
 
-  /**
-   * Returns the slot of a key. The key is copied, which is cheaper than reading its bytes one by
-   * one.
-   */
+  /** Returns the slot of a key. Copying the key is cheaper than reading its bytes one by one. */
   public static int of(ByteString key) {
     return of(key.toByteArray());
   }

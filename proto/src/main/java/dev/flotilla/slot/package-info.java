@@ -1,7 +1,4 @@
-/**
- * Hash partitioning: the mapping of keys to slots, on which all clients, balancers and nodes must
- * agree.
- */
+/** The mapping of keys to hash slots, on which all clients, balancers and nodes must agree. */
 @NullMarked
 package dev.flotilla.slot;
 

@@ -8,11 +8,7 @@ public final class Booleans {
 
   private Booleans() {}
 
-  /**
-   * Parses a boolean.
-   *
-   * @throws InvalidValueException if the text is empty or is not one of the accepted words
-   */
+  /** Parses a boolean, or throws {@link InvalidValueException}. */
   public static boolean parse(String text) {
     return switch (InvalidValueException.stripAndCheckLength(EXPECTED_FORMAT, text)
         .toLowerCase(Locale.ROOT)) {

@@ -8,10 +8,7 @@ import java.util.Optional;
 public final class DidYouMean {
   private DidYouMean() {}
 
-  /**
-   * Returns the candidate with the smallest edit distance, if that distance is small relative to
-   * the word's length.
-   */
+  /** Returns the closest candidate, if its edit distance is small for the word's length. */
   public static Optional<String> closestMatch(String word, Collection<String> candidates) {
     String best = null;
     int bestDistance = Math.max(2, word.length() / 3) + 1;
@@ -31,10 +28,7 @@ public final class DidYouMean {
     return closestMatch(word, candidates).map(found -> " (did you mean " + found + "?)").orElse("");
   }
 
-  /**
-   * Returns the number of insertions, deletions, substitutions and adjacent transpositions between
-   * two words.
-   */
+  /** Counts insertions, deletions, substitutions and transpositions of adjacent characters. */
   static int editDistance(String a, String b) {
     int[][] cost = new int[a.length() + 1][b.length() + 1];
     for (int i = 0; i <= a.length(); i++) {

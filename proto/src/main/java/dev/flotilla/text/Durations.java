@@ -23,10 +23,7 @@ public final class Durations {
 
   private static final Duration ONE_MILLISECOND = Duration.ofMillis(1);
 
-  /**
-   * The longest duration in milliseconds that is exact as a JSON number. Adding it to a time cannot
-   * overflow.
-   */
+  /** The most milliseconds that are exact as a JSON number. Adding them cannot overflow a time. */
   private static final Duration MAX_MILLIS = Duration.ofMillis(1L << 53);
 
   public static final int MAX_TTL_DAYS = 36_600;
@@ -47,8 +44,7 @@ public final class Durations {
   /**
    * Parses a non-negative duration, rounded down to microseconds.
    *
-   * @throws InvalidValueException if the text is malformed or ambiguous, overflows, or would be
-   *     rounded to zero
+   * @throws InvalidValueException if the text is malformed or ambiguous, overflows, or rounds to 0
    */
   public static Duration parse(String text) {
     String parts = normalizeIso(InvalidValueException.stripAndCheckLength(EXPECTED_FORMAT, text));
@@ -71,11 +67,7 @@ public final class Durations {
     return of(nanos, text);
   }
 
-  /**
-   * Parses a duration from {@code min} to {@code max}.
-   *
-   * @throws InvalidValueException if the text is invalid or out of range
-   */
+  /** Parses a duration from {@code min} to {@code max}, or throws {@link InvalidValueException}. */
   public static Duration parse(String text, Duration min, Duration max) {
     Duration duration = parse(text);
     if (duration.compareTo(min) < 0) {
@@ -88,10 +80,8 @@ public final class Durations {
   }
 
   /**
-   * Parses a duration such as a timeout into whole milliseconds. Zero is rejected, because it would
-   * mean "none".
-   *
-   * @throws InvalidValueException if the text is invalid or out of range
+   * Parses a duration such as a timeout into whole milliseconds, or throws {@link
+   * InvalidValueException}. Zero is rejected, because it would mean "none".
    */
   public static long parseMillis(String text) {
     return parse(text, ONE_MILLISECOND, MAX_MILLIS).toMillis();

@@ -5,18 +5,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/**
- * Recognizes, by their magic bytes, the file formats that users mistakenly supply where a text file
- * is expected.
- */
+/** Recognizes the magic bytes of formats that users mistakenly supply in place of a text file. */
 public final class ForeignFormats {
   /** The number of leading bytes that suffices to match every signature. */
   public static final int HEAD_BYTES = 265;
 
-  /**
-   * The description of the only listed format that Flotilla itself writes: a snapshot saved through
-   * the etcd API.
-   */
+  /** Describes the only listed format that Flotilla writes: a snapshot from the etcd API. */
   public static final String SNAPSHOT = "a snapshot of a keyspace, which flotilla restore reads";
 
   /**

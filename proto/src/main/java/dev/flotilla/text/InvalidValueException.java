@@ -14,10 +14,8 @@ public final class InvalidValueException extends IllegalArgumentException {
   private final String reason;
 
   /**
-   * Creates the exception.
-   *
-   * @param expected describes the expected input, such as {@code a duration such as 2s}
-   * @param reason a further explanation, or empty if none is needed
+   * Creates the exception. {@code expected} is a phrase such as {@code a duration such as 2s}, and
+   * {@code reason} may be empty.
    */
   public InvalidValueException(String expected, String text, String reason) {
     super("expected " + expected + ", " + inputDescription(text, reason));
@@ -25,10 +23,7 @@ public final class InvalidValueException extends IllegalArgumentException {
     this.reason = reason;
   }
 
-  /**
-   * Returns the end of the message, such as {@code found "1M"; ...}, for a caller that supplies its
-   * own examples.
-   */
+  /** Returns the end of the message, such as {@code found "1M"; ...}, without the examples. */
   public String inputDescription() {
     return inputDescription;
   }
@@ -41,10 +36,7 @@ public final class InvalidValueException extends IllegalArgumentException {
     return reason;
   }
 
-  /**
-   * Returns the text without surrounding whitespace, or throws if the result is too long to be a
-   * value.
-   */
+  /** Returns the stripped text, or throws if it is too long to be a value. */
   static String stripAndCheckLength(String expected, String text) {
     String value = text.strip();
     if (value.length() > MAX_CHARS) {

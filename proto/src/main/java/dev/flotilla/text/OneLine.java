@@ -20,12 +20,7 @@ public final class OneLine {
 
   private OneLine() {}
 
-  /**
-   * Formats a key or value.
-   *
-   * @param text the data as text, or null if it is binary
-   * @param base64 the Base64-encoded data, which is used if {@code text} is null
-   */
+  /** Formats a key or value, given as text or, if that is null, in Base64. */
   public static String of(@Nullable String text, @Nullable String base64) {
     if (text == null) {
       return BASE64_PREFIX + (base64 == null ? "" : base64);
@@ -69,9 +64,7 @@ public final class OneLine {
             .replace("maybe a (non-standard) comment?", "a comment is a line that begins with #"));
   }
 
-  /**
-   * Returns whether the character is a control character, or Unicode's line or paragraph separator.
-   */
+  /** Returns whether this is a control character, or Unicode's line or paragraph separator. */
   private static boolean isControl(int character) {
     return Character.isISOControl(character) || character == 0x2028 || character == 0x2029;
   }

@@ -4,19 +4,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Rewrites Jackson's error messages for end users, who can change their input but not the parser's
- * settings.
- */
+/** Rewrites Jackson's error messages for end users, who cannot change the parser's settings. */
 public final class ParserMessages {
   private static final int MAX_CHARS = 200;
 
   private static final Pattern NON_STANDARD_NUMBER =
       Pattern.compile("Non-standard token '([^']{1,12})'");
 
-  /**
-   * Matches the point at which a message starts to mention parser settings, classes or token types.
-   */
+  /** Matches the point at which a message starts to mention parser settings, classes or tokens. */
   private static final Pattern INTERNAL_DETAILS =
       Pattern.compile(
           " \\((start marker|for \\w+ starting|not recognized|bound as|(?!')[^()]*`)|: enable `|\\n"
@@ -24,11 +19,7 @@ public final class ParserMessages {
 
   private ParserMessages() {}
 
-  /**
-   * Returns the message without details meant for programmers.
-   *
-   * @param message Jackson's original message, without the location
-   */
+  /** Returns Jackson's message, given without its location, without details for programmers. */
   public static String simplify(@Nullable String message) {
     String text = String.valueOf(message);
     Matcher nonStandard = NON_STANDARD_NUMBER.matcher(text);

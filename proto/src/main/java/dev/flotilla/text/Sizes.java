@@ -55,9 +55,7 @@ public final class Sizes {
     return bytes;
   }
 
-  /**
-   * Formats a size in the largest unit that needs no fraction, such that {@link #parse} accepts it.
-   */
+  /** Formats a size for {@link #parse}, in the largest unit that needs no fraction. */
   public static String format(long bytes) {
     int unit = Math.min(Long.numberOfTrailingZeros(bytes) / 10, WRITTEN_UNITS.size() - 1);
     return bytes <= 0 || unit == 0

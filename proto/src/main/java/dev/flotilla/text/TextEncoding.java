@@ -21,10 +21,7 @@ public final class TextEncoding {
 
   /**
    * Returns the text as UTF-8, without its byte order mark. Input that looks like neither UTF-16
-   * nor UTF-32 is passed through unchanged.
-   *
-   * @throws IOException if reading fails, or if the input is in a known non-text format ({@link
-   *     ForeignFormats})
+   * nor UTF-32 is passed through unchanged. Input in one of the {@link ForeignFormats} fails.
    */
   public static InputStream toUtf8(InputStream bytes) throws IOException {
     PeekingStream in = new PeekingStream(bytes);

@@ -16,10 +16,8 @@ public final class TextFile {
   private TextFile() {}
 
   /**
-   * Returns the whole text, with an LF after each line.
-   *
-   * @throws IOException if the file is unreadable, larger than 4 MiB or not text; see {@link
-   *     #describeFailure}
+   * Returns the whole text, with an LF after each line. Fails if the file is unreadable, larger
+   * than 4 MiB or not text; see {@link #describeFailure}.
    */
   public static String read(Path file) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
@@ -33,10 +31,7 @@ public final class TextFile {
     }
   }
 
-  /**
-   * Describes why a file could not be read. The JDK's message for the most common causes contains
-   * only the path.
-   */
+  /** Describes why a file could not be read. The JDK's message is often only the path. */
   public static String describeFailure(IOException failure) {
     return switch (failure) {
       case NoSuchFileException unused -> "there is no such file";

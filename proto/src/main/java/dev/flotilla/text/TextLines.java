@@ -12,16 +12,12 @@ import java.util.regex.Pattern;
 
 /**
  * Reads the lines of a text in any encoding that {@link TextEncoding} detects. A line ends with LF
- * or CR LF. A bare CR ends lines only if the first line ends with one, and is otherwise part of its
- * line.
+ * or CR LF. A bare CR ends lines only if the first line ends with one.
  */
 public final class TextLines {
   private static final String BYTE_ORDER_MARK = "\ufeff";
 
-  /**
-   * The character that lenient decoding, which is many times faster than strict decoding,
-   * substitutes for an invalid byte.
-   */
+  /** What lenient decoding, which is many times faster, substitutes for an invalid byte. */
   private static final char REPLACEMENT_CHARACTER = '\ufffd';
 
   /** Control characters that no encoding of text uses. */
@@ -136,8 +132,7 @@ public final class TextLines {
     ByteBuffer bytes = ByteBuffer.wrap(line);
     CharBuffer text = CharBuffer.allocate(line.length);
     if (StandardCharsets.UTF_8.newDecoder().decode(bytes, text, true).isError()) {
-      // A single line may be too short to identify as binary, so the surrounding bytes are checked
-      // too.
+      // A single line may be too short to identify as binary, so check the bytes around it too.
       if (BINARY.matcher(new String(buffer, 0, limit, StandardCharsets.ISO_8859_1)).find()
           || BINARY.matcher(lenient).find()) {
         throw new BadLineException(lineNumber, "is binary data, not text");
@@ -151,10 +146,7 @@ public final class TextLines {
     return text.flip().toString();
   }
 
-  /**
-   * Returns a reader of the remaining lines, each followed by an LF. A single read never goes
-   * beyond the end of a line.
-   */
+  /** Returns a reader of the remaining lines, each with an LF. No read passes a line's end. */
   public Reader reader() {
     return new Reader() {
       private String line = "";

@@ -37,10 +37,8 @@ public final class Times {
   private Times() {}
 
   /**
-   * Parses a time, rounded down to milliseconds.
-   *
-   * @param now the reference for relative times such as {@code -5m} and {@code 5 minutes ago}
-   * @throws InvalidValueException if the text is not a valid time
+   * Parses a time, rounded down to milliseconds, or throws {@link InvalidValueException}. A time
+   * such as {@code -5m} or {@code 5 minutes ago} is relative to {@code now}.
    */
   public static Instant parse(String text, Instant now) {
     try {

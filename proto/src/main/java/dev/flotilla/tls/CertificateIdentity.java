@@ -33,10 +33,7 @@ public record CertificateIdentity(String cluster, Role role, String name) {
     CLIENT,
     /** Reads status and metrics. */
     MONITOR,
-    /**
-     * The process that takes backups. This role reads all data as checkpoints and logs, and writes
-     * no key.
-     */
+    /** The process that takes backups, which reads all checkpoints and logs, and writes no key. */
     BACKUP,
     /** Calls balancers only, which check the user's permissions. */
     USER;
@@ -75,10 +72,7 @@ public record CertificateIdentity(String cluster, Role role, String name) {
         : Optional.empty();
   }
 
-  /**
-   * Returns all identities in a certificate. A certificate that several nodes share has one for
-   * each node.
-   */
+  /** Returns a certificate's identities. One that several nodes share has an identity for each. */
   public static List<CertificateIdentity> of(X509Certificate certificate) {
     try {
       Collection<List<?>> names = certificate.getSubjectAlternativeNames();
@@ -94,10 +88,8 @@ public record CertificateIdentity(String cluster, Role role, String name) {
   }
 
   /**
-   * Returns the identities of a connection's peer.
-   *
-   * @param session the TLS session, or null if the connection is not encrypted
-   * @return an empty list if the peer sent no certificate, or a certificate without an identity
+   * Returns the identities of a connection's peer, or none if it sent no certificate or one without
+   * an identity. The session is null if the connection is not encrypted.
    */
   public static List<CertificateIdentity> of(@Nullable SSLSession session) {
     return certificate(session).map(CertificateIdentity::of).orElse(List.of());

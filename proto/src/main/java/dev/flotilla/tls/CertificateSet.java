@@ -22,12 +22,7 @@ record CertificateSet(
     PrivateKey key,
     List<X509CRL> revoked) {
 
-  /**
-   * Reads and checks the files.
-   *
-   * @throws IOException if a file is unreadable or invalid. The message names the file and the
-   *     problem
-   */
+  /** Reads and checks the files. A failure's message names the file and the problem. */
   static CertificateSet read(CertificateFiles files) throws IOException {
     List<X509Certificate> authorities = Pem.certificates(files.authorities());
     List<X509Certificate> chain = Pem.certificates(files.certificate());
@@ -61,8 +56,7 @@ record CertificateSet(
     }
     List<X509CRL> found = Pem.revocationLists(file);
     if (found.isEmpty()) {
-      // The file may have been truncated by a full disk. Accepting it would make revoked
-      // certificates valid.
+      // A full disk may have truncated the file, which must not make revoked certificates valid.
       throw new IOException(file + ": expected revocation lists in PEM, found none");
     }
     // Revocation lists from authorities that are no longer trusted are ignored.
@@ -94,10 +88,7 @@ record CertificateSet(
     return revoked.stream().anyMatch(list -> list.isRevoked(certificate));
   }
 
-  /**
-   * Returns whether both sets have the same content. Keys are compared by their encoding, because
-   * {@link PrivateKey} does not define equals.
-   */
+  /** Compares the content. Keys go by their encoding, as {@link PrivateKey} defines no equals. */
   boolean sameAs(CertificateSet other) {
     return authorities.equals(other.authorities)
         && chain.equals(other.chain)

@@ -72,9 +72,8 @@ public final class Credentials implements AutoCloseable {
           "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
 
   /**
-   * The TLS implementation, which is BoringSSL if netty-tcnative is on the class path and loads.
-   * The JDK's ciphers are slow until the JIT has optimized them, which takes a minute on a loaded
-   * server.
+   * BoringSSL if netty-tcnative is on the class path and loads. The JDK's ciphers are slow until
+   * the JIT has optimized them, which takes a minute on a loaded server.
    */
   private static final SslProvider PROVIDER =
       OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK;
@@ -88,9 +87,7 @@ public final class Credentials implements AutoCloseable {
    */
   private static final int SESSION_SECONDS = 1;
 
-  /**
-   * The expiry time of the peer's certificate, cached because reading a session's chain is slow.
-   */
+  /** The expiry time of the peer's certificate, cached as reading a session's chain is slow. */
   private static final AttributeKey<Instant> PEER_EXPIRES =
       AttributeKey.valueOf(Credentials.class, "peer-expires");
 
@@ -134,17 +131,13 @@ public final class Credentials implements AutoCloseable {
   /**
    * Loads the files, and reloads them whenever they change until {@link #close} is called.
    *
-   * @throws IOException if a file is unreadable or invalid. The message names the file and the
-   *     problem
+   * @throws IOException if a file is unreadable or invalid, naming the file and the problem
    */
   public static Credentials load(CertificateFiles files) throws IOException {
     return load(files, InstantSource.system());
   }
 
-  /**
-   * Like {@link #load(CertificateFiles)}, with the clock that decides when the certificates of open
-   * connections have expired.
-   */
+  /** Takes the clock that decides when the certificates of open connections have expired. */
   public static Credentials load(CertificateFiles files, InstantSource clock) throws IOException {
     try {
       Credentials loaded = new Credentials(files, clock);
@@ -278,11 +271,7 @@ public final class Credentials implements AutoCloseable {
     allowsTls12 = true;
   }
 
-  /**
-   * Returns a context for servers on which client certificates are optional.
-   *
-   * @param protocols the ALPN protocols in order of preference
-   */
+  /** Returns a server context with optional client certificates, and ALPN protocols by priority. */
   public SslContext forPublicServer(String... protocols) {
     SslContextBuilder builder =
         SslContextBuilder.forServer(keys)

@@ -36,10 +36,7 @@ public final class Pem {
     throw new IOException(file + ": expected certificates in PEM, found none");
   }
 
-  /**
-   * Returns a TLS context for a client that has no certificate and trusts the authorities in the
-   * file.
-   */
+  /** Returns a TLS context for a client without a certificate, trusting the file's authorities. */
   public static SSLContext clientContext(Path file) throws IOException {
     try {
       KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
@@ -77,10 +74,7 @@ public final class Pem {
     }
   }
 
-  /**
-   * Returns whether a file could not be read for lack of permission, in which case replacing its
-   * content would not help.
-   */
+  /** Returns whether reading was denied, in which case replacing the content would not help. */
   public static boolean isAccessDenied(IOException failure) {
     return failure.getCause() instanceof AccessDeniedException;
   }

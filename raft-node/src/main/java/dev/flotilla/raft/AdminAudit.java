@@ -13,11 +13,7 @@ import java.util.stream.Collectors;
 public final class AdminAudit {
   private AdminAudit() {}
 
-  /**
-   * Transfers leadership and audits the outcome.
-   *
-   * @param caller the caller's address
-   */
+  /** Transfers leadership, and audits the outcome with the caller's address. */
   public static CompletableFuture<TransferLeadershipReply> transfer(
       NodeHandler node, String caller, TransferLeadershipRequest request) {
     String command =
@@ -39,11 +35,7 @@ public final class AdminAudit {
             .collect(Collectors.joining("; "));
   }
 
-  /**
-   * Changes a group's membership and audits the outcome.
-   *
-   * @param caller the caller's address
-   */
+  /** Changes a group's membership, and audits the outcome with the caller's address. */
   public static void change(
       NodeHandler node,
       String caller,

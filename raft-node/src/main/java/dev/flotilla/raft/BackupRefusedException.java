@@ -10,10 +10,7 @@ public final class BackupRefusedException extends RuntimeException {
     INVALID,
     /** The requested entries have been compacted out of the log. */
     COMPACTED,
-    /**
-     * The request reads a checkpoint (a temporary copy of a replica's state) that the node no
-     * longer keeps.
-     */
+    /** The request reads a checkpoint that the node no longer keeps. */
     RELEASED
   }
 

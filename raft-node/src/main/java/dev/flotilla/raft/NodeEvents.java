@@ -25,10 +25,7 @@ public final class NodeEvents {
    */
   static final int MAX_DELETION_EVENTS = 24;
 
-  /**
-   * Event numbers start at the wall-clock time multiplied by this factor, so that they keep
-   * ascending across restarts.
-   */
+  /** Event numbers start at the wall-clock time times this, so they ascend across restarts. */
   private static final long NUMBERS_PER_MILLI = 1_000;
 
   private final Clock clock;

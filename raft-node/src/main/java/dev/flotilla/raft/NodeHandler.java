@@ -25,11 +25,7 @@ public interface NodeHandler {
     throw new UnsupportedOperationException("this node takes no commands of a control plane");
   }
 
-  /**
-   * Returns the status of the node and all its replicas.
-   *
-   * @param stateHash whether to compute the replicas' state hashes
-   */
+  /** Returns the status of the node and all its replicas, with their state hashes if requested. */
   CompletableFuture<NodeStatus> status(boolean stateHash);
 
   /**
@@ -46,11 +42,7 @@ public interface NodeHandler {
     return List.of();
   }
 
-  /**
-   * Records an administrative command and its outcome; see {@link AdminAudit}.
-   *
-   * @param caller the caller's address
-   */
+  /** Records an administrative command, its caller's address and its outcome. */
   default void audit(String caller, String command, String result) {}
 
   /**

@@ -40,10 +40,7 @@ public interface NodeProvider {
       return false;
     }
 
-    /**
-     * Deletes the replica with the given incarnation (its random id), or any replica of the group
-     * for 0.
-     */
+    /** Deletes the replica with the given incarnation, or any replica of the group for 0. */
     CompletableFuture<Boolean> deleteReplica(int group, long incarnation);
 
     /**
@@ -90,11 +87,7 @@ public interface NodeProvider {
     CompletableFuture<Void> drain(long timeoutMillis);
   }
 
-  /**
-   * A started node.
-   *
-   * @param stop stops the threads and closes the files, and is called once
-   */
+  /** A started node. {@code stop} stops the threads and closes the files, and is called once. */
   record Running(Node node, Runnable stop) {}
 
   /** Starts a node with explicit dependencies; see {@link RaftNode#start}. */

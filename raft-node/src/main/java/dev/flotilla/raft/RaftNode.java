@@ -29,9 +29,7 @@ import org.slf4j.LoggerFactory;
 public final class RaftNode implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RaftNode.class);
 
-  /**
-   * The extra time that {@link #shutdown} waits for the node to report that the timeout has passed.
-   */
+  /** The extra time that {@link #shutdown} waits for the node to report its timeout. */
   private static final long DRAIN_GRACE_MILLIS = 500;
 
   private final NodeOptions options;
@@ -45,10 +43,7 @@ public final class RaftNode implements AutoCloseable {
     this.stop = running.stop();
   }
 
-  /**
-   * Returns the factory of the node's implementation, which is loaded as a service to avoid a
-   * package cycle.
-   */
+  /** Returns the node's implementation, which is loaded as a service to avoid a package cycle. */
   static NodeProvider provider() {
     return ServiceLoader.load(NodeProvider.class, NodeProvider.class.getClassLoader())
         .findFirst()
@@ -124,9 +119,7 @@ public final class RaftNode implements AutoCloseable {
     return reply.getResult().toByteArray();
   }
 
-  /**
-   * Returns a future that completes with the leader's node id once this node's replica knows it.
-   */
+  /** Returns a future of the leader's node id, which completes once this replica knows it. */
   public CompletableFuture<Integer> leaderOf(int group) {
     return runtime.leaderOf(group);
   }
@@ -223,8 +216,7 @@ public final class RaftNode implements AutoCloseable {
 
   /**
    * Returns a future that completes once a call of {@link NodeHandler#bootstrap} has made this
-   * node's empty replicas create their groups. Until then, such replicas wait to be contacted by an
-   * existing group.
+   * node's empty replicas create their groups.
    */
   public CompletableFuture<Void> bootstrapRequested() {
     return runtime.bootstrapRequested();

@@ -38,10 +38,8 @@ public final class RedisCommands {
   }
 
   /**
-   * Returns a table builder with all commands of this module. The balancer's Redis server adds the
-   * commands that need access to its connections.
-   *
-   * @param loop where the caches of scripts shrink when memory is short
+   * Returns a table builder with all commands of this module. The balancer adds those that need its
+   * connections. The caches of scripts shrink on {@code loop} when memory is short.
    */
   public static CommandTable.Builder builder(MemoryPool memory, Executor loop) {
     CommandTable.Builder table = CommandTable.builder();

@@ -25,11 +25,7 @@ public class ServerException extends RuntimeException {
   private final Reason reason;
   private final String advice;
 
-  /**
-   * Creates an exception without a cause.
-   *
-   * @param advice what the operator should do next; may be empty
-   */
+  /** Creates an exception without a cause. The advice for the operator may be empty. */
   public ServerException(Reason reason, String message, String advice) {
     this(reason, message, advice, null);
   }

@@ -86,9 +86,7 @@ public final class Fuzzer {
     return this;
   }
 
-  /**
-   * @throws AssertionError with the input that was handled wrongly
-   */
+  /** Throws an {@code AssertionError} with the input that was handled wrongly. */
   public void run(Parser parser) {
     PrintStream out = System.out;
     ByteArrayOutputStream log = new ByteArrayOutputStream();

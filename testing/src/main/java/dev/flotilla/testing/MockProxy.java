@@ -15,10 +15,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.NullMarked;
 
-/**
- * An HTTP proxy on loopback that forwards every request to one loopback server, regardless of the
- * requested host.
- */
+/** An HTTP proxy on loopback that forwards every request, for any host, to one local server. */
 @NullMarked
 public final class MockProxy implements AutoCloseable {
   /** The request line of each forwarded request. */
@@ -29,11 +26,7 @@ public final class MockProxy implements AutoCloseable {
   private final int serverPort;
   private final String login;
 
-  /**
-   * Starts the proxy.
-   *
-   * @param login the required {@code user:password}, or empty for no authentication
-   */
+  /** Starts the proxy. {@code login} is the required {@code user:password}, or empty for none. */
   public MockProxy(URI server, String login) throws IOException {
     serverPort = server.getPort();
     this.login = login;

@@ -97,10 +97,8 @@ public final class MockS3 implements AutoCloseable {
   }
 
   /**
-   * A received request.
-   *
-   * @param action PUT, GET, HEAD, DELETE, LIST or STS
-   * @param key the object's key, the prefix of a listing, or the web identity token
+   * A received request. The {@code action} is PUT, GET, HEAD, DELETE, LIST or STS, and the {@code
+   * key} is the object's key, the prefix of a listing, or the web identity token.
    */
   public record Request(String action, String key, Headers headers) {}
 

@@ -86,10 +86,7 @@ public final class SeaweedServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Probes with an upload, which also creates the bucket: each directory under {@code /buckets} is
-   * one.
-   */
+  /** Probes with an upload, which also creates the bucket, a directory under {@code /buckets}. */
   private boolean isReady(HttpClient http) throws IOException, InterruptedException {
     URI object = URI.create("http://%s:%d/buckets/%s/ready".formatted(HOST, port("filer"), BUCKET));
     return status(

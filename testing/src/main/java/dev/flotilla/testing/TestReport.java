@@ -74,10 +74,7 @@ public final class TestReport implements TestExecutionListener {
     return test.getUniqueIdObject().getLastSegment().getType().equals("class");
   }
 
-  /**
-   * Returns the top-level class, which follows the engine in a test's ID, or "" for the engine
-   * itself.
-   */
+  /** Returns the top-level class, which follows the engine in a test's ID, or "" if none does. */
   private static String topLevelClass(TestIdentifier test) {
     var segments = test.getUniqueIdObject().getSegments();
     return segments.size() > 1 ? segments.get(1).getValue() : "";

@@ -2,10 +2,7 @@ package dev.flotilla.transfer;
 
 import com.google.protobuf.ByteString;
 
-/**
- * Runs an import or export by copying all keys and Redis function libraries from a source to a
- * target.
- */
+/** Runs an import or export by copying all keys and function libraries from source to target. */
 public final class Copier {
   private static final int ELEMENTS_PER_UPDATE = 1_024;
 
@@ -20,9 +17,7 @@ public final class Copier {
   }
 
   /**
-   * Copies all items and finishes the target.
-   *
-   * @throws TransferException if the source or the target fails, which leaves the target incomplete
+   * Copies all items and finishes the target, which a {@link TransferException} leaves incomplete.
    */
   public static void copy(KeySource source, KeyTarget target, CopyProgress progress)
       throws InterruptedException {
@@ -50,15 +45,11 @@ public final class Copier {
       target.write(key.withObserver(_ -> countElement()));
       progress.update(++keys, source.fractionRead());
     } catch (AbandonedValueException e) {
-      // The source could not read the value to its end. It has either reported the key as omitted,
-      // or will return the key again.
+      // The source has either reported the key as omitted, or will return it again.
     }
   }
 
-  /**
-   * Counts an element and periodically updates the progress, because a single collection can take
-   * minutes.
-   */
+  /** Counts an element and updates the progress, because one collection can take minutes. */
   private void countElement() {
     if (++elements % ELEMENTS_PER_UPDATE == 0) {
       progress.update(keys, source.fractionRead());

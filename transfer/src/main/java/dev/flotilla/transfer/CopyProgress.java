@@ -19,11 +19,8 @@ public final class CopyProgress {
   private long lastPrintNanos;
 
   /**
-   * Creates a progress printer.
-   *
-   * @param verb the word that begins each line, such as "copied"
-   * @param interval the time between lines and before the first, so that a short operation prints
-   *     nothing
+   * Creates a printer whose lines begin with a {@code verb} such as "copied". The interval also
+   * precedes the first line, so that a short operation prints nothing.
    */
   public CopyProgress(
       String verb, LongSupplier nanoTime, Duration interval, Consumer<String> output) {
@@ -39,11 +36,7 @@ public final class CopyProgress {
     return new CopyProgress("", () -> 0, LOG_INTERVAL, _ -> {});
   }
 
-  /**
-   * Prints the progress if the interval has passed.
-   *
-   * @param fraction the completed fraction of the work, or 0 if it is unknown
-   */
+  /** Prints the progress if the interval has passed. The {@code fraction} is 0 if unknown. */
   public void update(long keys, double fraction) {
     long now = nanoTime.getAsLong();
     if (now - lastPrintNanos < intervalNanos) {

@@ -15,11 +15,7 @@ public final class CopyReport {
   private long libraries;
   private long failed;
 
-  /**
-   * Creates an empty report.
-   *
-   * @param omissionLabel the text that begins the line for an omitted key, such as "not imported"
-   */
+  /** Creates an empty report. An omitted key's line begins with a label like "not imported". */
   public CopyReport(String omissionLabel, Consumer<String> output) {
     this.omissionLabel = omissionLabel;
     this.output = output;

@@ -13,10 +13,8 @@ public final class DamagedInputException extends RuntimeException {
   private final transient Supplier<String> advice;
 
   /**
-   * Creates the exception.
-   *
-   * @param advice supplies the advice for the user; called after the preceding keys are written, so
-   *     that the text can include their count
+   * Creates the exception. The {@code advice} for the user is requested after the preceding keys
+   * are written, so that it can include their count.
    */
   public DamagedInputException(String message, Supplier<String> advice, @Nullable Exception cause) {
     super(message, cause);

@@ -7,16 +7,10 @@ import org.jspecify.annotations.Nullable;
  * {@link TransferException}.
  */
 public interface KeySource {
-  /**
-   * Returns the next item, or null at the end. Any unread elements of the previous key's value are
-   * skipped.
-   */
+  /** Returns the next item, or null at the end. Unread elements of the last key are skipped. */
   @Nullable SourceItem next();
 
-  /**
-   * Returns the estimated fraction of the source that has been read, from 0 to 1, or 0 if it is
-   * unknown.
-   */
+  /** Returns the estimated fraction of the source that has been read, or 0 if it is unknown. */
   default double fractionRead() {
     return 0;
   }

@@ -8,8 +8,7 @@ import com.google.protobuf.ByteString;
  */
 public interface KeyTarget {
   /**
-   * Reads the key's value and writes it, possibly asynchronously. If reading throws, the key is
-   * omitted.
+   * Reads and writes the key's value, possibly asynchronously. If reading throws, it is omitted.
    */
   void write(SourceKey key);
 
@@ -19,9 +18,6 @@ public interface KeyTarget {
   /** Waits for the pending writes. Called when the source has failed. */
   default void flush() {}
 
-  /**
-   * Completes the target after the last key. Without this call, an output file is detectably
-   * incomplete.
-   */
+  /** Completes the target after the last key. Otherwise an output file is detectably incomplete. */
   void finish();
 }

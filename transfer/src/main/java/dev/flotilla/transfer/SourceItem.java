@@ -2,10 +2,7 @@ package dev.flotilla.transfer;
 
 import com.google.protobuf.ByteString;
 
-/**
- * An item that a {@link KeySource} returns during an import or export: a key or a Redis function
- * library.
- */
+/** An item that a {@link KeySource} returns: a key or a Redis function library. */
 public sealed interface SourceItem permits SourceKey, SourceItem.Library {
   /** The source code of a library of Redis functions. */
   record Library(ByteString code) implements SourceItem {}

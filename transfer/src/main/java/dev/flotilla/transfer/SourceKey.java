@@ -12,12 +12,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A key of any type that an import or export has read from a {@link KeySource}.
  *
- * @param name the name as the cluster stores it, so a key of Redis database N begins with {@code
- *     redis/N/}
+ * @param name the stored name, so a key of Redis database N begins with {@code redis/N/}
  * @param expiresAtMillis the expiry time, or 0 if the key does not expire
  * @param revision the key's revision, or 0 if the source has no revisions
- * @param line the number of the key's first line in a text file, for error messages, or 0 for other
- *     sources
+ * @param line the number of the key's first line in a text file, or 0 for other sources
  */
 public record SourceKey(
     ByteString name, KeyType type, long expiresAtMillis, long revision, int line, Value value)
@@ -42,9 +40,7 @@ public record SourceKey(
     }
   }
 
-  /**
-   * Returns a copy of this key whose value also passes each element to an observer as it is read.
-   */
+  /** Returns a copy of this key whose value also passes each element to an observer. */
   public SourceKey withObserver(Consumer<Element> observer) {
     return new SourceKey(
         name,
@@ -55,10 +51,7 @@ public record SourceKey(
         elements -> value.read(elements.andThen(observer)));
   }
 
-  /**
-   * Returns the key's name for messages. A Redis key is shown with its database and without the
-   * storage prefix.
-   */
+  /** Returns the key's name for messages, with a Redis key's database instead of its prefix. */
   public String describe() {
     return describe(name);
   }

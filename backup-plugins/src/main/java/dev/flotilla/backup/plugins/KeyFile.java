@@ -126,8 +126,7 @@ final class KeyFile {
     }
     try {
       requireUnchanged(file, old);
-      // Preserve the ownership, because root may rotate a key file that belongs to a service
-      // account.
+      // Preserve the ownership, because root may rotate a service account's key file.
       PosixFileAttributes original = Files.readAttributes(file, PosixFileAttributes.class);
       PosixFileAttributeView view = Files.getFileAttributeView(next, PosixFileAttributeView.class);
       view.setOwner(original.owner());
@@ -215,10 +214,7 @@ final class KeyFile {
     PrivateFiles.sync(file.toAbsolutePath().resolveSibling("."));
   }
 
-  /**
-   * Returns the exception for an invalid key file. The cause is omitted because its message may
-   * quote key material.
-   */
+  /** Omits the cause, because its message may quote key material. */
   private static IOException invalidKeyFile(Path file) {
     return new IOException(file + " is not a key file of flotilla backup key create");
   }

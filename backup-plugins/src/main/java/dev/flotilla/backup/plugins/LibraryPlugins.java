@@ -7,10 +7,7 @@ import dev.flotilla.backup.storage.Target;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/**
- * The {@code ServiceLoader} provider through which the backup commands use S3 and encryption. A
- * {@code Target} is a backup storage location.
- */
+/** The {@code ServiceLoader} provider of S3 and encryption for the backup commands. */
 public final class LibraryPlugins implements BackupPlugins {
   @Override
   public Target s3(S3Settings settings) throws IOException {

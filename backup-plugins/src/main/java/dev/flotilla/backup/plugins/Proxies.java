@@ -75,10 +75,7 @@ final class Proxies {
         text.replaceAll("%(?!\\p{XDigit}{2})", "%25").replace("+", "%2B"), StandardCharsets.UTF_8);
   }
 
-  /**
-   * Returns whether the server matches an entry of {@code NO_PROXY}. An entry is {@code *}, a
-   * domain or address with an optional port, or a CIDR range.
-   */
+  /** An entry is {@code *}, a domain or address with an optional port, or a CIDR range. */
   static boolean isExempt(URI server, String noProxy) {
     String host = server.getHost().toLowerCase(Locale.ROOT);
     int port = server.getPort() < 0 ? defaultPort(server.getScheme()) : server.getPort();

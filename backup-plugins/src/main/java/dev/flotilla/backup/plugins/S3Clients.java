@@ -86,8 +86,7 @@ final class S3Clients implements AutoCloseable {
     Region region = Region.of(settings.region());
     URI server = endpoint;
     if (server == null) {
-      // This URI is only matched against NO_PROXY. Underscores may occur in a bucket name, but not
-      // in a host name.
+      // The URI is only matched against NO_PROXY. A bucket name may contain "_", a host name not.
       server =
           URI.create(
               "https://%s.%s.amazonaws.com".formatted(awsHostPrefix, region).replace('_', '-'));
@@ -166,9 +165,7 @@ final class S3Clients implements AutoCloseable {
         .build();
   }
 
-  /**
-   * Reads the web identity token. Called for each renewal, because the platform rotates the token.
-   */
+  /** Called for each renewal, because the platform rotates the web identity token. */
   private static String readToken(Path file) {
     try {
       return Files.readString(file, StandardCharsets.ISO_8859_1).strip();

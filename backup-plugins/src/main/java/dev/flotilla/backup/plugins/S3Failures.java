@@ -23,17 +23,13 @@ import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
- * Classifies the errors of Amazon S3 and of S3-compatible services, and translates them into
- * exceptions with advice for operators. Errors that callers handle specially become a {@link
- * TargetException} (a failure of the backup storage).
+ * Classifies the errors of S3-compatible services, and translates them into exceptions with advice
+ * for operators. Errors that callers handle specially become a {@link TargetException}.
  */
 final class S3Failures {
   private static final int MAX_CAUSES = 16;
 
-  /**
-   * The error codes that are retryable even if their HTTP status indicates a client error.
-   * Throttling codes are omitted because the SDK recognizes them.
-   */
+  /** Codes that are retryable despite a client error status. The SDK recognizes throttling. */
   private static final Set<String> TRANSIENT_CODES =
       Set.of(
           "RequestTimeout",
@@ -49,9 +45,7 @@ final class S3Failures {
 
   private S3Failures() {}
 
-  /**
-   * Returns the error code, or an empty string if the response has none, as when a proxy sent it.
-   */
+  /** Returns an empty string if the response has no error code, as when a proxy sent it. */
   static String code(AwsServiceException e) {
     return e.awsErrorDetails() == null
         ? ""
@@ -80,9 +74,7 @@ final class S3Failures {
     return mentions(e, "perform: kms:");
   }
 
-  /**
-   * Returns whether a precondition, object lock or retention policy prevents changing the object.
-   */
+  /** Returns whether a precondition, object lock or retention policy protects the object. */
   static boolean isLocked(S3Exception e) {
     return e.statusCode() == 412
         || (e.statusCode() < 500
@@ -143,8 +135,7 @@ final class S3Failures {
 
   private static Optional<String> advice(AwsServiceException e) {
     if (!(e instanceof S3Exception)) {
-      // STS uses some of the codes below for the web identity token, where the advice would be
-      // wrong.
+      // STS uses some codes below for the web identity token, where the advice would be wrong.
       return Optional.empty();
     }
     if (mentions(e, "x-amz-server-side-encryption")) {

@@ -32,10 +32,7 @@ import software.amazon.awssdk.services.s3.model.OptionalObjectAttributes;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
-/**
- * A {@link Target} (backup storage location) under a key prefix of an S3 bucket. Uses only the
- * operations that every S3-compatible server supports.
- */
+/** A {@link Target} under a prefix of a bucket. Uses only what every S3 server supports. */
 final class S3Target implements Target {
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
   private static final int MAX_PAGE_ATTEMPTS = 4;
@@ -47,15 +44,10 @@ final class S3Target implements Target {
   private final S3Client client;
   private final S3Settings settings;
 
-  /**
-   * Whether the server has ever responded, which rules out a wrong address as a failure's cause.
-   */
+  /** Whether the server has ever responded, which rules out a wrong address. */
   private volatile boolean hasResponded;
 
-  /**
-   * Whether the last put needed {@code If-None-Match}, which a bucket policy can require in order
-   * to forbid overwrites.
-   */
+  /** Whether the last put needed {@code If-None-Match}, as a bucket policy can require. */
   private volatile boolean needsConditionalPut;
 
   private S3Target(S3Clients clients, S3Settings settings) {
@@ -142,10 +134,7 @@ final class S3Target implements Target {
     }
   }
 
-  /**
-   * Returns the {@code Content-MD5} value, which lets the server reject an object corrupted in
-   * transit. Object Lock requires this header.
-   */
+  /** Returns the {@code Content-MD5}, which reveals corruption and is required by Object Lock. */
   private static String md5(byte[] content) {
     try {
       return Base64.getEncoder().encodeToString(MessageDigest.getInstance("MD5").digest(content));
@@ -174,8 +163,7 @@ final class S3Target implements Target {
         if (S3Failures.code(e).equals("InvalidObjectState")) {
           throw archivedException(name, e);
         }
-        // If the list permission is limited to a prefix, S3 reports a missing object as access
-        // denied.
+        // With a list permission limited to a prefix, S3 reports a missing object as denied.
         if (isNotFound(name, e) || (S3Failures.isDenied(e) && findInListing(name).isEmpty())) {
           return Optional.empty();
         }
@@ -187,10 +175,7 @@ final class S3Target implements Target {
     });
   }
 
-  /**
-   * Returns whether the error means that the object does not exist. A 404 without {@code NoSuchKey}
-   * is confirmed by a listing, because it may come from a proxy whose backend is down.
-   */
+  /** Confirms a 404 without {@code NoSuchKey} by a listing, as it may come from a proxy. */
   private boolean isNotFound(String name, S3Exception e) throws IOException {
     String code = S3Failures.code(e);
     return e.statusCode() == 404
@@ -208,10 +193,7 @@ final class S3Target implements Target {
         e);
   }
 
-  /**
-   * Reads a response body. A truncated body is reported as a connection failure, not as a damaged
-   * object.
-   */
+  /** Reports a truncated body as a connection failure, not as a damaged object. */
   private static byte[] read(String name, @Nullable Long length, InputStream body)
       throws IOException {
     if (length == null || length > MAX_OBJECT_BYTES) {
@@ -340,10 +322,7 @@ final class S3Target implements Target {
     return pages;
   }
 
-  /**
-   * Fetches a continuation page, with retries. If every error restarted the listing, a long listing
-   * would never finish.
-   */
+  /** If every error restarted the listing, a long listing would never finish. */
   private ListObjectsV2Response fetchPageWithRetries(Consumer<ListObjectsV2Request.Builder> query)
       throws IOException {
     for (int attempt = 1; ; attempt++) {

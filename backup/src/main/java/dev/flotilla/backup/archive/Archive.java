@@ -25,19 +25,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and verifies the backups and archived Raft logs in a target (backup storage location),
- * without modifying it. The target has one directory per generation, which is the cluster's history
- * between two restores. Storage failures are reported as an {@link ArchiveException} that names the
- * object.
- *
- * <p>A restore point is a backup plus the segments (objects with later log entries) to replay on
- * top of it. It normally ends at a cut, which is one log position per group, all taken at the same
- * instant.
+ * Reads and verifies the backups and archived Raft logs in a {@code Target}, without modifying it.
+ * The target has one directory per {@link Generation}. Storage failures are reported as an {@link
+ * ArchiveException} that names the object.
  */
 public final class Archive {
-  /**
-   * Receives each group's log entries in order. The entries of different groups are interleaved.
-   */
+  /** Receives each group's log entries in order. Different groups are interleaved. */
   public interface LogReceiver {
     void accept(ArchivedEntries entries) throws IOException;
   }
@@ -60,20 +53,14 @@ public final class Archive {
     return executor;
   }
 
-  /**
-   * Returns the names of the generations, ignoring other files. Listing them needs no encryption
-   * key.
-   */
+  /** Ignores other files, and needs no encryption key. */
   public SortedSet<String> generationNames() throws ArchiveException {
     SortedSet<String> names = new TreeSet<>(store.directories());
     names.removeIf(name -> !ObjectNames.GENERATION.matcher(name).matches());
     return names;
   }
 
-  /**
-   * Returns a hint for a location without backups, if it has subdirectories that the operator may
-   * have meant.
-   */
+  /** Returns a hint if a location without backups has subdirectories that may have been meant. */
   public Optional<String> subdirectoryHint() throws ArchiveException {
     List<String> names =
         store.directories().stream()
@@ -94,11 +81,7 @@ public final class Archive {
     return generations(null);
   }
 
-  /**
-   * Reads one generation or all of them.
-   *
-   * @param onlyName the name of the generation to read, which must exist, or null for all
-   */
+  /** Reads the generation {@code onlyName}, which must exist, or all of them if it is null. */
   public List<Generation> generations(@Nullable String onlyName) throws ArchiveException {
     SortedSet<String> names = generationNames();
     if (onlyName != null) {
@@ -128,12 +111,7 @@ public final class Archive {
     return integrity.generation();
   }
 
-  /**
-   * Selects the restore point for a goal, such as a time or a backup's id.
-   *
-   * @param generation the generation's name, or null to use the only generation that satisfies the
-   *     goal
-   */
+  /** If {@code generation} is null, uses the only generation that satisfies the goal. */
   public RestorePoint choose(RestoreGoal goal, @Nullable String generation)
       throws ArchiveException {
     return choose(goal, generations(generation));
@@ -150,11 +128,7 @@ public final class Archive {
     return new RestorePointSelector(store).choose(candidates, goal);
   }
 
-  /**
-   * Returns the restore point at the end of the given segments.
-   *
-   * @param log a prefix of {@link Generation#logAfter}
-   */
+  /** Returns the restore point at the end of a prefix of {@link Generation#logAfter}. */
   public RestorePoint endOf(Generation generation, BackupManifest backup, List<StoredSegment> log)
       throws ArchiveException {
     return new RestorePointSelector(store).endOf(generation, backup, List.copyOf(log));
@@ -195,7 +169,6 @@ public final class Archive {
       String path = directory + "/" + file.getName();
       disk.open(path, Disk.OpenMode.CREATE_NEW).close();
       long offset = 0;
-      // A file is stored in consecutive chunks ("parts"), each of which is one object.
       for (ObjectReference object : file.getPartsList()) {
         chunks.add(new FileChunk(path, offset, object));
         offset += object.getSize();

@@ -16,12 +16,9 @@ import java.util.function.ToLongFunction;
 
 /**
  * Converts between the labels and the {@linkplain CutTime wall-clock times} of the cuts in one
- * generation, which is a cluster's history between two restores. A cut is a consistent set of log
- * positions, one per group. Its label, {@code getMillis}, is its timestamp by the metadata group's
- * clock, which can be ahead of real time.
- *
- * <p>Labels appear in object names, whereas times are stored inside the log segments, so this class
- * reads as few segments as it can. A chain is a gap-free run of segments.
+ * generation. A cut's label, {@code getMillis}, is its timestamp by the metadata group's clock,
+ * which can be ahead of real time. Labels appear in object names, whereas times are stored inside
+ * the log segments, so this class reads as few segments as it can.
  */
 public final class CutTimes {
   private final ObjectStore store;
@@ -68,8 +65,7 @@ public final class CutTimes {
         try {
           cuts(segment).forEach(this::cache);
         } catch (ArchiveException e) {
-          // A segment that is unreadable, or was written by a later release, is ignored here. Any
-          // code that needs its entries reports the failure.
+          // An unreadable or newer segment is ignored. Code that needs its entries reports it.
           if (!e.isUnreadableObject() && e.reason() != ArchiveException.Reason.VERSION) {
             throw e;
           }
@@ -111,10 +107,7 @@ public final class CutTimes {
     return new RestorableRange(from, Math.max(from, timeOf(labels.toMillis())));
   }
 
-  /**
-   * Returns the restorable ranges of labels, merging ranges that are separated only by a forward
-   * jump of the metadata group's clock.
-   */
+  /** Merges ranges that are separated only by a forward jump of the metadata group's clock. */
   private List<RestorableRange> labelRanges() throws ArchiveException {
     List<RestorableRange> joined = new ArrayList<>();
     for (RestorableRange range : generation.ranges()) {
@@ -148,10 +141,7 @@ public final class CutTimes {
     return first > 0 && isNear(cut(after).getClockMillis() - first);
   }
 
-  /**
-   * Returns the size, in milliseconds, of the clock jump that skipped the given time while
-   * archiving continued, or empty if there was none.
-   */
+  /** Returns the size in ms of a clock jump, if any, that skipped the time during archiving. */
   OptionalLong clockJumpOver(long millis) throws ArchiveException {
     List<RestorableRange> labels = generation.ranges();
     for (int i = 1; i < labels.size(); i++) {
@@ -171,10 +161,7 @@ public final class CutTimes {
     return ranges.stream().anyMatch(range -> range.contains(label));
   }
 
-  /**
-   * Returns the label to restore for the given time, or empty if the generation does not cover that
-   * time.
-   */
+  /** Returns the label to restore for a time, or empty if the generation does not cover it. */
   OptionalLong labelAt(long millis) throws ArchiveException {
     for (RestorableRange labels : labelRanges().reversed()) {
       RestorableRange times = toTimes(labels);

@@ -17,20 +17,13 @@ import java.util.stream.Stream;
 
 /**
  * Lets a restore fall back to an earlier backup when objects are damaged. An earlier backup of the
- * same chain (gap-free run of archived log) reaches the same cut (consistent set of log positions)
- * by replaying more log. Any other restore point would lose writes, so it is only recommended in
- * the error message. Damage is tracked per {@link Generation} (the backups and log segments stored
- * between two restores of the cluster), whose {@code intact()} view omits those known to be
- * damaged.
+ * same chain reaches the same cut by replaying more log. Any other restore point would lose writes,
+ * so it is only recommended in the error message. Damage is tracked per {@link Generation}.
  */
 public final class DamageFallback {
-  /**
-   * The maximum number of bytes read to verify a recommendation. A larger backup is recommended
-   * unverified, so that the error is reported promptly.
-   */
+  /** A larger backup is recommended unverified, so that the error is reported promptly. */
   private static final long MAX_VERIFY_BYTES = 1L << 30;
 
-  /** An operation that reads data of a restore point. */
   public interface Reader<R> {
     R read(RestorePoint point) throws IOException;
   }
@@ -50,18 +43,13 @@ public final class DamageFallback {
     return new DamageFallback(archive, generations, MAX_VERIFY_BYTES);
   }
 
-  /**
-   * Returns the point that a restore of the newest cut would use, given the known damage. Reads no
-   * backup data.
-   */
+  /** Returns the newest cut's restore point, given the known damage. Reads no backup data. */
   public static RestorePoint previewNewest(Archive archive, List<Generation> generations)
       throws IOException {
     return new DamageFallback(archive, generations, 0).choose(new RestoreGoal.NewestCut());
   }
 
-  /**
-   * Selects a point like {@link Archive#choose}, but avoids objects that are known to be damaged.
-   */
+  /** Selects a point like {@link Archive#choose}, but avoids objects known to be damaged. */
   public RestorePoint choose(RestoreGoal goal) throws IOException {
     RestorePoint point = chooseFromListing(goal);
     Generation generation = generation(point.generation());
@@ -73,8 +61,7 @@ public final class DamageFallback {
     if (same.isPresent()) {
       return same.get();
     }
-    // A time goal means the newest restorable cut up to that time, so an earlier cut may satisfy
-    // it. Select that cut by its label (the timestamp that identifies a cut).
+    // A time goal means the newest restorable cut up to it, so an earlier cut may satisfy it.
     Generation intact = generation.intact();
     if (goal instanceof RestoreGoal.Time
         && intact.ranges().stream().anyMatch(range -> range.contains(point.cut().getMillis()))) {
@@ -84,21 +71,15 @@ public final class DamageFallback {
   }
 
   /**
-   * Extends a cut with the log entries between it and a later bulk deletion such as FLUSHDB, so
-   * that the deleted keys can be restored with their last values; see {@link RollForward#to}.
-   *
-   * @param millis the time at which that deletion began
-   * @param prefix the key prefix that was deleted
+   * Applies {@link RollForward#to} for a bulk deletion of {@code prefix} that began at {@code
+   * millis}.
    */
   public RestorePoint rollForward(RestorePoint cut, long millis, ByteString prefix)
       throws IOException {
     return RollForward.to(millis, prefix, cut, archive, generation(cut.generation()));
   }
 
-  /**
-   * Runs the reader, and retries from another backup of the same point whenever an object is
-   * unreadable.
-   */
+  /** Runs the reader, retrying from another backup of the point if an object is unreadable. */
   public <R> R read(RestorePoint point, Reader<R> reader) throws IOException {
     // The loop terminates because each iteration excludes one more object.
     for (RestorePoint candidate = point; ; ) {
@@ -222,8 +203,6 @@ public final class DamageFallback {
           && backup.getId().compareTo(point.backup().getId()) <= 0
           && !log.isEmpty()
           && log.getLast().name().last() >= lastSequence) {
-        // A point's consistent() is false if the positions in its cut() are not from one instant,
-        // as at the very end of the archived log. Its notices() are warnings for the operator.
         return Optional.of(
                 new RestorePoint(
                     generation.name(),
@@ -245,10 +224,7 @@ public final class DamageFallback {
         failure.reason(), failure.getMessage() + ". " + advice(generation, wantedMillis), failure);
   }
 
-  /**
-   * Returns a message that recommends the newest usable point up to {@code wantedMillis}, or else
-   * the first one after it.
-   */
+  /** Recommends the newest usable point up to {@code wantedMillis}, or else the next one. */
   private String advice(Generation generation, long wantedMillis) throws IOException {
     List<BackupManifest> candidates = new ArrayList<>();
     for (BackupManifest backup : generation.backups()) {
@@ -274,8 +250,6 @@ public final class DamageFallback {
         }
         restorableMillis = Math.max(restorableMillis, segment.name().lastCutMillis());
       }
-      // A cut's label comes from the cluster's clock, which may be ahead of real time. CutTimes
-      // looks up the real time.
       return "The backup %1$s %2$s. Restore it with %3$s--to %1$s%4$s"
           .formatted(
               backup.getId(),

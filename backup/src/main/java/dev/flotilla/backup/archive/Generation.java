@@ -21,12 +21,10 @@ import java.util.stream.Stream;
 
 /**
  * The contents of one generation in backup storage, as of one listing. A generation is a timeline
- * of a cluster; each restore starts a new one. It consists of backups and of chains, which are
- * gap-free sequences of archived log segments. Both contain cuts (consistent sets of log positions,
- * one per group), which are identified by their timestamps.
+ * of a cluster; each restore starts a new one. It consists of backups and of chains of archived log
+ * segments. Both contain cuts, which are identified by their timestamps.
  *
- * @param inventory the catalog of backups and chains that must exist, or the default instance if it
- *     is unreadable
+ * @param inventory the default instance if the inventory is unreadable
  * @param backups the readable manifests, oldest first
  * @param chains the chains by name, and therefore oldest first
  * @param objects all objects in the generation's directory, sorted by name
@@ -78,18 +76,12 @@ public record Generation(
     return new Generation(name, inventory, intactBackups, intactChains, objects, problems, damage);
   }
 
-  /**
-   * Returns the cluster's name, or an empty string if neither a manifest nor the inventory is
-   * readable.
-   */
+  /** Returns the cluster's name, which is empty if no manifest or inventory is readable. */
   public String cluster() {
     return backups.isEmpty() ? inventory.getCluster() : backups.getLast().getCluster();
   }
 
-  /**
-   * Returns whether the inventory was readable. A stored inventory always has a lease name, which
-   * identifies the lock that a process must hold to write backups here.
-   */
+  /** Returns whether the inventory was readable. A stored inventory always has a lease name. */
   public boolean hasInventory() {
     return !inventory.getLease().isEmpty();
   }
@@ -112,9 +104,7 @@ public record Generation(
     return index < 0 ? Optional.empty() : Optional.of(objects.get(index));
   }
 
-  /**
-   * Returns the known damage, if any, to a backup's manifest or to the objects that it references.
-   */
+  /** Returns the known damage, if any, to a backup's manifest or objects. */
   public Optional<ArchiveException> damageOf(BackupManifest backup) {
     if (damage.isEmpty()) {
       return Optional.empty();
@@ -127,10 +117,7 @@ public record Generation(
         .findFirst();
   }
 
-  /**
-   * Returns the sequence number of the chain's last segment according to the inventory, or 0 if
-   * there is none.
-   */
+  /** Returns the sequence number of the chain's last segment in the inventory, or 0. */
   public long recordedSequence(String chain) {
     return inventory.getChainsList().stream()
         .filter(extent -> extent.getChain().equals(chain))
@@ -147,10 +134,7 @@ public record Generation(
     return chain(backup.getChain()).contiguousFrom(backup.getNextSequence());
   }
 
-  /**
-   * Returns an exception for the missing segment that truncates the log after a backup, if there is
-   * one.
-   */
+  /** Returns an exception if a missing segment truncates the log after a backup. */
   public Optional<ArchiveException> missingLogSegmentAfter(BackupManifest backup) {
     if (backup.getChain().isEmpty()) {
       return Optional.empty();
@@ -176,10 +160,7 @@ public record Generation(
     return List.copyOf(all.values());
   }
 
-  /**
-   * Returns the time ranges that can be restored from one backup, oldest first. More than a minute
-   * without a cut ends a range.
-   */
+  /** Returns a backup's restorable ranges, oldest first. Over a minute without a cut ends one. */
   public List<RestorableRange> ranges(BackupManifest backup) {
     List<RestorableRange> ranges = new ArrayList<>();
     long from = backup.getCut().getMillis();

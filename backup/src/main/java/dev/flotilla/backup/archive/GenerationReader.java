@@ -22,11 +22,8 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Loads a {@link Generation} (a cluster's history between two restores) from backup storage. Lists
- * its directory, groups the log segments into chains (gap-free runs of log), and reads the backup
- * manifests and the inventory (the catalog of what must exist). The inventory is either one object
- * that is overwritten, or a series of numbered objects. In the second form, the unnumbered object
- * is only a marker that makes older releases reject the generation.
+ * Loads a {@link Generation} from backup storage. Lists its directory, groups the log segments into
+ * chains, and reads the backup manifests and the {@linkplain StoredInventory inventory}.
  */
 final class GenerationReader {
   private static final Pattern FILE_NAME = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9._-]{0,199}");
@@ -114,10 +111,7 @@ final class GenerationReader {
     problems.add(e);
   }
 
-  /**
-   * Validates a manifest's file and object names, to prevent path traversal. A file's parts are the
-   * objects whose concatenation is the file.
-   */
+  /** Validates a manifest's file and object names, to prevent path traversal. */
   private static BackupManifest validate(String object, BackupManifest manifest)
       throws ArchiveException {
     for (GroupBackup group : manifest.getGroupsList()) {

@@ -15,9 +15,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Verifies the backups of one generation by reading their objects from the backup storage ({@link
- * Archive}), and accumulates the damage found. A generation is the cluster's history between two
- * restores. A backup's objects are not read again once found intact.
+ * Verifies the backups of one generation by reading their objects from the {@link Archive}, and
+ * accumulates the damage found. A backup's objects are not read again once found intact.
  */
 public final class IntegrityChecker {
   private interface Read {
@@ -95,10 +94,7 @@ public final class IntegrityChecker {
         || listed.get().size() != archive.store().storedSize(object.getSize());
   }
 
-  /**
-   * Reads a backup's objects up to the first bad one, and returns whether all are intact. The log
-   * after the backup is not read.
-   */
+  /** Returns whether a backup's objects are intact. Does not read the log after the backup. */
   public boolean verifyBackup(BackupManifest backup) throws IOException {
     if (generation.damageOf(backup).isPresent()) {
       return false;

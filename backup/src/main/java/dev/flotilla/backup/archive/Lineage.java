@@ -15,12 +15,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Determines which generation in a target (backup storage location) is the current one. A
- * generation is a timeline of a cluster; each restore starts a new one. A generation holds backups,
- * chains (gap-free runs of archived log) and an inventory (catalog) of both. A label is the
- * timestamp of a cut (consistent restore point) by its cluster's clock. Two clusters do not share a
- * clock, so labels are compared across generations only if release 0.3, which recorded no ancestry,
- * wrote both.
+ * Determines which {@link Generation} in a target is the current one. Two clusters do not share a
+ * clock, so the {@linkplain CutTimes labels} of cuts are compared across generations only if
+ * release 0.3, which recorded no ancestry, wrote both.
  *
  * <p>A generation supersedes its ancestors and all other generations that the target held when it
  * began. The exception is a generation that was written to afterwards, because its cluster has kept
@@ -43,10 +40,7 @@ public final class Lineage {
     return new Lineage(List.copyOf(generations));
   }
 
-  /**
-   * Returns the recorded ancestry ({@code Descent} in the storage format), or empty if release 0.3
-   * started the generation.
-   */
+  /** Returns the recorded ancestry, or empty if release 0.3 started the generation. */
   public static Optional<Descent> ancestry(Generation generation) {
     return generation.inventory().hasDescent()
         ? Optional.of(generation.inventory().getDescent())
@@ -56,17 +50,12 @@ public final class Lineage {
             .findFirst();
   }
 
-  /**
-   * Returns the generation from which the given one was restored, recovered or rolled back, if
-   * known.
-   */
+  /** Returns the generation from which this one was restored, recovered or rolled back. */
   public static Optional<String> parent(Generation generation) {
     return ancestry(generation).flatMap(it -> it.getAncestorsList().stream().findFirst());
   }
 
-  /**
-   * Returns the highest label written to a generation, restorable or not, or 0 if there is none.
-   */
+  /** Returns the highest label written to a generation, restorable or not, or else 0. */
   public static long lastLabel(Generation generation) {
     long last = generation.inventory().getLastLabel();
     for (BackupManifest backup : generation.backups()) {
@@ -157,10 +146,7 @@ public final class Lineage {
         .orElseGet(() -> descends(later, earlier) || seemsToFollow(later, earlier));
   }
 
-  /**
-   * Infers the order of two generations from their labels and log indexes, if no ancestry relates
-   * them.
-   */
+  /** Infers the order from labels and log indexes, if no ancestry relates the generations. */
   private static boolean seemsToFollow(Generation later, Generation earlier) {
     if (later.backups().isEmpty() || earlier.backups().isEmpty()) {
       return false;
@@ -184,10 +170,7 @@ public final class Lineage {
         .isPresent();
   }
 
-  /**
-   * Returns how far {@code other} had been written when {@code later} began, if recorded. The
-   * ancestry's {@code found} list has the generations that the target held at that time.
-   */
+  /** Returns how far {@code other} had been written when {@code later} began, if recorded. */
   private static Optional<GenerationExtent> extentAtStartOf(Generation later, Generation other) {
     return ancestry(later).stream()
         .flatMap(descent -> descent.getFoundList().stream())

@@ -12,10 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/**
- * Decodes one group's archived log from its checkpoint to its position in a cut (a restore point
- * with one log position per group), and checks that no entry is missing.
- */
+/** Decodes one group's archived log from its checkpoint to a cut, and checks for gaps. */
 final class LogCursor {
   private final CutPosition end;
   private long index;
@@ -27,10 +24,7 @@ final class LogCursor {
     term = checkpoint.getTerm();
   }
 
-  /**
-   * Returns the next entries in {@code log}, or empty if all were already consumed or are past the
-   * end position.
-   */
+  /** Returns the next entries in {@code log}, or empty if all are consumed or past the end. */
   Optional<ArchivedEntries> advance(String objectName, GroupEntries log) throws ArchiveException {
     List<CommittedEntry> entries = new ArrayList<>();
     for (Entry entry : log.getEntriesList()) {
@@ -50,8 +44,7 @@ final class LogCursor {
     if (entries.isEmpty()) {
       return Optional.empty();
     }
-    // The archive may have a hash of the state machine's contents, which is valid only after the
-    // last of these entries.
+    // A recorded state hash is valid only after the last of these entries.
     boolean hashed = log.hasStateHash() && log.getEntriesList().getLast().getIndex() == index;
     return Optional.of(
         new ArchivedEntries(

@@ -5,10 +5,7 @@ import dev.flotilla.proto.archive.v1.ObjectReference;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * Lists the objects that a backup's manifest references: chunks of checkpoint files ({@code parts}
- * in the manifest), and log entries.
- */
+/** Lists the objects that a backup's manifest references: checkpoint chunks and log entries. */
 public final class ManifestObjects {
   private ManifestObjects() {}
 

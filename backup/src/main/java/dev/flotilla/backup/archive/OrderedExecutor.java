@@ -10,10 +10,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
 /**
- * Processes items concurrently, and delivers the results in order.
- *
- * @param maxInFlight the maximum number of items that are started but not yet delivered, which
- *     bounds memory use
+ * Processes items concurrently, and delivers the results in order. At most {@code maxInFlight}
+ * items are started but not yet delivered, which bounds memory use.
  */
 public record OrderedExecutor(Executor executor, int maxInFlight) {
   /** An instance that processes items sequentially on the caller's thread. */
@@ -29,10 +27,7 @@ public record OrderedExecutor(Executor executor, int maxInFlight) {
     void accept(I item, R result) throws IOException;
   }
 
-  /**
-   * Processes the items, stopping at the first failure. No task is still running when this method
-   * returns or throws.
-   */
+  /** Stops at the first failure. No task is still running when this method returns or throws. */
   public <I, R> void forEach(List<I> items, Task<I, R> task, Receiver<I, R> receiver)
       throws IOException {
     Deque<CompletableFuture<R>> running = new ArrayDeque<>();

@@ -42,10 +42,7 @@ final class RecoveryLine {
   /** Limits the memory for entries and steps to about 50 MiB. */
   private static final int MAX_ITEMS = 400_000;
 
-  /**
-   * The phases of two-phase commit in causal order: lock the keys, record the decision, apply the
-   * decision to the locks, and delete the decision.
-   */
+  /** The phases of two-phase commit, in causal order. */
   private enum Phase {
     PREPARE,
     COMMIT,
@@ -65,11 +62,7 @@ final class RecoveryLine {
   private long lineMillis;
   private int items;
 
-  /**
-   * Creates a recovery line for the given time.
-   *
-   * @param prefix the prefix of the keys whose deletion must come after the line
-   */
+  /** The deletion of the keys with {@code prefix} must come after the line. */
   RecoveryLine(long wantedMillis, ByteString prefix) {
     this.wantedMillis = wantedMillis;
     this.prefix = prefix;

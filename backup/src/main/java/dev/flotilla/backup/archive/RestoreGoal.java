@@ -5,18 +5,12 @@ import dev.flotilla.text.InvalidValueException;
 import dev.flotilla.text.Times;
 import java.time.Instant;
 
-/**
- * The recovery target that an operator requests for a restore. Most goals select a cut: a
- * consistent set of log positions, one per group.
- */
+/** The recovery target that an operator requests for a restore. Most goals select a cut. */
 public sealed interface RestoreGoal {
   /** The newest cut at or before a wall-clock time; see {@link CutTimes}. */
   record Time(long millis) implements RestoreGoal {}
 
-  /**
-   * The newest cut whose label is at most {@code millis}. A label is the timestamp that the cluster
-   * assigned to a cut, which can be ahead of the wall-clock time that {@link Time} uses.
-   */
+  /** The newest cut whose {@linkplain CutTimes label} is at most {@code millis}. */
   record Label(long millis) implements RestoreGoal {}
 
   /** The cut of one backup. */

@@ -14,11 +14,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The input of a restore: a backup, and the archived log after it up to one position per group. The
- * archived log is the continuous copy of the groups' Raft logs in the backup storage.
+ * The input of a restore: a backup, and the archived log after it up to one position per group.
  *
- * @param generation the name of the cluster timeline that the backup belongs to; each restore
- *     starts a new timeline
  * @param cut the position up to which each group's log is replayed, and a timestamp
  * @param consistent whether all positions of {@code cut} were taken at the same instant. False if
  *     the restore instead replays every group up to its last archived entry, in which case the
@@ -82,10 +79,7 @@ public record RestorePoint(
     return groups().size() == cut.getPositionsCount();
   }
 
-  /**
-   * Returns the position of a group's last entry, or empty if the group does not exist at this
-   * point.
-   */
+  /** Returns the position of a group's last entry, or empty if it does not exist here. */
   public Optional<CutPosition> position(int group) {
     return cut.getPositionsList().stream()
         .filter(position -> position.getGroup() == group)
@@ -97,7 +91,6 @@ public record RestorePoint(
     return groups().stream().mapToLong(RestorePoint::checkpointBytes).sum();
   }
 
-  /** Returns the size of a group's checkpoint, each file of which is stored in chunks ("parts"). */
   public static long checkpointBytes(GroupBackup group) {
     return group.getFilesList().stream()
         .map(ArchivedFile::getPartsList)
@@ -107,9 +100,8 @@ public record RestorePoint(
   }
 
   /**
-   * Returns the total progress that {@link Archive#readLog} reports when one call reads all groups.
-   * The total covers the segments, and each group's log from its checkpoint to the end of the
-   * backup.
+   * Returns the total progress that {@link Archive#readLog} reports when one call reads all groups:
+   * the segments, and each group's log from its checkpoint to the end of the backup.
    */
   public long logBytes() {
     return segments.stream().mapToLong(StoredSegment::size).sum()

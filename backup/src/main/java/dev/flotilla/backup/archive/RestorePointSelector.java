@@ -25,16 +25,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Resolves a {@link RestoreGoal} to a generation (timeline of the cluster), a backup, and the log
- * segments up to a cut (a consistent set of log positions, one per group). The archive is the
- * backup storage, which holds the backups and continuous copies of the groups' logs. A generation's
- * {@code ranges} are its restorable periods, and its {@code problems} are the failures to read its
- * metadata. Notices are warnings for the operator.
- *
- * <p>A cut's label ({@code getMillis}) is a timestamp that follows the nodes' clocks but never goes
- * back, so it stays ahead after one of them was set too far ahead. A cut's time ({@link CutTime})
- * is its label corrected for this, using the wall clocks of one node and of the backup process that
- * archived the cut ({@code getClockMillis}).
+ * Resolves a {@link RestoreGoal} to a {@link Generation}, a backup, and the log segments up to a
+ * cut. A cut has both a label and a wall-clock time; see {@link CutTimes} and {@link CutTime}.
  */
 final class RestorePointSelector {
   /**
@@ -73,10 +65,7 @@ final class RestorePointSelector {
     return point;
   }
 
-  /**
-   * Rejects a backup whose feature level (the cluster-wide format version) is too new for this
-   * release.
-   */
+  /** Rejects a backup whose feature level is too new for this release. */
   private static void checkFeatureLevel(String generation, BackupManifest backup)
       throws ArchiveException {
     SegmentReader.checkFeatureLevel(
@@ -193,10 +182,7 @@ final class RestorePointSelector {
         .toList();
   }
 
-  /**
-   * Returns the newest cut whose label is at most {@code millis}, which must be in a restorable
-   * range.
-   */
+  /** Returns the newest cut up to the label {@code millis}, which must be in a restorable range. */
   private RestorePoint pointAt(Generation generation, long millis) throws ArchiveException {
     BackupManifest backup =
         generation.backups().reversed().stream()
@@ -295,9 +281,8 @@ final class RestorePointSelector {
   }
 
   /**
-   * Returns the current generation, which {@link Lineage} determines from the generations'
-   * ancestry. Throws if damage to a manifest, the log or the inventory (the catalog of what must
-   * exist) may be hiding a newer cut or generation.
+   * Returns the current generation according to {@link Lineage}. Throws if damage to a manifest,
+   * the log or the inventory may be hiding a newer cut or generation.
    */
   private Generation currentGeneration(List<Generation> generations) throws ArchiveException {
     Generation current = Lineage.of(generations).current();

@@ -13,12 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Extends a cut (a consistent set of log positions, one per group) with the writes up to a given
- * time. When an operator uses a backup to undo a bulk deletion, this recovers the keys written in
- * the last seconds before the deletion. Only the sharded groups, which store keys by slot, advance.
- * The MVCC groups, which serve etcd's API, stay at the cut.
- *
- * <p>A {@link RestorePoint} is a backup plus the log segments that lead from it to a cut.
+ * Extends a cut with the writes up to a given time. When an operator uses a backup to undo a bulk
+ * deletion, this recovers the keys written in the last seconds before the deletion. Only the
+ * sharded groups advance. The MVCC groups stay at the cut.
  */
 final class RollForward {
   private RollForward() {}
@@ -31,8 +28,6 @@ final class RollForward {
    *     slightly, so the result also excludes the deletes of these keys that are timestamped just
    *     before then
    * @param cut the newest cut at or before {@code millis}
-   * @param generation the archived history of the cluster (each restore starts a new one) that
-   *     contains the cut
    */
   static RestorePoint to(
       long millis, ByteString prefix, RestorePoint cut, Archive archive, Generation generation)
@@ -41,15 +36,12 @@ final class RollForward {
       return cut;
     }
     try {
-      // The timestamps of cuts and log entries never go back, so they stay ahead of real time after
-      // a node's clock was ahead. If the cut's timestamp differs from its real time (CutTime), the
-      // entries' timestamps cannot be compared with millis.
+      // If the cut's timestamp is ahead of its real time (CutTime), the entries' timestamps cannot
+      // be compared with millis.
       if (CutTime.of(cut.cut()) != cut.cut().getMillis()) {
         throw ArchiveException.refused("the cluster's time was ahead of the clocks");
       }
       RestorePoint next = nextCut(cut, archive, generation);
-      // Finds where each log must end so that no two-phase commit step is included without the
-      // earlier ones, such as a commit without its prepares.
       RecoveryLine line = new RecoveryLine(millis, prefix);
       archive.readLog(
           withRecentSegments(next), startPositions(cut, next), ProgressMeter.silent(), line::add);

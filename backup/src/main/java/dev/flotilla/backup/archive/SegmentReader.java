@@ -9,18 +9,11 @@ import dev.flotilla.proto.archive.v1.LogSegment;
 import dev.flotilla.proto.level.Levels;
 import java.util.List;
 
-/**
- * Reads archived log segments, which a running backup process may concurrently merge into larger
- * ones. Segments are stored by generation (one history of the cluster; each restore starts a new
- * one) and chain (gap-free run of segments).
- */
+/** Reads archived log segments, which a running backup process may concurrently merge. */
 final class SegmentReader {
   private SegmentReader() {}
 
-  /**
-   * Reads a segment, or the merged segment that has replaced it and therefore covers more of the
-   * log. A segment's name gives the first and last sequence number that it covers in its chain.
-   */
+  /** Reads a segment, or the merged segment that has replaced it and covers more of the log. */
   static LogSegment read(ObjectStore store, SegmentName name) throws ArchiveException {
     try {
       return readExactly(store, name);
@@ -47,10 +40,7 @@ final class SegmentReader {
     return segment;
   }
 
-  /**
-   * Rejects an object whose feature level (the cluster-wide version that enables new formats) is
-   * too new, because the log may contain commands that this release does not know.
-   */
+  /** A log of a newer feature level may contain commands that this release does not know. */
   static void checkFeatureLevel(String object, int level) throws ArchiveException {
     if (level > Levels.NEWEST) {
       throw new ArchiveException(

@@ -10,8 +10,7 @@ import java.util.Optional;
 
 /**
  * An inventory as read from backup storage. The inventory is the catalog of the backups and log
- * chains that must exist in a generation (the cluster's history between restores). A log chain is a
- * gap-free run of archived Raft log segments.
+ * chains that must exist in a generation.
  *
  * <p>The inventory is stored either as one object that is overwritten, or as a series of numbered
  * objects. Release 0.3 reads only the first form, and would overlook the series. To make that
@@ -24,10 +23,7 @@ import java.util.Optional;
  */
 public record StoredInventory(
     Inventory inventory, List<Long> numbers, boolean hasMarker, List<ArchiveException> problems) {
-  /**
-   * Reads are retried because the backup process may store the next inventory, and delete the
-   * listed one, between the listing and the read.
-   */
+  /** The backup process may replace the listed inventory between the listing and the read. */
   private static final int MAX_ATTEMPTS = 3;
 
   public static StoredInventory read(ObjectStore store, String generation) throws ArchiveException {
@@ -57,10 +53,7 @@ public record StoredInventory(
     }
   }
 
-  /**
-   * Returns the name of the cluster that owns a generation, or an empty string if the unnumbered
-   * object is unreadable.
-   */
+  /** Returns the owning cluster's name, or "" if the unnumbered object is unreadable. */
   public static String cluster(ObjectStore store, String generation) throws ArchiveException {
     return get(store, ObjectNames.inventory(generation), new ArrayList<>())
         .map(Inventory::getCluster)
@@ -71,10 +64,7 @@ public record StoredInventory(
     return Inventory.newBuilder().setCluster(cluster).build();
   }
 
-  /**
-   * Returns whether the content is only a marker. A real inventory also has a lease name, which
-   * identifies the lock that a process must hold to write backups here.
-   */
+  /** Returns whether the content is only a marker. A real inventory also has a lease name. */
   private static boolean isMarker(Inventory content) {
     return !content.getCluster().isEmpty() && content.getLease().isEmpty();
   }
@@ -88,10 +78,7 @@ public record StoredInventory(
         .toList();
   }
 
-  /**
-   * Reads one inventory object. If it is missing or damaged, adds the failure to {@code problems}
-   * and returns empty.
-   */
+  /** If the object is missing or damaged, adds that to {@code problems} and returns empty. */
   public static Optional<Inventory> get(
       ObjectStore store, String object, List<ArchiveException> problems) throws ArchiveException {
     try {
@@ -109,10 +96,7 @@ public record StoredInventory(
     return hasMarker || !numbers.isEmpty();
   }
 
-  /**
-   * Raises the number of a chain's last segment to at least {@code sequence}, adding the chain if
-   * necessary.
-   */
+  /** Raises a chain's last sequence number to {@code sequence}, adding the chain if necessary. */
   public static void extend(Inventory.Builder inventory, String chain, long sequence) {
     for (var extent : inventory.getChainsBuilderList()) {
       if (extent.getChain().equals(chain)) {

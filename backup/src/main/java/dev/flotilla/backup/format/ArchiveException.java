@@ -5,10 +5,7 @@ import dev.flotilla.raft.env.DiskFullException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Thrown when an operation on a target (backup storage location) fails or is rejected. The message
- * is written for operators.
- */
+/** Thrown when an operation on a target fails or is rejected. The message is for operators. */
 public final class ArchiveException extends IOException {
   public enum Reason {
     /** A required object does not exist. */
@@ -18,10 +15,7 @@ public final class ArchiveException extends IOException {
     KEY,
     /** The object was written by a later release. */
     VERSION,
-    /**
-     * The target's contents cannot satisfy the request, such as a time that the archived log does
-     * not cover.
-     */
+    /** The target's contents cannot satisfy the request, such as a time outside the log. */
     REFUSED,
     /** The target is full, unreachable or refuses access. */
     UNAVAILABLE,
@@ -58,14 +52,12 @@ public final class ArchiveException extends IOException {
     return reason;
   }
 
-  /** Returns whether the target is out of space. */
   public boolean isFull() {
     return DiskFullException.isCauseOf(this)
         || (getCause() instanceof TargetException target
             && target.kind() == TargetException.Kind.FULL);
   }
 
-  /** Returns whether the given object caused this failure. */
   public boolean isCausedBy(String object) {
     return isUnreadableObject() && String.valueOf(getMessage()).contains(object + " ");
   }

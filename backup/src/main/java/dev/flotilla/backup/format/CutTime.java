@@ -11,10 +11,7 @@ import dev.flotilla.proto.archive.v1.ArchivedCut;
  * getNodeClockMillis}). A single clock that is behind has no effect.
  */
 public final class CutTime {
-  /**
-   * The maximum skew of synchronized clocks. Within this tolerance, the cut's timestamp is the more
-   * precise value.
-   */
+  /** The maximum skew of synchronized clocks. Within it, the cut's timestamp is more precise. */
   private static final long TOLERANCE_MILLIS = 1_000;
 
   private CutTime() {}

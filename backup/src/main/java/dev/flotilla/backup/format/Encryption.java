@@ -7,19 +7,12 @@ public interface Encryption {
   /** Encrypts an object. The result can be decrypted only under the same object name. */
   byte[] encrypt(String name, byte[] content) throws GeneralSecurityException;
 
-  /**
-   * Decrypts an object.
-   *
-   * @throws GeneralSecurityException if no key matches, or the ciphertext was modified
-   */
+  /** Fails if no key matches, or the ciphertext was modified. */
   byte[] decrypt(String name, byte[] bytes, int offset, int length) throws GeneralSecurityException;
 
   /** Returns the size of the ciphertext that {@link #encrypt} produces. */
   long encryptedSize(long contentBytes);
 
-  /**
-   * Returns a keyed hash of a content digest, so that content-addressed object names reveal nothing
-   * about the content.
-   */
+  /** Returns a keyed hash of a digest, so that object names reveal nothing about the content. */
   byte[] keyedHash(byte[] sha256);
 }

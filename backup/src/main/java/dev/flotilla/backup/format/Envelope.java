@@ -17,10 +17,8 @@ final class Envelope {
   static final int VERSION = 1;
 
   /**
-   * The version of a marker object, which makes release 0.3 reject storage that it would misread.
-   * That release expects the inventory (backup catalog) in one object that is overwritten. Later
-   * releases may write a new object for each update instead, and then store the marker under the
-   * old name.
+   * The version of the {@code StoredInventory} marker, which makes release 0.3 reject storage that
+   * it would misread.
    */
   static final int MARKER_VERSION = 2;
 

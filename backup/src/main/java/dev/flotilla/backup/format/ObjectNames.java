@@ -8,9 +8,8 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * Builds the names of the objects in backup storage, except for log segments ({@link SegmentName}).
- * Each generation (timeline of the cluster) has a directory with an inventory (the catalog of what
- * must exist), backup manifests, data objects and the archived log.
+ * Builds the names of the objects in backup storage, except for {@link SegmentName}s. Each
+ * generation has a directory with an inventory, manifests, data objects and the archived log.
  */
 public final class ObjectNames {
   public static final Pattern GENERATION = Pattern.compile("[0-9a-f]{16}");
@@ -33,10 +32,7 @@ public final class ObjectNames {
     return ID_FORMAT.format(Instant.ofEpochMilli(millis));
   }
 
-  /**
-   * Returns the timestamp in a backup's id, or in a log directory's name, which has the same
-   * format.
-   */
+  /** Returns the timestamp in a backup's id, or in a log directory's name of the same format. */
   public static long millisOf(String id) {
     return Instant.from(ID_FORMAT.parse(id)).toEpochMilli();
   }
@@ -53,11 +49,7 @@ public final class ObjectNames {
     return generation + "/inventories/";
   }
 
-  /**
-   * Returns whether the name is that of the unnumbered inventory. A generation either overwrites
-   * that object on each change, or stores numbered versions instead. The unnumbered object is then
-   * only a marker that keeps release 0.3, which cannot read those, from using the backups.
-   */
+  /** Returns whether the name is that of the unnumbered inventory, which may be only a marker. */
   static boolean isMarker(String object) {
     return object.endsWith(inventory(""));
   }

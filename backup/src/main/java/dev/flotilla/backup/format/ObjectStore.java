@@ -20,16 +20,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds checksums, format versions, optional encryption and retries to a {@link Target} (backup
- * storage location). An {@link Envelope} frames each object's content with its version and
- * checksum.
+ * Adds checksums, format versions, optional encryption and retries to a {@link Target}. An {@link
+ * Envelope} frames each object's content.
  */
 public final class ObjectStore {
   /**
-   * Confirms that this process still holds its lease, the time-limited exclusive right to write to
-   * the target. The check runs before each attempt to write or delete, so that no retry outlives
-   * the lease, and throws {@link SourceException} (a failure of the cluster being backed up) if the
-   * lease cannot be confirmed.
+   * Confirms that this process still holds its lease on the target, or throws {@link
+   * SourceException}. Runs before each attempt to write or delete, so that no retry outlives the
+   * lease.
    */
   public interface LeaseCheck {
     void check() throws SourceException;
@@ -44,11 +42,6 @@ public final class ObjectStore {
     this(target, encryption, null);
   }
 
-  /**
-   * Creates a store.
-   *
-   * @param encryption the encryption, or null for an unencrypted target
-   */
   public ObjectStore(Target target, @Nullable Encryption encryption, @Nullable Retries retries) {
     this.target = target;
     this.encryption = encryption;
@@ -64,10 +57,7 @@ public final class ObjectStore {
     return target.location();
   }
 
-  /**
-   * Returns the location in a form that identifies the target, including any S3 endpoint; see
-   * {@link Target#canonicalLocation}.
-   */
+  /** See {@link Target#canonicalLocation}. */
   public String canonicalLocation() {
     return target.canonicalLocation();
   }
@@ -91,10 +81,7 @@ public final class ObjectStore {
     return put(name, Envelope.VERSION, content, leaseCheck);
   }
 
-  /**
-   * Stores an object with a format version that release 0.3 rejects. Such a marker keeps that
-   * release from using a target whose list of backups is in a newer format.
-   */
+  /** Stores an object with a format version that keeps release 0.3 from using the target. */
   public void putMarker(String name, byte[] content, LeaseCheck leaseCheck)
       throws ArchiveException, SourceException {
     var _ = put(name, Envelope.MARKER_VERSION, content, leaseCheck);
@@ -109,8 +96,7 @@ public final class ObjectStore {
     try {
       change("write " + name + " to", leaseCheck, () -> target.put(name, object));
     } catch (ArchiveException e) {
-      // PROTECTED means that the target forbids overwriting the object. An earlier attempt whose
-      // response was lost may have stored it.
+      // An earlier attempt whose response was lost may have stored the protected object.
       if (e.reason() != Reason.PROTECTED || !hasContent(name, content)) {
         throw e;
       }
@@ -140,13 +126,7 @@ public final class ObjectStore {
     return parse(name, get(name), parser);
   }
 
-  /**
-   * Returns the content that a manifest (a backup's list of objects) references, verified against
-   * its hash.
-   *
-   * @param generation the directory of the manifest's generation (one history of the cluster; a
-   *     restore starts a new one)
-   */
+  /** Returns the content that a manifest references, verified against its hash. */
   public byte[] get(String generation, ObjectReference reference) throws ArchiveException {
     String name = ObjectNames.objects(generation) + reference.getName();
     byte[] content = get(name);
@@ -240,7 +220,6 @@ public final class ObjectStore {
         e instanceof AccessDeniedException
             ? "permission denied: " + e.getMessage()
             : Objects.requireNonNullElse(e.getMessage(), e.getClass().getSimpleName());
-    // An ARCHIVED object is in cold storage, and cannot be read immediately.
     Reason reason =
         switch (e) {
           case TargetException it when it.kind() == Kind.PROTECTED -> Reason.PROTECTED;

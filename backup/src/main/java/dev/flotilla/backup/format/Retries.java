@@ -8,9 +8,8 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * Retries calls to a target (backup storage location) after transient failures, with exponential
- * backoff. A server that has never been reached is probably misconfigured, and gets only a few
- * attempts. Thread-safe.
+ * Retries calls to a target after transient failures, with exponential backoff. A server that was
+ * never reached is probably misconfigured, and gets only a few attempts. Thread-safe.
  */
 public final class Retries {
   /** How long one call is retried. The timeout is long enough to outlast a server restart. */
@@ -22,15 +21,11 @@ public final class Retries {
   /** The number of attempts that are made regardless of how long they take. */
   private static final int MIN_ATTEMPTS = 3;
 
-  /**
-   * Failures before attempt {@link #MIN_ATTEMPTS} are logged only once the call has taken this
-   * long.
-   */
+  /** Failures before attempt {@link #MIN_ATTEMPTS} are logged only after this long. */
   private static final Duration LOG_DELAY = Duration.ofSeconds(10);
 
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(30);
 
-  /** Waits between attempts. */
   public interface Sleeper {
     void sleep(Duration time) throws InterruptedException;
   }
@@ -44,11 +39,7 @@ public final class Retries {
   private final Consumer<String> log;
   private long nextLogNanos;
 
-  /**
-   * Creates an instance.
-   *
-   * @param log receives messages for operators, and may be called from any thread
-   */
+  /** The {@code log} receives messages for operators, and may be called from any thread. */
   public Retries(Clock clock, Sleeper sleeper, Consumer<String> log) {
     this.clock = clock;
     this.sleeper = sleeper;

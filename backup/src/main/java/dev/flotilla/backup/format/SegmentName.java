@@ -8,12 +8,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The parsed object name of an archived log segment. A segment holds log entries of all groups, and
- * cuts (consistent sets of log positions, to which the cluster can be restored).
+ * The parsed object name of an archived log segment, which holds cuts and all groups' log entries.
  *
- * @param generation the history of the cluster that the segment belongs to; each restore starts a
- *     new one
- * @param chain the gap-free run of segments that the segment belongs to
  * @param first the first sequence number that the segment covers in its chain
  * @param last the last such number, which differs from {@code first} only if several segments were
  *     merged into this one
@@ -61,10 +57,7 @@ public record SegmentName(
             cuts ? Long.parseLong(name.group(6)) : 0));
   }
 
-  /**
-   * Returns a wildcard name, for messages about a segment of which only one sequence number is
-   * known.
-   */
+  /** Returns a wildcard name for messages, when only one sequence number is known. */
   public static String describe(String generation, String chain, long sequence) {
     return String.format(Locale.ROOT, "%s%s/%012d-*", ObjectNames.log(generation), chain, sequence);
   }

@@ -50,18 +50,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Implements the ports (remote calls and clock) of a recovery from quorum loss, using gRPC to reach
- * both individual nodes and the metadata group ({@code meta}). A {@link SeedNode} is a client that
- * uploads a seed (the recovered group's initial state) to one node. Not thread-safe.
- */
+/** Implements the {@link RecoveryPorts} with gRPC. Not thread-safe. */
 public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
 
-  /**
-   * The timeout for copying a replica, for which the node flushes its state and may copy its whole
-   * log.
-   */
+  /** To copy a replica, the node flushes its state and may copy its whole log. */
   private static final Duration COPY_TIMEOUT = Duration.ofMinutes(10);
 
   private final Layout configuredLayout;
@@ -80,8 +73,7 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
   /**
    * Creates an instance. The caller closes the admin client and the network.
    *
-   * @param configuredLayout the nodes and groups that the cluster configuration file defines
-   * @param addresses the gRPC address of each node in that file
+   * @param addresses the gRPC address of each node in the cluster file
    * @param responseTimeout the time after which an unresponsive node counts as down
    */
   public GrpcRecoveryPorts(
@@ -120,20 +112,17 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
     return responses;
   }
 
-  /** Returns a node's cached cluster state, and the replica copies kept from earlier recoveries. */
   @Override
   public Inspection inspect(String address) throws IOException {
     return call(address, CALL_TIMEOUT, node -> node.inspect(InspectRequest.getDefaultInstance()));
   }
 
-  /** Returns the slots that a group owns, and the progress of its last slot migrations. */
   @Override
   public SlotReport readSlots(String address, int group) throws IOException {
     ReadSlotsRequest request = ReadSlotsRequest.newBuilder().setGroup(group).build();
     return call(address, CALL_TIMEOUT, node -> node.readSlots(request));
   }
 
-  /** Has a node copy its replica's state and, unless {@code stateOnly}, the log after it. */
   @Override
   public ReplicaCopy copyReplica(String address, int group, boolean stateOnly) throws IOException {
     CopyReplicaRequest request =
@@ -152,10 +141,6 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
     call(address, responseTimeout, node -> node.dropCopy(request));
   }
 
-  /**
-   * Has a node delete its replica and keep a permanent copy. The node refuses if its log no longer
-   * ends where that of the earlier copy {@code expected} does.
-   */
   @Override
   public ReplicaCopy stopReplica(String address, ReplicaCopy expected) throws IOException {
     return call(address, COPY_TIMEOUT, node -> node.stopReplica(expected));
@@ -186,7 +171,6 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
     return awaitMeta(StateStore.backedBy(store()).read());
   }
 
-  /** Reads which process may write to each backup location, and how far the logs are archived. */
   @Override
   public BackupRecord readBackupRecord() throws IOException {
     return BackupRecords.parse(awaitMeta(store().get(BackupRecords.KEY)));
@@ -199,8 +183,7 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
 
   /**
    * Connects to the metadata group on first use. The responding nodes are queried for its members,
-   * because after its recovery the group may be on none of the configured nodes. The members are
-   * passed to the connection's router, which finds the leader among them.
+   * because after its recovery the group may be on none of the configured nodes.
    */
   private MetaStore store() {
     if (meta == null) {

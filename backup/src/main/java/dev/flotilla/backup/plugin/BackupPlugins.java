@@ -18,11 +18,6 @@ public interface BackupPlugins {
   /** Writes a key file that only its owner can read. Never replaces a file. */
   void createKey(Path keyFile) throws IOException;
 
-  /**
-   * Adds a key for new objects to a key file. The earlier keys are kept for reading existing
-   * objects.
-   *
-   * @return the resulting number of keys in the file
-   */
+  /** Adds a key for new objects, and keeps the earlier keys. Returns the number of keys. */
   int rotateKey(Path keyFile) throws IOException;
 }

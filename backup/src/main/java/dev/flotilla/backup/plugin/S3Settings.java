@@ -85,7 +85,6 @@ public record S3Settings(
         bucket, prefix, region, endpoint, pathStyle, credentials, networkOptions, other);
   }
 
-  /** The source of the credentials. */
   public sealed interface Credentials {}
 
   /** Static credentials, with a session token if they are temporary. */
@@ -105,9 +104,7 @@ public record S3Settings(
   public record WebIdentity(String role, String session, String tokenFile, @Nullable URI endpoint)
       implements Credentials {}
 
-  /**
-   * The credentials of an instance profile or container role, which the platform issues and renews.
-   */
+  /** The credentials of an instance profile or container role, which the platform renews. */
   public enum Role implements Credentials {
     INSTANCE,
     CONTAINER

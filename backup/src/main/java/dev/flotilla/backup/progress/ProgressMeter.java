@@ -28,12 +28,7 @@ public final class ProgressMeter {
   private long startNanos;
   private long reportedNanos;
 
-  /**
-   * Creates a meter.
-   *
-   * @param listener notified at the start and end of each step, and up to five times per second in
-   *     between
-   */
+  /** The listener hears each step's start and end, and up to five reports a second in between. */
   public ProgressMeter(LongSupplier nanoTime, Consumer<Report> listener) {
     this.nanoTime = nanoTime;
     this.listener = listener;

@@ -1,7 +1,4 @@
-/**
- * Progress reporting for long backup and restore steps: bytes processed and estimated time
- * remaining.
- */
+/** Progress reporting for long backup and restore steps: bytes processed and time remaining. */
 @NullMarked
 package dev.flotilla.backup.progress;
 

@@ -29,21 +29,15 @@ import java.util.function.Function;
 
 /**
  * The backup archive as a source of logs for recovering a group that has lost its quorum. The
- * archive must belong to the cluster's current generation (timeline; each restore starts a new
- * one), which is checked against the metadata group ({@code meta}).
+ * archive must belong to the cluster's current generation, which is checked against {@code meta}.
  *
- * @param end the restore point at the end of the archived log, with a {@link CutPosition} (last
- *     entry) for each group
+ * @param end the restore point at the end of the archived log
  * @param isExplicitGeneration whether the operator chose the generation with {@code --generation}
  */
 public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitGeneration) {
   private static final String DOWNLOAD_DIRECTORY = "download";
 
-  /**
-   * Rejects an archive of another cluster, or of another generation of this cluster.
-   *
-   * @param workspace the scratch space into which the archived metadata group is loaded
-   */
+  /** Rejects an archive of another cluster, or of another generation of this cluster. */
   void requireSameCluster(String cluster, ClusterState state, Workspace workspace)
       throws IOException {
     String location = archive.store().location();
@@ -65,7 +59,6 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
                   ProgressMeter.silent());
               return point;
             });
-        // Load the checkpoint into a local state machine, to read its keys.
         try (Replay replay =
             new Replay(workspace, meta.getGroup(), meta.getName(), meta.getKind())) {
           replay.install(DOWNLOAD_DIRECTORY);
@@ -82,8 +75,7 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
   /**
    * Rejects an archive of a different history. A recovery chooses among the surviving logs by their
    * last positions, which are comparable only within one history. A cluster that was bootstrapped
-   * again under the same name differs only in its nodes' incarnations (the random ids of their data
-   * directories).
+   * again under the same name differs only in its nodes' incarnations.
    *
    * @param archived reads a key of the archived metadata group
    */
@@ -122,8 +114,6 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
    * Rejects an archive that extends beyond the backup progress that the metadata group has
    * recorded. This happens if an operator has replaced the nodes' data directories with older
    * copies: the archive then continues a history that the cluster has abandoned.
-   *
-   * @param ports the remote calls to the cluster
    */
   void requireNotAheadOfCluster(RecoveryPorts ports) throws IOException {
     if (isExplicitGeneration) {
@@ -133,8 +123,7 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
     // running backup service adds in between would make the archive appear ahead.
     Generation generation = archive.generation(end.generation());
     BackupRecord record = ports.readBackupRecord();
-    // The record covers all of the cluster's archives. This archive's entry is found by the name of
-    // its write lease, which is stored in the archive's catalog (inventory).
+    // The record covers all of the cluster's archives, by lease name.
     if (ObjectNames.generation(record.getGeneration()).equals(generation.name())
         && Lineage.isAheadOfRecord(generation, record, generation.inventory().getLease())) {
       throw divergedHistory("has cuts that this cluster does not know");
@@ -149,19 +138,13 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
             .formatted(end.generation()));
   }
 
-  /**
-   * Runs the reader on {@code end}. If an object is unreadable, retries from an earlier backup,
-   * which reaches the same log positions by replaying more entries.
-   */
+  /** Runs the reader on {@code end}, falling back to an earlier backup on damage. */
   private <R> R read(DamageFallback.Reader<R> reader) throws IOException {
     List<Generation> generation = archive.generations(end.generation());
     return DamageFallback.of(archive, generation).read(end, reader);
   }
 
-  /**
-   * Returns the group's checkpoint in a restore point that {@link #read} supplies. Every such point
-   * contains all groups.
-   */
+  /** Every restore point that {@link #read} supplies contains all groups. */
   private static GroupBackup groupIn(RestorePoint point, GroupBackup group) {
     return point.groups().stream()
         .filter(it -> it.getGroup() == group.getGroup())
@@ -169,9 +152,7 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
         .orElseThrow();
   }
 
-  /**
-   * Returns a group's archived log, or empty if the group was created after the end of the archive.
-   */
+  /** Returns a group's archived log, or empty if the group is newer than the archive's end. */
   Optional<LogSource> logOf(int group) {
     return end.groups().stream()
         .filter(backup -> backup.getGroup() == group)
@@ -196,10 +177,7 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
       return LogPosition.newBuilder().setTerm(last.getTerm()).setIndex(last.getIndex()).build();
     }
 
-    /**
-     * Returns 0, because callers ask only for the terms of uncommitted entries, and an archive has
-     * none.
-     */
+    /** Callers ask only for the terms of uncommitted entries, and an archive has none. */
     @Override
     public long termAt(long index) {
       return 0;

@@ -27,8 +27,7 @@ import java.util.TreeSet;
  *
  * @param state the newest cluster state that any node has seen, or the state read from the metadata
  *     group
- * @param inspections each responding node's cached cluster state (its layout), and the copies that
- *     it saved of the replicas that earlier recoveries deleted, by node id
+ * @param inspections the responding nodes' inspections, by node id
  * @param lost the nodes that the operator has declared permanently lost, in this run or earlier
  */
 record ClusterSurvey(
@@ -38,17 +37,12 @@ record ClusterSurvey(
     SortedMap<Integer, Inspection> inspections,
     SortedSet<Integer> lost) {
 
-  /**
-   * The limit on discovery rounds. Each round queries the nodes that the previous round revealed.
-   */
+  /** Each discovery round queries the nodes that the previous round revealed. */
   private static final int MAX_ROUNDS = 4;
 
   /**
    * Queries all nodes. Refuses the recovery if a node declared lost responds, or if the feature
-   * level (the cluster-wide format version) is that of release 0.1, at which nodes cannot be
-   * removed.
-   *
-   * @param ports the remote calls to the nodes
+   * level is that of release 0.1, at which nodes cannot be removed.
    */
   static ClusterSurvey collect(RecoveryPorts ports, List<String> lostNames) throws IOException {
     SortedMap<Integer, String> addresses = new TreeMap<>();
@@ -132,8 +126,7 @@ record ClusterSurvey(
 
   /**
    * Returns whether a removed node is running again with an empty data directory, and thus a new
-   * incarnation (directory id). Such a node registers itself as soon as the metadata group is
-   * available.
+   * incarnation. Such a node registers itself as soon as the metadata group is available.
    */
   private boolean hasReturned(NodeSpec removed) {
     return reports
@@ -157,10 +150,7 @@ record ClusterSurvey(
     return this;
   }
 
-  /**
-   * Returns the node with the given name. A removed node is found too, unless its name has been
-   * reused.
-   */
+  /** Finds a removed node too, unless its name has been reused. */
   NodeSpec node(String name) {
     return state
         .nodeNamed(name)

@@ -29,13 +29,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Executes the steps of a recovery from quorum loss that change the cluster. Sends a seed (the
- * group's initial state) to the new voters, fences the old members in the metadata group ({@code
- * meta}), stops the surviving replicas, and bootstraps the group from the seed.
- *
- * @param ports the remote calls and the clock
- * @param survey the state of the surviving nodes
- * @param workspace the local scratch space in which the seed is built
+ * Executes the steps of a recovery from quorum loss that change the cluster. Sends a seed to the
+ * new voters, fences the old members in {@code meta}, stops the surviving replicas, and bootstraps
+ * the group from the seed.
  */
 record GroupRebootstrap(
     RecoveryPorts ports,
@@ -51,10 +47,8 @@ record GroupRebootstrap(
 
   /**
    * Returns the position at which the new log begins, above every known term and counter (log
-   * index, revision, or epoch, which is the version of a group's slot ownership).
+   * index, revision or epoch).
    *
-   * @param state builds the recovered data from which the group restarts
-   * @param logs the group's surviving logs
    * @param stateMillis the timestamp of the recovered state
    * @param minFloor a lower bound for the index
    */
@@ -149,19 +143,13 @@ record GroupRebootstrap(
     return SeedFiles.of(seed, workspace.disk(), directory);
   }
 
-  /**
-   * Checks again that the quorum is lost, because the operator's confirmation of the recovery and
-   * the seed's transfer may have taken a long time.
-   */
+  /** Checks again, because the confirmation and the seed's transfer may have taken long. */
   private void requireStillLost() throws IOException {
     ClusterSurvey current = survey.refresh(ports);
     QuorumStatus.of(current, group.getId()).requireQuorumLost(current);
   }
 
-  /**
-   * Marks the lost nodes as removed, and cancels the operations in progress on the group's old
-   * members, such as slot migrations.
-   */
+  /** Marks the lost nodes as removed, and cancels the operations on the group's old members. */
   private void fence() throws IOException {
     int id = group.getId();
     ClusterState planned = survey.state();
@@ -216,9 +204,8 @@ record GroupRebootstrap(
     SortedMap<Integer, String> addresses = new TreeMap<>();
     initialVoters.forEach(node -> addresses.put(node, survey.address(node)));
     for (int poll = 0; poll < MAX_LEADER_POLLS; poll++) {
-      // Also wait until the group has recorded each member's incarnation (a random replica id,
-      // which reveals a lost disk). Until then, an election needs the votes of all members, so the
-      // group tolerates no failure. A settled membership is committed and not joint.
+      // Also wait until the group has recorded each member's incarnation. Until then, an election
+      // needs the votes of all members, so the group tolerates no failure.
       boolean isServing =
           new NodeReports(ports.statuses(addresses))
               .leaderOf(group.getId())

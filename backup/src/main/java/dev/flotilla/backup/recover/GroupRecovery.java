@@ -22,11 +22,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Plans the recovery of a Raft group that has permanently lost its quorum. The plan replays the
  * newest surviving log, and bootstraps the group again from the resulting state. The metadata group
- * ({@code meta}) must be available, or be recovered first.
+ * must be available, or be recovered first.
  *
- * @param ports the remote calls and the clock
- * @param archive the backup archive as an additional source of logs, or null to use none
- * @param workspace the scratch space in which logs are replayed
+ * @param archive an additional source of logs, or null to use none
  */
 public record GroupRecovery(
     RecoveryPorts ports,
@@ -41,8 +39,6 @@ public record GroupRecovery(
    *     the request accepts
    */
   public RecoveryPlan plan(RecoveryRequest request) throws IOException {
-    // The survey holds what the surviving nodes report, and the nodes that the operator has
-    // declared lost.
     ClusterSurvey survey = ClusterSurvey.collect(ports, request.lost());
     boolean isMeta = request.group().equals(GroupView.META);
     if (!isMeta) {
@@ -52,9 +48,7 @@ public record GroupRecovery(
     GroupSpec group = survey.group(request.group());
     QuorumStatus quorum = QuorumStatus.of(survey, group.getId());
     if (quorum.leader().isPresent()) {
-      // A metadata group that has a leader may still need repair. Every node caches the cluster
-      // state on disk. If the group lost its data and was rebuilt from such a cache, it lacks the
-      // moves (slot migrations) that were in progress.
+      // A metadata group that has a leader may still need repair.
       Optional<RecoveryPlan> repair = isMeta ? LostMoveRepair.find(ports) : Optional.empty();
       if (repair.isPresent()) {
         return repair.get();
@@ -68,8 +62,6 @@ public record GroupRecovery(
       String cluster = survey.reports().nodes().firstEntry().getValue().getCluster();
       archive.requireSameCluster(cluster, survey.state(), workspace);
       if (!isMeta) {
-        // The archive must not extend beyond the backup progress that the metadata group has
-        // recorded, as it would if the nodes' data directories had been replaced with older copies.
         archive.requireNotAheadOfCluster(ports);
       }
     }
@@ -92,10 +84,7 @@ public record GroupRecovery(
     }
   }
 
-  /**
-   * Returns whether an earlier run completed the recovery, and was interrupted only after its last
-   * change.
-   */
+  /** Returns whether an earlier run was interrupted only after its last change. */
   private static boolean isRecovered(
       ClusterSurvey survey, GroupSpec group, QuorumStatus quorum, RecoveryRequest request) {
     // A recovered log starts at a very high index, which is derived from the clock.
@@ -127,10 +116,7 @@ public record GroupRecovery(
     }
   }
 
-  /**
-   * Describes how the loss of the nodes affects the other groups. A voter is unaccounted for if it
-   * neither responds nor has been declared lost.
-   */
+  /** Describes how the loss of the nodes affects the other groups. */
   private static List<String> describeOtherGroups(ClusterSurvey survey, GroupSpec recovered) {
     List<String> lost = new ArrayList<>();
     List<String> reduced = new ArrayList<>();
@@ -156,8 +142,7 @@ public record GroupRecovery(
 
   /**
    * Chooses the recovered group's voters: the nodes that the operator named, or else the surviving
-   * voters plus a replacement for each lost one. The final voter count is the group's size once any
-   * pending membership change completes.
+   * voters plus a replacement for each lost one.
    */
   private static List<Integer> chooseVoters(
       ClusterSurvey survey, QuorumStatus quorum, List<String> named, long bytes) {
@@ -223,8 +208,6 @@ public record GroupRecovery(
       stateMillis = replayed == null ? 0 : replayed.machine().clockMillis();
       long bytes = replayed == null ? 0 : replayed.machine().size().bytes();
       initialVoters = chooseVoters(survey, quorum, request.initialVoters(), bytes);
-      // The operator must accept that data without a surviving copy starts empty (acceptEmpty), or
-      // that the cluster loses its users and roles (acceptOpenAccess).
       if (group.getKind() == GroupKind.GROUP_KIND_KV) {
         state =
             KvInitialState.of(
@@ -234,7 +217,6 @@ public record GroupRecovery(
             MetaInitialState.of(
                 ports, survey, group, replayed, survivingLogs, request.acceptOpenAccess());
       } else {
-        // Any other group is a keyspace, which serves etcd's API.
         state = KeyspaceInitialState.of(group, replayed, request.acceptEmpty());
       }
       describeSource();
@@ -286,9 +268,8 @@ public record GroupRecovery(
                 .formatted(survey.names(removed)));
       }
       if (survey.state().featureLevel() < Levels.V0_3) {
-        // A recovery rules out a downgrade to 0.2, although the feature level (the cluster-wide
-        // format version) still allows one. Only warn, because raising the level first would need
-        // every member, including the lost ones.
+        // A recovery rules out a downgrade to 0.2, although the feature level allows one. Only
+        // warn, because raising the level first would need every member, including the lost ones.
         description.add("The upgrade is not finalized. Afterwards no node may go back to 0.2.");
       }
       description.addAll(describeOtherGroups(survey, group));
@@ -303,8 +284,6 @@ public record GroupRecovery(
     public List<String> execute() throws IOException {
       GroupRebootstrap steps =
           new GroupRebootstrap(ports, survey, group, initialVoters, workspace, progress);
-      // The origin is the position at which the group's new log begins. The operator may give a
-      // lower bound for its index.
       AppliedPosition origin = steps.origin(state, logs, stateMillis, request.minStartIndex());
       String source = logs.isEmpty() ? "nothing" : logs.getFirst().description();
       List<String> kept = steps.run(state, origin, source, survivingLogs.replicas(group.getId()));

@@ -5,10 +5,7 @@ import dev.flotilla.raft.fsm.AppliedPosition;
 import java.io.IOException;
 import java.util.List;
 
-/**
- * Builds the state from which a group restarts after a recovery from quorum loss. Each kind of
- * group has an implementation.
- */
+/** Builds the state from which a group restarts after a recovery from quorum loss. */
 interface InitialState {
 
   /** Returns the warnings that the operator must see before confirming, as complete sentences. */

@@ -9,11 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the state from which a keyspace (an MVCC group that serves etcd's API) restarts after a
- * recovery from quorum loss. Not used for the metadata group.
- *
- * @param replayed the state that results from replaying the group's newest log, or null if no log
- *     survives
+ * The {@link InitialState} of an etcd keyspace. Not used for the metadata group. {@code replayed}
+ * is the replay of the group's newest log, or null if no log survives.
  */
 record KeyspaceInitialState(@Nullable Replay replayed) implements InitialState {
 
@@ -36,15 +33,13 @@ record KeyspaceInitialState(@Nullable Replay replayed) implements InitialState {
 
   @Override
   public long highestCounter() {
-    // The recovered group's counters, such as its revision, resume above this value.
     return replayed == null ? 0 : MvccRestore.highestCounter(replayed.engine());
   }
 
   @Override
   public KvEngine build(AppliedPosition origin, List<Integer> initialVoters, KvEngine empty) {
     KvEngine engine = replayed == null ? empty : replayed.engine();
-    // The origin is the position at which the new log begins. Restart the log position and the
-    // revision there, and compact all earlier history.
+    // Restart the log position and the revision at the origin, and compact all earlier history.
     MvccRestore.rebase(engine, origin);
     return engine;
   }

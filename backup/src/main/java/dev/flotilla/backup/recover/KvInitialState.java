@@ -21,15 +21,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the state from which a group that owns slots restarts after a recovery from quorum loss.
- * The state has the slots that the metadata group assigns to the group, because the surviving log
- * may have missed a move (slot migration). If the log lacks slots that were moving to this group,
- * they are copied from their previous group (the move's source), which keeps them until the new
- * owner serves them.
+ * The {@link InitialState} of a group that owns slots. The state has the slots that the metadata
+ * group assigns to the group, because the surviving log may have missed a move. If the log lacks
+ * slots that were moving to this group, they are copied from the move's source, which keeps them
+ * until the new owner serves them.
  *
- * <p>All two-phase commit records are kept: locks, decisions, and the fences that keep aborted
- * transactions from committing. The other groups keep running, so those transactions are left to
- * the nodes' background task that finishes abandoned ones.
+ * <p>All two-phase commit records are kept: locks, decisions and fences. The other groups keep
+ * running, so those transactions are left to the nodes' task that finishes abandoned ones.
  */
 final class KvInitialState implements InitialState {
   private static final int MAX_RANGES_SHOWN = 100;
@@ -65,9 +63,7 @@ final class KvInitialState implements InitialState {
   /**
    * Finds a copy of each of the group's slots.
    *
-   * @param survey the cluster state, and what the surviving nodes have reported
-   * @param replayed the state that results from applying the group's newest log, or null if no log
-   *     survives
+   * @param replayed the replay of the group's newest log, or null if no log survives
    * @throws RecoveryRefused if slots are lost, and the operator has not accepted that
    */
   static KvInitialState of(
@@ -81,8 +77,7 @@ final class KvInitialState implements InitialState {
     KvInitialState initial = new KvInitialState(survey.state(), group, replayed, progress);
     if (replayed != null) {
       KvCopy copy = new KvCopy(replayed.engine());
-      // A slot is complete if the copy has all its records. Besides the owned slots, that can apply
-      // to slots that were moving in or out.
+      // Besides the owned slots, slots that were moving in or out can be complete.
       initial.addSource(copy, copy.completeSlots());
     }
     for (Move move : survey.state().slotMoves().values()) {
@@ -91,8 +86,7 @@ final class KvInitialState implements InitialState {
       }
     }
     initial.checkMissingSlots(acceptEmpty);
-    // Warns unless the surviving voters are known to have every committed entry. Two-phase commits
-    // exist only from this feature level (cluster-wide format version) on.
+    // Two-phase commits exist only from this feature level on.
     if (survey.state().featureLevel() >= Levels.V0_4
         && !QuorumStatus.of(survey, group.getId()).hasEveryWrite()) {
       initial.warnings.add(PARTIAL_TRANSACTIONS_WARNING);
@@ -185,9 +179,8 @@ final class KvInitialState implements InitialState {
 
   @Override
   public KvEngine build(AppliedPosition origin, List<Integer> initialVoters, KvEngine empty) {
-    // The epoch is the version of a group's slot assignment. A copy at epoch 0 was never assigned
-    // slots or settings. The metadata group may hold a higher limit on value sizes, which the copy
-    // has not received yet.
+    // A copy at epoch 0 was never assigned slots or settings. The metadata group may hold a higher
+    // limit on value sizes, which the copy has not received yet.
     KvSettings settings =
         copies.stream()
             .filter(copy -> copy.epoch() > 0)

@@ -24,9 +24,7 @@ public interface LogSource {
 
   LogPosition end();
 
-  /**
-   * Returns the term of an entry after {@link #committed}, or 0 if the log ends before that entry.
-   */
+  /** Returns the term of an entry after {@link #committed}, or 0 if the log ends before it. */
   long termAt(long index);
 
   /**

@@ -9,10 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Repairs a metadata group ({@code meta}) that is available, but was bootstrapped again without its
- * data. Its first leader took the cluster state from a node's cached copy, which lacks the moves
- * (slot migrations) that were still copying. The groups still wait for those moves, and reject all
- * later ones.
+ * Repairs a metadata group that is available, but was bootstrapped again without its data. Its
+ * first leader took the cluster state from a node's cached copy, which lacks the moves that were
+ * still copying. The groups still wait for those moves, and reject all later ones.
  */
 final class LostMoveRepair implements RecoveryPlan {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
@@ -24,10 +23,7 @@ final class LostMoveRepair implements RecoveryPlan {
    * moves were unchanged while the reports were collected.
    */
   private record Comparison(ClusterState state, TableCorrection.Result corrected) {
-    /**
-     * Returns whether the metadata lacks an unfinished move, or has a wrong slot owner or group
-     * epoch. A group's epoch is the version of the slot table that its last move created.
-     */
+    /** Returns whether the metadata lacks an unfinished move, or has a wrong owner or epoch. */
     boolean needsRepair() {
       return corrected.unrecordedMoves() > 0
           || !corrected.reassigned().isEmpty()
@@ -38,7 +34,6 @@ final class LostMoveRepair implements RecoveryPlan {
     }
   }
 
-  /** The remote calls and the clock. */
   private final RecoveryPorts ports;
 
   private final Comparison initial;
@@ -48,10 +43,7 @@ final class LostMoveRepair implements RecoveryPlan {
     this.initial = initial;
   }
 
-  /**
-   * Returns a repair plan, or empty if the metadata and the groups agree or cannot currently be
-   * compared.
-   */
+  /** Returns empty if the metadata and the groups agree, or cannot currently be compared. */
   static Optional<RecoveryPlan> find(RecoveryPorts ports) throws IOException {
     for (int i = 0; i < MAX_COMPARE_ATTEMPTS; i++) {
       Optional<Comparison> comparison = compare(ports);
@@ -65,13 +57,9 @@ final class LostMoveRepair implements RecoveryPlan {
     return Optional.empty();
   }
 
-  /**
-   * Compares the metadata with the sharded groups (those that can own slots). Returns empty if a
-   * group has no leader, or a move progressed during the comparison.
-   */
+  /** Returns empty if a sharded group has no leader, or a move progressed meanwhile. */
   private static Optional<Comparison> compare(RecoveryPorts ports) throws IOException {
     ClusterState state = ports.readMeta();
-    // Collect the nodes' statuses, without declaring any node permanently lost.
     ClusterSurvey survey = ClusterSurvey.collect(ports, List.of());
     List<ReportedSlots> ownerships = new ArrayList<>();
     for (GroupSpec group : MetaInitialState.shardedGroups(state)) {

@@ -16,10 +16,8 @@ final class MetaChanges {
 
   /**
    * Returns a change that removes the lost nodes, and cancels the operations in progress on the
-   * members that the group had before the recovery. A move (slot migration) first copies records
-   * between two groups, and is then committed by the metadata group's leader. The group's
-   * uncommitted moves are aborted, because their records were copied from or to the old members,
-   * whose data may differ from that of the recovered group.
+   * group's old members. The group's uncommitted moves are aborted, because their records were
+   * copied from or to the old members, whose data may differ from that of the recovered group.
    */
   static StateChange fence(ClusterState state, int group, Collection<Integer> lost) {
     StateChange change = new StateChange(state).requireUnchanged(StateKeys.SLOTS);
@@ -43,9 +41,8 @@ final class MetaChanges {
   }
 
   /**
-   * Returns a change that stores a slot table and move records that were reconciled with the slots
-   * that the groups report, on the condition that no move record has been written since {@code
-   * state}.
+   * Returns a change that stores the corrected slot table and move records, on the condition that
+   * no move record has been written since {@code state}.
    */
   static StateChange correct(ClusterState state, TableCorrection.Result corrected) {
     StateChange change =

@@ -37,10 +37,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the state from which the metadata group ({@code meta}) restarts after a recovery from
- * quorum loss. The state is that of the newest surviving log, with the newest layout (nodes, groups
- * and slot table) found in that log or on any node. The slot table is corrected from the slots and
- * moves (slot migrations) that the slot-owning groups report, and gets a higher epoch (version).
+ * The {@link InitialState} of the metadata group: that of the newest surviving log, with the newest
+ * layout found in that log or on any node. The slot table is corrected from the slots and moves
+ * that the groups report, and gets a higher epoch.
  */
 final class MetaInitialState implements InitialState {
   private static final ByteString LAYOUT_PREFIX = ByteString.copyFromUtf8(StateKeys.PREFIX);
@@ -70,8 +69,6 @@ final class MetaInitialState implements InitialState {
   /**
    * Collects the inputs of the state.
    *
-   * @param ports the remote calls to the nodes
-   * @param survey the state that the surviving nodes reported, and the nodes declared lost
    * @param replayed the replay of the group's newest log, or null if no log survives
    * @param acceptOpenAccess whether the cluster may restart without its users and roles
    */
@@ -93,10 +90,7 @@ final class MetaInitialState implements InitialState {
         survey, meta, replayed, collectOwnerships(ports, survey, survivingLogs));
   }
 
-  /**
-   * Returns the groups that can own slots, as opposed to the metadata group and the groups that
-   * serve etcd's API.
-   */
+  /** Returns the groups that can own slots. */
   static List<GroupSpec> shardedGroups(ClusterState state) {
     return state.groupSpecs().values().stream()
         .filter(spec -> spec.getKind() == GroupKind.GROUP_KIND_KV)
@@ -217,10 +211,7 @@ final class MetaInitialState implements InitialState {
   @Override
   public KvEngine build(AppliedPosition origin, List<Integer> initialVoters, KvEngine empty)
       throws IOException {
-    // Put the corrected slot table and moves into the layout.
     ClusterState corrected = MetaChanges.correct(layout, correctTable(origin.index())).result();
-    // Fencing removes the lost nodes, and cancels any pending relocation of one of the group's old
-    // replicas.
     StateChange change = MetaChanges.fence(corrected, meta.getId(), survey.lost());
     Members.Builder members = Members.newBuilder().setTerm(origin.term()).setIndex(origin.index());
     for (int node : initialVoters) {
@@ -233,9 +224,7 @@ final class MetaInitialState implements InitialState {
     change.result().rawEntries().entries().forEach((key, entry) -> keys.put(key, entry.value()));
     KvEngine engine = empty;
     if (replayed != null) {
-      // The metadata group has one record that tracks the progress of backups. A recovery starts a
-      // new backup timeline, whose record (the "child") keeps only the ids of the earlier
-      // timelines.
+      // A recovery starts a new generation, whose backup record keeps only the earlier ones' ids.
       BackupRecords.serializedChildOf(MvccRestore.valueOf(replayed.engine(), BackupRecords.KEY))
           .ifPresent(record -> keys.put(BackupRecords.KEY, record));
       deleteOldRecords(replayed);
@@ -245,7 +234,6 @@ final class MetaInitialState implements InitialState {
     // than it has seen.
     keys.put(
         StateKeys.ACCESS, MvccRestore.valueOf(engine, StateKeys.ACCESS).orElse(ByteString.EMPTY));
-    // Write the keys, and make origin the state's log position and revision.
     MvccRestore.rebase(engine, origin, keys);
     return engine;
   }

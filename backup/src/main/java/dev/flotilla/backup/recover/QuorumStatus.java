@@ -16,12 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Describes whether a Raft group can still elect a leader, according to its newest known
- * membership. The {@link ClusterSurvey} holds the surviving nodes' status, and the nodes that the
- * operator has declared lost.
+ * membership.
  *
  * @param voters the voters, including both configurations during joint consensus
  * @param finalVoterCount the number of voters once any membership change completes
- * @param leader the node that currently leads the group, if any
  * @param hasQuorum whether enough voters respond and have not lost their data
  * @param hasEveryWrite whether the responding voters are known to have every committed entry
  *     between them
@@ -53,22 +51,18 @@ record QuorumStatus(
             .filter(replica -> replica.getValue().getRole() == Role.ROLE_LEADER)
             .max(Comparator.comparingLong(replica -> replica.getValue().getTerm()))
             .map(Map.Entry::getKey);
-    // A new group first registers its members' incarnations (random replica ids) in its membership.
-    // Until then, an election needs all voters.
+    // Until a new group has registered its members' incarnations, an election needs all voters.
     boolean isFirstElection =
         replicas.values().stream()
             .flatMap(replica -> replica.getMembersList().stream())
             .allMatch(member -> member.getIncarnation() == 0);
-    // In joint consensus, a leaving voter is only in the old configuration, and an arriving voter
-    // only in the new one.
     boolean hasQuorum =
         isFirstElection
             ? !voters.isEmpty() && voters.stream().allMatch(canVote)
             : isMajority(voters, MemberStatus::getLeaving, hasLog.and(canVote))
                 && isMajority(voters, MemberStatus::getArriving, hasLog.and(canVote));
     // Any half of the voters intersects every majority, so one of them has each committed entry,
-    // and would also know of any newer committed membership. A membership is settled if it is
-    // committed and not joint.
+    // and would also know of any newer committed membership.
     boolean hasEveryWrite =
         newest.getMembershipSettled()
             && 2 * voters.stream().filter(canVote).count() >= voters.size();
@@ -108,8 +102,7 @@ record QuorumStatus(
 
   /**
    * Returns whether the replica counts as the registered voter. A node restarted on an empty disk
-   * responds, but has lost what it acknowledged, and has a different incarnation (random replica
-   * id). See H50 in docs/internals/hazards.md.
+   * responds, but has lost what it acknowledged, and has a different incarnation (H50).
    */
   private static boolean canVote(MemberStatus voter, @Nullable ReplicaStatus replica) {
     return replica != null

@@ -3,10 +3,7 @@ package dev.flotilla.backup.recover;
 import java.io.IOException;
 import java.util.List;
 
-/**
- * A proposed recovery from quorum loss, for the operator to confirm. Creating a plan does not
- * change the cluster.
- */
+/** A proposed recovery, for the operator to confirm. Creating it does not change the cluster. */
 public interface RecoveryPlan extends AutoCloseable {
 
   /** Describes the planned changes and the possible data loss, in complete sentences. */
@@ -17,10 +14,7 @@ public interface RecoveryPlan extends AutoCloseable {
     return false;
   }
 
-  /**
-   * Executes the plan, and returns sentences that describe the result and the remaining work. May
-   * be called only once.
-   */
+  /** Returns sentences about the result and the remaining work. May be called only once. */
   List<String> execute() throws IOException;
 
   @Override

@@ -15,27 +15,18 @@ import java.time.Duration;
 import java.util.SortedMap;
 
 /**
- * The remote calls and the clock that a recovery from quorum loss uses. Every call blocks, with a
- * timeout. Nodes are identified by their gRPC addresses, and {@code recovery.proto} describes their
- * calls.
+ * The remote calls and the clock of a recovery from quorum loss. Every call blocks, with a timeout.
+ * Nodes are identified by their gRPC addresses; see {@code recovery.proto}.
  */
 public interface RecoveryPorts {
 
-  /**
-   * Returns the addresses at which discovery starts, by node id. These addresses override the ones
-   * in the cluster's metadata.
-   */
+  /** Returns the addresses at which discovery starts, by node id. They override the metadata's. */
   SortedMap<Integer, String> addresses();
 
-  /**
-   * Queries the nodes concurrently, and returns the responses of those that belong to this cluster.
-   */
+  /** Queries the nodes concurrently, and returns the responses of those in this cluster. */
   SortedMap<Integer, NodeStatus> statuses(SortedMap<Integer, String> addresses);
 
-  /**
-   * Returns a node's cached cluster state, and the replica copies that it has kept from earlier
-   * recoveries.
-   */
+  /** Returns a node's cached cluster state, and the replica copies kept from earlier recoveries. */
   Inspection inspect(String address) throws IOException;
 
   /** Returns the slots that a group owns, and the progress of its last slot migrations. */
@@ -52,32 +43,21 @@ public interface RecoveryPorts {
   void dropCopy(String address, String directory) throws IOException;
 
   /**
-   * Stops and deletes a replica, and returns the permanent copy that the node keeps.
-   *
-   * @param expected an earlier copy; the node refuses if its log no longer ends at the same
-   *     position
+   * Stops and deletes a replica, and returns the permanent copy that the node keeps. The node
+   * refuses if its log no longer ends where the earlier copy {@code expected} does.
    */
   ReplicaCopy stopReplica(String address, ReplicaCopy expected) throws IOException;
 
-  /**
-   * Returns a client that sends the seed (the recovered group's initial state) to one of the new
-   * voters.
-   */
+  /** Returns a client that sends the seed to one of the new voters. */
   SeedNode seedNode(String name, String address);
 
   /** Reads the cluster state from the metadata group, linearizably. */
   ClusterState readMeta() throws IOException;
 
-  /**
-   * Reads the metadata group's record of backups, which says for each storage location which
-   * process may write to it, and how far the logs are archived.
-   */
+  /** Reads which process may write to each backup location, and how far the logs are archived. */
   BackupRecord readBackupRecord() throws IOException;
 
-  /**
-   * Commits a change to the metadata group. Returns false, without writing, if a record was
-   * modified concurrently.
-   */
+  /** Returns false, without writing, if a record was modified concurrently. */
   boolean commit(StateChange change) throws IOException;
 
   /** Returns the time in microseconds since 1970. */

@@ -1,9 +1,6 @@
 package dev.flotilla.backup.recover;
 
-/**
- * Thrown when a recovery from quorum loss cannot proceed. The message and the advice are complete
- * sentences for the operator.
- */
+/** Thrown when a recovery cannot proceed. Message and advice are sentences for the operator. */
 public final class RecoveryRefused extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -6,13 +6,11 @@ import dev.flotilla.proto.kv.v1.SlotReport;
 import java.util.BitSet;
 
 /**
- * A group's report of its slots and of its moves (slot migrations), for a recovery from quorum
- * loss. A {@link MoveSide} is the state of a move in its source group (outgoing) or its destination
- * group (incoming). The bit sets must not be modified.
+ * A group's report of its slots and moves, for a recovery from quorum loss. The bit sets must not
+ * be modified.
  *
  * @param hasLeader whether the group has a leader. If not, the report comes from a replay of a
  *     surviving log, and may be stale
- * @param frozen the slots that the group owns but has stopped serving, in order to hand them over
  * @param arriving the slots of an incoming move
  */
 record ReportedSlots(

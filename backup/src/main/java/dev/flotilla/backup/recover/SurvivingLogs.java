@@ -26,18 +26,12 @@ import org.slf4j.LoggerFactory;
 final class SurvivingLogs implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SurvivingLogs.class);
 
-  /** The remote calls to the nodes. */
   private final RecoveryPorts ports;
 
-  /**
-   * What the surviving nodes reported about themselves and their replicas before the recovery
-   * began.
-   */
   private final ClusterSurvey survey;
 
   private final @Nullable ArchivedLog archive;
 
-  /** The scratch storage for the replayed states. */
   private final Workspace workspace;
 
   private final ProgressMeter progress;
@@ -82,10 +76,7 @@ final class SurvivingLogs implements AutoCloseable {
     return groupCopies;
   }
 
-  /**
-   * Returns the group's non-empty logs, newest first. A node's inspection (its reply to the survey
-   * of the cluster) lists the replica copies that it has kept from earlier recoveries.
-   */
+  /** Returns the group's non-empty logs, newest first. */
   List<LogSource> logs(int group) throws IOException {
     List<LogSource> candidates = new ArrayList<>();
     replicas(group)
@@ -118,9 +109,7 @@ final class SurvivingLogs implements AutoCloseable {
   /**
    * Replays the first of {@link #logs}. If that is the archive's log, the newest survivor's log
    * should be a prefix of it, and so cannot have a later timestamp. If it has one, the histories
-   * have diverged, and the archive is rejected. The operator can skip this comparison by naming the
-   * archive's generation (its backups between two restores of the cluster) with {@code
-   * --generation}.
+   * have diverged, and the archive is rejected. {@code --generation} skips this comparison.
    */
   Replay replayNewest(GroupSpec group, List<LogSource> logs) throws IOException {
     if (archive == null
@@ -143,10 +132,7 @@ final class SurvivingLogs implements AutoCloseable {
     return archived;
   }
 
-  /**
-   * Applies a log to a state machine outside any node, after closing any earlier replay of the same
-   * group.
-   */
+  /** Replays a log, after closing any earlier replay of the same group. */
   Replay replay(GroupSpec group, LogSource log) throws IOException {
     Optional.ofNullable(replays.remove(group.getId())).ifPresent(Replay::close);
     Replay replay = log.replay(group, workspace, progress);

@@ -18,10 +18,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A {@link LogSource} that downloads a surviving node's copy of its replica, for a recovery from
- * quorum loss. The copy consists of a checkpoint of the state machine, whose log index and term
- * {@code copy.getState()} gives, and all later log entries. A {@link Replay} applies both to a
- * local state machine, in the scratch space of a {@link Workspace}.
+ * A {@link LogSource} that downloads a surviving node's copy of its replica: a checkpoint of the
+ * state machine at {@code copy.getState()}, and all later log entries.
  */
 public record SurvivorLog(String description, ReplicaCopy copy, Reader reader)
     implements LogSource {
@@ -68,8 +66,7 @@ public record SurvivorLog(String description, ReplicaCopy copy, Reader reader)
     Replay replay = new Replay(workspace, group.getId(), group.getName(), group.getKind());
     try {
       install(replay, workspace, progress);
-      // Apply the whole log, because even an entry that is not known to be committed may have been
-      // acknowledged.
+      // Apply the whole log: an entry not known to be committed may still have been acknowledged.
       long last = end().getIndex();
       for (CopyFile file : filesIn(ReplicaCopies.LOG)) {
         ByteString.Output content = ByteString.newOutput();

@@ -26,10 +26,7 @@ import java.util.stream.Stream;
 
 /**
  * Reconciles the slot table and the move records with the groups' reports, after the metadata group
- * has lost writes. In a move (slot migration) the source freezes the slots (stops writes to them)
- * and the target becomes ready; after the commit, the source releases the slots and the target
- * activates them. Each group reports its view of its last outgoing and incoming move as a {@code
- * MoveSide}.
+ * has lost writes.
  *
  * <p>A group is <i>serving</i> if it has a leader, and <i>lost</i> if it has no majority. A move is
  * <i>open</i> while a group waits for its next step. Every open move is recorded as committed or
@@ -242,9 +239,8 @@ final class TableCorrection {
   }
 
   /**
-   * Returns the move's record in the given phase, reconstructing it if necessary. A commit normally
-   * has a digest of the migrated data, against which the source checks its copy before deleting it.
-   * A reconstructed commit lacks the digest, so that check is skipped.
+   * Returns the move's record in the given phase, reconstructing it if necessary. A reconstructed
+   * commit lacks the data's digest, so the source deletes its copy without checking it.
    */
   private Move moveRecord(MoveSide side, int source, int target, MovePhase phase) {
     return recordOf(side.getId())
@@ -316,8 +312,7 @@ final class TableCorrection {
 
   private SortedMap<Integer, Move> moves() {
     SortedMap<Integer, Move> moves = new TreeMap<>(recorded);
-    // Record moves between lost groups, so that the target's recovery can find the slots on the
-    // source.
+    // Record moves between lost groups, so that the target's recovery finds the slots.
     for (ReportedSlots source : lost) {
       MoveSide side = source.outgoingMove();
       int owner = ReportedSlots.isOpen(side) ? owners[side.getSlots(0)] : source.group();
@@ -341,9 +336,8 @@ final class TableCorrection {
   }
 
   /**
-   * Builds the corrected table. Each group's epoch (slot assignment version) must be one that the
-   * group will reach, because a key listing waits until the group reports that epoch, so as to miss
-   * no migrating key.
+   * Builds the corrected table. Each group's epoch must be one that the group will reach, because a
+   * key listing waits until the group reports that epoch, so as to miss no migrating key.
    */
   private ClusterLayout table(SortedMap<Integer, Move> moves, BitSet reassigned) {
     SortedMap<Integer, GroupEpoch> epochs = new TreeMap<>();

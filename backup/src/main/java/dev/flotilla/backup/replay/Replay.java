@@ -34,10 +34,7 @@ public final class Replay implements AutoCloseable {
 
   private static final int PAGE_ENTRIES = 256;
 
-  /**
-   * The slots that migrated to another group, and a reader of their records as of the time they
-   * last left.
-   */
+  /** The slots that migrated away, and a reader of their records as of when they last left. */
   public record DepartedSlots(BitSet slots, KvCopy records) {}
 
   private final Workspace workspace;
@@ -76,10 +73,8 @@ public final class Replay implements AutoCloseable {
   }
 
   /**
-   * Starts saving the records of slots that migrate to another group. A migration first freezes the
-   * slots, which stops writes to them, and later releases them, which deletes their records here.
-   * If the destination's archived log ends before the slots arrived there, the saved records are
-   * the only copy.
+   * Starts saving the records of slots that migrate to another group. If the destination's archived
+   * log ends before the slots arrived there, the saved records are the only copy.
    */
   public void keepDepartedSlots() {
     keepsDeparted = isKv();
@@ -192,10 +187,7 @@ public final class Replay implements AutoCloseable {
     return machine;
   }
 
-  /**
-   * Returns the storage engine. After a direct write to the engine, {@link #machine} must no longer
-   * be used.
-   */
+  /** After a direct write to the engine, {@link #machine} must no longer be used. */
   public KvEngine engine() {
     return engine;
   }

@@ -12,11 +12,7 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/**
- * The state machines of a backup's groups, replayed up to a restore point. The point has a {@link
- * CutPosition} (last log entry) for each group, and is consistent if all positions are from the
- * same instant.
- */
+/** The state machines of a backup's groups, replayed up to a {@link RestorePoint}. */
 public final class ReplayedGroups implements AutoCloseable {
   private static final String DOWNLOAD_DIRECTORY = "download";
 
@@ -24,12 +20,7 @@ public final class ReplayedGroups implements AutoCloseable {
 
   private ReplayedGroups() {}
 
-  /**
-   * Replays all groups of the point, and verifies every state hash that the archive (the stored
-   * backups and logs) has recorded.
-   *
-   * @param workspace scratch space for the downloads and the replayed states
-   */
+  /** Replays all groups of the point, and verifies every state hash in the archive. */
   public static ReplayedGroups of(
       Archive archive, RestorePoint point, Workspace workspace, ProgressMeter progress)
       throws IOException {
@@ -82,8 +73,7 @@ public final class ReplayedGroups implements AutoCloseable {
       replay.requireHash(group.getStateHash());
     }
     if (!isConsistentPoint) {
-      // Keep the slots that migrate away, because the destination's log may end before their
-      // arrival.
+      // The destination's log may end before the departed slots arrive.
       replay.keepDepartedSlots();
     }
   }

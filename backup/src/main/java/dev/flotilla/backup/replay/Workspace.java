@@ -11,9 +11,7 @@ import java.util.function.Function;
 
 /**
  * Scratch space in which restores and recoveries replay logs and build new states. Its contents
- * need not survive a crash.
- *
- * @param engines opens a storage engine in a directory of the disk
+ * need not survive a crash. {@code engines} opens a storage engine in a directory of the disk.
  */
 public record Workspace(Disk disk, Function<String, KvEngine> engines) {
   public static Workspace inMemory(Disk disk) {

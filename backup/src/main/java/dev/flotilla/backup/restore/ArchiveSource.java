@@ -19,11 +19,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A {@link RestoreSource} that reads one restore point from a backup archive. The point's {@code
- * cut()} has one log position per group. The point is {@code consistent()} if those were all taken
- * at the same instant, which is not so when each group is restored to the end of its archived log.
- */
+/** A {@link RestoreSource} that reads one {@link RestorePoint} from a backup archive. */
 public final class ArchiveSource implements RestoreSource {
   private static final String INCONSISTENT_END_WARNING =
       "The end of the log is not one instant of all groups. A transaction over several groups may"
@@ -33,7 +29,6 @@ public final class ArchiveSource implements RestoreSource {
   private final Archive archive;
   private final Runnable release;
 
-  /** Reaches the same point from an earlier backup if a stored object is damaged. */
   private final DamageFallback fallback;
 
   private final boolean preservesAtomicity;
@@ -54,9 +49,7 @@ public final class ArchiveSource implements RestoreSource {
    *
    * @param release closes the archive's storage; runs when the source is closed, or if this method
    *     fails
-   * @param goal the point that the operator has requested, such as the newest one
-   * @param generation the name of the cluster history to restore (each restore begins a new one),
-   *     or null to select it automatically
+   * @param generation the generation's name, or null to select it automatically
    */
   public static ArchiveSource open(
       Archive archive, Runnable release, RestoreGoal goal, @Nullable String generation)
@@ -71,9 +64,8 @@ public final class ArchiveSource implements RestoreSource {
   }
 
   /**
-   * Advances the restore point for {@code flotilla undelete}, which recovers keys that a user has
-   * deleted by prefix. The point then includes the writes up to {@code millis}, when that deletion
-   * began.
+   * Advances the restore point for {@code flotilla undelete}, so that it includes the writes up to
+   * {@code millis}, when the deletion of the prefix began.
    */
   public void rollForward(long millis, ByteString prefix) throws IOException {
     point = fallback.rollForward(point, millis, prefix);
@@ -98,16 +90,11 @@ public final class ArchiveSource implements RestoreSource {
     return point.backup().getCluster();
   }
 
-  /**
-   * Returns the point's time on the source cluster's replicated clock (the time agreed through the
-   * Raft log), to which expiry times refer.
-   */
   @Override
   public long clusterClockMillis() {
     return point.cut().getMillis();
   }
 
-  /** Returns the point's real time, which is earlier if the replicated clock was ahead. */
   @Override
   public long wallClockMillis() {
     return CutTime.of(point.cut());
@@ -133,10 +120,6 @@ public final class ArchiveSource implements RestoreSource {
     var _ = fallback.read(point, archive::verify);
   }
 
-  /**
-   * Builds the initial state of the new cluster's groups from the backed-up groups at the restore
-   * point.
-   */
   @Override
   public RestoredCluster rebuild(
       ClusterState initialState,
@@ -147,12 +130,7 @@ public final class ArchiveSource implements RestoreSource {
     return Rebuild.of(replay(workspace, progress), initialState, options, workspace, progress);
   }
 
-  /**
-   * Rebuilds each group's state at the restore point from its checkpoint and log. Closing the
-   * source closes the replays.
-   *
-   * @param workspace the scratch space for the states
-   */
+  /** Rebuilds each group's state at the restore point. Closing the source closes the replays. */
   public List<Replay> replay(Workspace workspace, ProgressMeter progress) throws IOException {
     replayed =
         fallback.read(

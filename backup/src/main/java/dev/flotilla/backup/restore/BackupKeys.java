@@ -35,16 +35,9 @@ public final class BackupKeys implements AutoCloseable {
   private final KvEngine migratingSlots;
   private final KvCopy[] groupOfSlot = new KvCopy[Slots.COUNT];
 
-  /**
-   * Prepares the groups for reading.
-   *
-   * @param replayed each group's state after replaying its log. The states are modified, and must
-   *     stay open while their keys are read
-   * @param workspace provides the scratch engine
-   */
+  /** The replays are modified, and must stay open while their keys are read. */
   public BackupKeys(List<Replay> replayed, Workspace workspace, ProgressMeter progress)
       throws IOException {
-    // Finds the newest copy of each slot, because a migration leaves copies in two groups.
     SlotSources sources = new SlotSources(replayed);
     sources.requireAllSlots(replayed);
     migratingSlots = workspace.newEngine("moved");
@@ -57,10 +50,8 @@ public final class BackupKeys implements AutoCloseable {
   }
 
   private void resolve(SlotSources sources, ProgressMeter progress) {
-    // The two-phase commit decisions at the backup's cut (one consistent log position per group).
     CutDecisions decisions = CutDecisions.of(sources::of);
-    // The restored state starts above every log index, revision and slot table version in the
-    // backup.
+    // Start above every log index, revision and slot table version in the backup.
     AppliedPosition origin = new AppliedPosition(sources.highestCounter() + 1, 1);
     BitSet remaining = new BitSet();
     remaining.set(0, Slots.COUNT);
@@ -68,8 +59,6 @@ public final class BackupKeys implements AutoCloseable {
     for (Map.Entry<Replay, KvCopy> group : sources.groups().entrySet()) {
       KvCopy copy = group.getValue();
       KvRestore restore = restoreOf(copy.ownedSlots(), origin);
-      // A KvCopy reads a group's stored state. Its engine is restored in place if the group keeps
-      // exactly its slots.
       if (restore.canReuse(copy) && sources.suppliesExactlyOwnedSlots(copy)) {
         remaining.andNot(copy.ownedSlots());
         restore.reuse(group.getKey().engine());
@@ -105,12 +94,7 @@ public final class BackupKeys implements AutoCloseable {
     return new Cursor(range);
   }
 
-  /**
-   * Returns one part (a sub-record, such as a B+tree page) of a collection, or an empty string if
-   * there is no such part.
-   *
-   * @param root the record of the collection's key
-   */
+  /** Returns one part of the collection with the given root record, or an empty string. */
   public ByteString part(ByteString key, DataRecord root, long number) {
     int slot = Slots.of(key);
     return groupOfSlot[slot].part(slot, root, number);

@@ -24,9 +24,7 @@ public final class CounterFloor {
   /** A time in 2005. A clock that shows an earlier time is assumed to be unset. */
   private static final long EARLIEST_MICROS = 1L << 50;
 
-  /**
-   * The initial term grows by one per second, because no group sustains one election per second.
-   */
+  /** The initial term grows by one per second, as no group sustains one election per second. */
   private static final long MICROS_PER_TERM = 1_000_000;
 
   /**
@@ -39,12 +37,7 @@ public final class CounterFloor {
 
   private CounterFloor() {}
 
-  /**
-   * Returns the floor.
-   *
-   * @param highest the highest counter in the restored state
-   * @param stateMicros the time of that state
-   */
+  /** Returns the floor, given the restored state's highest counter and its time. */
   public static long of(long highest, long stateMicros, long nowMicros) {
     if (highest < nowMicros && nowMicros >= EARLIEST_MICROS) {
       return nowMicros;

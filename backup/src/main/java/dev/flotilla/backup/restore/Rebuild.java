@@ -33,14 +33,10 @@ import java.util.SortedMap;
 import java.util.function.Consumer;
 
 /**
- * Builds the initial states of a new cluster from the replayed groups of a backup. A {@link Replay}
- * is one old group with its log applied up to the restore point, and a {@code KvCopy} reads the
- * stored state of a sharded ({@code Kv}) group, one that owns slots.
- *
- * <p>Slots are redistributed to their owners in the new cluster. Keyspaces (the MVCC groups that
- * serve etcd's API) are restored whole and matched by name; a keyspace that the backup lacks starts
- * empty, and the metadata group ({@code meta}) is rebuilt. Committed transactions are completed,
- * and all others are dropped.
+ * Builds the initial states of a new cluster from the {@linkplain Replay replayed} groups of a
+ * backup. Slots are redistributed to their owners in the new cluster. Etcd keyspaces are restored
+ * whole and matched by name; a keyspace that the backup lacks starts empty, and the metadata group
+ * is rebuilt. Committed transactions are completed, and all others are dropped.
  */
 public final class Rebuild {
   private static final long MICROS_PER_MILLI = 1_000;
@@ -51,10 +47,7 @@ public final class Rebuild {
     void addTo(KvBulkLoad load) throws IOException;
   }
 
-  /**
-   * Creates a storage engine that contains the keys of a new sharded group. The {@link KvRestore}
-   * writes the group's initial state, given its slots and settings.
-   */
+  /** Creates a storage engine that contains the keys of a new sharded group. */
   private interface GroupFiller {
     KvEngine fill(GroupLayout group, KvRestore restore) throws IOException;
   }
@@ -63,11 +56,9 @@ public final class Rebuild {
    * The options of a restore.
    *
    * @param stateMillis the time of the replayed state
-   * @param minStartIndex the minimum value at which log indexes and revisions resume; see {@link
-   *     CounterFloor}
+   * @param minStartIndex a lower bound for the {@link CounterFloor}
    * @param shiftTtl whether keys keep their remaining TTL instead of their absolute expiry time
-   * @param generation the random, nonzero id of the timeline (history of the cluster) that this
-   *     restore starts
+   * @param generation the random, nonzero id of the generation that this restore starts
    */
   public record Options(
       long nowMicros, long stateMillis, long minStartIndex, boolean shiftTtl, long generation) {}
@@ -76,27 +67,15 @@ public final class Rebuild {
   private final ClusterState initialState;
   private final Options options;
 
-  /** The local scratch space in which the new states are built. */
   private final Workspace workspace;
 
   private final ProgressMeter progress;
 
-  /**
-   * The old group that supplies each slot's newest copy. A slot migration can leave copies in
-   * several groups.
-   */
   private final SlotSources slots;
 
-  /**
-   * The two-phase commit decisions that were recorded at the cut (the restore point: one log
-   * position per group).
-   */
   private final CutDecisions decisions;
 
-  /**
-   * The position at which the logs of the new groups begin. It lies above all of the old cluster's
-   * log indexes and revisions, so that none is reused.
-   */
+  /** Where the new logs begin: above all old log indexes and revisions, so that none is reused. */
   private final AppliedPosition origin;
 
   private final KvSettings settings;
@@ -116,19 +95,15 @@ public final class Rebuild {
     this.workspace = workspace;
     this.progress = progress;
     slots = new SlotSources(oldGroups);
-    // Read the transaction decisions first, because reusing an old group's engine for a new group
-    // deletes them.
+    // Read the decisions first, because reusing an old group's engine deletes them.
     decisions = CutDecisions.of(slots::of);
     origin = origin();
     settings = settings();
   }
 
   /**
-   * Builds a cluster from replayed groups.
-   *
-   * @param oldGroups the replayed groups, which are consumed: their engines may be reused for the
-   *     new groups
-   * @param initialState the initial cluster state that the new cluster's configuration file defines
+   * Builds a cluster from replayed groups, which are consumed: their engines may be reused for the
+   * new groups.
    */
   public static RestoredCluster of(
       List<Replay> oldGroups,
@@ -195,10 +170,6 @@ public final class Rebuild {
     return group.getKind() != GroupKind.GROUP_KIND_MVCC;
   }
 
-  /**
-   * Returns a log position above the old cluster's terms and counters (such as log indexes and
-   * revisions).
-   */
   private AppliedPosition origin() {
     long highest = slots.highestCounter();
     long highestTerm = 0;
@@ -215,8 +186,7 @@ public final class Rebuild {
 
   /**
    * Returns the new settings with size limits at least as high as the old ones, because lower
-   * limits would make stored keys inaccessible. The settings for client sessions, which deduplicate
-   * retries, are not merged.
+   * limits would make stored keys inaccessible. The retry session settings are not merged.
    */
   private KvSettings settings() {
     KvSettings merged = KvSettings.of(initialState.settings());
@@ -257,14 +227,11 @@ public final class Rebuild {
     KvEngine engine = newEngine(meta);
     SortedMap<String, ByteString> keys =
         RestoredMeta.keys(initialState, origin, options.generation(), settings, access);
-    // The metadata group has a record of the cluster's backups. Of that record, the new cluster
-    // keeps only the ids of the timelines from which it descends.
+    // Of the backup record, the new cluster keeps only the ids of its ancestor generations.
     BackupRecords.serializedChildOf(readOldMeta(BackupRecords.KEY))
         .ifPresent(record -> keys.put(BackupRecords.KEY, record));
     readOldMeta(StateKeys.QUOTAS).ifPresent(quotas -> keys.put(StateKeys.QUOTAS, quotas));
-    // Rebasing turns a store into the initial state of a Raft group whose log begins at the origin.
     MvccRestore.rebase(engine, origin, keys);
-    // The metadata group counts as 0 keys and 0 bytes of restored data.
     built.add(new RestoredCluster.Group(meta, engine, 0, 0));
     progress.end();
     return new RestoredCluster(origin, options.generation(), built, access, expiredKeys);
@@ -285,9 +252,8 @@ public final class Rebuild {
   }
 
   /**
-   * Rejects a new cluster whose feature level (the cluster-wide format version) is below the
-   * backup's. Backups from before release 0.4 are exempt. That release introduced transactions,
-   * whose stored records and responses older nodes would misread.
+   * Rejects a new cluster whose feature level is below the backup's. Backups from before release
+   * 0.4 are exempt. That release introduced transactions, which older nodes would misread.
    */
   private void requireFeatureLevel() throws IOException {
     int level =
@@ -304,8 +270,7 @@ public final class Rebuild {
   private void buildKv(GroupLayout group, GroupFiller filler) throws IOException {
     long nowMillis = options.nowMicros() / MICROS_PER_MILLI;
     long shiftMillis = options.shiftTtl() ? Math.max(0, nowMillis - options.stateMillis()) : 0;
-    // The first log index also serves as the slot table's epoch (version). The id of the last slot
-    // migration is 0 (none).
+    // The first log index also serves as the slot table's epoch. There is no last move (0).
     KvRestore restore =
         new KvRestore(
             origin,

@@ -2,10 +2,7 @@ package dev.flotilla.backup.restore;
 
 import java.io.IOException;
 
-/**
- * Thrown when the backup is incompatible with the cluster, or the cluster is not empty. No node has
- * been changed.
- */
+/** Thrown before any node is changed, if the cluster is not empty or does not fit the backup. */
 public final class RestoreRefusedException extends IOException {
   private final String advice;
 

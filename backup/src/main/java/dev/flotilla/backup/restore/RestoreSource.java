@@ -11,10 +11,7 @@ import java.util.List;
  * etcdctl snapshot save}, or RDB files.
  */
 public interface RestoreSource extends AutoCloseable {
-  /**
-   * Describes the restore point. Two runs return the same text if and only if they restore the same
-   * data.
-   */
+  /** Two runs return the same text if and only if they restore the same data. */
   String description();
 
   /** Returns the absolute path, or the bucket and its endpoint. */
@@ -23,10 +20,7 @@ public interface RestoreSource extends AutoCloseable {
   /** Returns the name of the cluster that the data comes from, or an empty string for RDB files. */
   String cluster();
 
-  /**
-   * Returns the restore point's time by the source cluster's clock: the replicated time against
-   * which its keys expire, which follows the nodes' wall clocks but never goes back.
-   */
+  /** Returns the point's time by the source cluster's replicated clock, by which keys expire. */
   long clusterClockMillis();
 
   /**
@@ -48,12 +42,7 @@ public interface RestoreSource extends AutoCloseable {
   /** Reads and verifies everything that {@link #rebuild} would read, without using disk space. */
   void verify() throws IOException;
 
-  /**
-   * Builds the new cluster's groups. The source must stay open while they are used.
-   *
-   * @param initialState the nodes and groups that the new cluster's configuration defines
-   * @param workspace the scratch space in which the groups' states are built
-   */
+  /** Builds the new cluster's groups. The source must stay open while they are used. */
   RestoredCluster rebuild(
       ClusterState initialState,
       Rebuild.Options options,

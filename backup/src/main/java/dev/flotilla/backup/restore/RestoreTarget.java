@@ -36,12 +36,6 @@ public final class RestoreTarget {
   private final SeedDistributor distributor;
   private final ClusterState initialState;
 
-  /**
-   * Creates an instance.
-   *
-   * @param distributor sends seeds to all nodes in the cluster's configuration file
-   * @param initialState the initial cluster state that the file defines
-   */
   public RestoreTarget(SeedDistributor distributor, ClusterState initialState) {
     this.distributor = distributor;
     this.initialState = initialState;
@@ -105,10 +99,7 @@ public final class RestoreTarget {
     return Optional.of(pending);
   }
 
-  /**
-   * Returns the group's seed, if the node has received it completely (sealed) or has already
-   * bootstrapped a replica from it (founded).
-   */
+  /** Returns the group's seed, if the node has sealed it or has founded a replica from it. */
   private static Optional<Seed> seedIn(SeedList list, GroupLayout group, long generation) {
     return Stream.concat(list.getSealedList().stream(), list.getFoundedList().stream())
         .filter(seed -> seed.getGroup() == group.getId())

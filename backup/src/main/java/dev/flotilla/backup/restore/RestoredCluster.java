@@ -19,11 +19,9 @@ import java.util.List;
  *
  * @param origin the log position of every state, whose index exceeds all indexes and revisions of
  *     the old cluster
- * @param generation a random id that distinguishes the new cluster's history from the old one's
  * @param groups the groups, with the metadata group last
  * @param access the restored users and roles
- * @param expiredKeys the number of keys whose TTL has already expired, excluding those of the etcd
- *     API
+ * @param expiredKeys the number of already expired keys, excluding those of the etcd API
  */
 public record RestoredCluster(
     AppliedPosition origin,
@@ -33,28 +31,19 @@ public record RestoredCluster(
     long expiredKeys)
     implements AutoCloseable {
 
-  /**
-   * The initial state of one group.
-   *
-   * @param layout the group's id, name, kind and members
-   * @param bytes the total size of the keys and values
-   */
+  /** The initial state of one group. {@code bytes} is the total size of its keys and values. */
   public record Group(GroupLayout layout, KvEngine engine, long keys, long bytes) {}
 
   /**
-   * Rejects size limits that a restored key or value exceeds. A balancer would list such a key, but
-   * could not read, delete or rewrite it.
-   *
-   * @param limits the new cluster's limits
+   * Rejects the new cluster's size limits if a restored key or value exceeds them. A balancer would
+   * list such a key, but could not read, delete or rewrite it.
    */
   public void requireWithin(KvCopy.Sizes limits) throws RestoreRefusedException {
     KvCopy.Sizes largest = new KvCopy.Sizes(0, 0);
     for (Group group : groups) {
       if (Rebuild.isKv(group.layout())) {
         KvCopy copy = new KvCopy(group.engine());
-        // KvCopy reads the stored state of a group that owns slots (isKv). Its settings hold size
-        // limits that all of its keys and values satisfy, so the scan for the largest is needed
-        // only if the new limits are lower.
+        // All keys and values satisfy the stored limits, so scan only if the new limits are lower.
         if (copy.settings().maxKeyBytes() > limits.key()
             || copy.settings().maxValueBytes() > limits.value()) {
           largest = largest.max(copy.largest());
@@ -82,11 +71,7 @@ public record RestoredCluster(
     }
   }
 
-  /**
-   * Writes each group's seed: the checkpoint from which the nodes bootstrap the group.
-   *
-   * @param source a description of the restored data, for operators
-   */
+  /** Writes each group's seed. {@code source} describes the restored data, for operators. */
   public List<SeedFiles> seeds(Workspace workspace, String source) throws IOException {
     List<SeedFiles> seeds = new ArrayList<>();
     for (Group group : groups) {

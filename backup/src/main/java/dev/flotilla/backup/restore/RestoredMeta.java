@@ -20,14 +20,7 @@ import java.util.TreeMap;
 final class RestoredMeta {
   private RestoredMeta() {}
 
-  /**
-   * Returns the keys and their values.
-   *
-   * @param initialState the initial cluster state that the cluster's configuration file defines
-   * @param origin the position at which the restored logs begin
-   * @param generation the random id that distinguishes the restored cluster's history from the
-   *     original's
-   */
+  /** Returns the keys and their values. The restored logs begin at {@code origin}. */
   static SortedMap<String, ByteString> keys(
       ClusterState initialState,
       AppliedPosition origin,
@@ -35,8 +28,7 @@ final class RestoredMeta {
       KvSettings settings,
       AccessTable access) {
     SortedMap<String, MessageLite> changed = new TreeMap<>();
-    // The slot table's epoch (version), and the epoch at which each group's slots last changed,
-    // restart at the first log index.
+    // The epochs of the slot table and of each group restart at the first log index.
     ClusterLayout.Builder table =
         initialState.slotTableRecord().toBuilder().setEpoch(origin.index());
     for (GroupLayout group : initialState.groups().values()) {
@@ -45,7 +37,6 @@ final class RestoredMeta {
       // exceed the old cluster's.
       restored.getMembersBuilder().setTerm(origin.term()).setIndex(origin.index());
       changed.put(StateKeys.GROUPS + group.getId(), restored.build());
-      // Only KV groups own slots. The others are etcd-style stores.
       if (Rebuild.isKv(group)) {
         table.addGroupEpochs(
             GroupEpoch.newBuilder().setGroup(group.getId()).setEpoch(origin.index()));

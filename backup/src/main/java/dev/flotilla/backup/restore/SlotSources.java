@@ -18,15 +18,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the newest copy of each slot among the groups of a backup. A {@link Replay} holds one
- * group's state, rebuilt from its checkpoint and log. During a slot migration two groups have a
- * complete copy, and logs that end at different times may leave more copies. A slot's revision
- * migrates with the slot, so the copy with the highest revision is the newest. If all logs end at
- * the same instant, that copy is the owner's or is equal to it. Besides a group's final state, the
- * slots that departed (migrated away) during its replay count as copies.
- *
- * <p>A {@code Kv} group is one that owns slots, as opposed to an etcd-style ({@code Mvcc}) group,
- * and a {@link KvCopy} reads its stored state.
+ * Finds the newest copy of each slot among the {@linkplain Replay replayed} groups of a backup.
+ * During a slot migration two groups have a complete copy, and logs that end at different times may
+ * leave more copies. A slot's revision migrates with the slot, so the copy with the highest
+ * revision is the newest. If all logs end at the same instant, that copy is the owner's or is equal
+ * to it. The slots that departed from a group during its replay count as copies too.
  */
 final class SlotSources {
   private final Map<Replay, KvCopy> groups = new LinkedHashMap<>();
@@ -79,10 +75,7 @@ final class SlotSources {
     return supplied.equals(group.ownedSlots());
   }
 
-  /**
-   * Returns the highest log index, revision or epoch (slot table version) in the backup's
-   * slot-owning groups.
-   */
+  /** Returns the highest log index, revision or epoch in the backup's slot-owning groups. */
   long highestCounter() {
     long highest = groups.values().stream().mapToLong(KvCopy::highestCounter).max().orElse(0);
     for (long revision : revisions) {

@@ -20,10 +20,7 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A {@link RestoreSource} that reads a file written by {@code etcdctl snapshot save}. The file
- * contains one keyspace (the keys of one group that serves etcd's API) and no users.
- */
+/** A {@link RestoreSource} for a file of {@code etcdctl snapshot save}: one keyspace, no users. */
 public final class SnapshotSource implements RestoreSource {
   private final Path file;
   private final EtcdSnapshotHeader header;
@@ -84,10 +81,6 @@ public final class SnapshotSource implements RestoreSource {
     }
   }
 
-  /**
-   * Builds the initial states of a new cluster from the snapshot, with the workspace as scratch
-   * storage.
-   */
   @Override
   public RestoredCluster rebuild(
       ClusterState initialState,
@@ -112,8 +105,7 @@ public final class SnapshotSource implements RestoreSource {
       throw withFileName(e);
     }
     progress.end();
-    // A Replay holds one backed-up group's state. The group id 1 is arbitrary, because a restore
-    // matches keyspaces by name.
+    // The group id 1 is arbitrary, because a restore matches keyspaces by name.
     Replay keyspace = new Replay(workspace, 1, header.getGroupName(), GroupKind.GROUP_KIND_MVCC);
     replay = keyspace;
     keyspace.install(directory);

@@ -10,19 +10,15 @@
  * keyspaces. All earlier history counts as compacted, which makes watchers list again.
  *
  * <p>{@code flotilla restore} sends each state, called a <i>seed</i>, to the group's initial
- * voters. Only when all seeds have arrived does it bootstrap the groups, the metadata group last.
- * The nodes record a random generation (timeline id) in their {@code IDENTITY} file, and nodes of
+ * voters. The nodes record a random generation in their {@code IDENTITY} file, and nodes of
  * different generations reject each other. A node without data adopts the generation of its
  * cluster.
  *
- * <p>A restore point is a cut (a consistent set of log positions). A cut's timestamp comes from the
- * metadata group's replicated clock, which follows the nodes' wall clocks but never goes back, and
- * so stays ahead if those were once set ahead. A cut therefore also records the wall clocks of the
- * backup process and of the node that took it. If both are behind the timestamp, the later of the
- * two counts as the cut's time. A requested time thus selects the right cut even if the timestamp
- * is ahead or the backup process's clock was behind. The timestamp alone is used only for cuts
- * written by release 0.3, or taken by a node whose clock was already ahead at startup. In those
- * cases a time that the timestamps jumped over selects the preceding cut, with a notice.
+ * <p>A requested time selects the right cut even if the cuts' timestamps are ahead or the backup
+ * process's clock was behind; see {@link dev.flotilla.backup.format.CutTime}. The timestamp alone
+ * is used only for cuts written by release 0.3, or taken by a node whose clock was already ahead at
+ * startup. In those cases a time that the timestamps jumped over selects the preceding cut, with a
+ * notice.
  */
 @NullMarked
 package dev.flotilla.backup.restore;

@@ -20,17 +20,11 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/**
- * A gRPC client that sends seeds (the initial states of restored groups) to one node. Connects on
- * first use.
- */
+/** A gRPC client that sends seeds to one node. Connects on first use. */
 public final class GrpcSeedNode implements SeedNode, AutoCloseable {
   private static final Duration CALL_TIMEOUT = Duration.ofMinutes(2);
 
-  /**
-   * The timeout for sealing (completing) an upload, for which the node reads and syncs the whole
-   * state.
-   */
+  /** To seal an upload, the node reads and syncs the whole state. */
   private static final Duration SEAL_TIMEOUT = Duration.ofHours(1);
 
   private final String name;

@@ -96,18 +96,12 @@ public record SeedDistributor(Map<Integer, SeedNode> nodes) {
     await(callVoters(seed, node -> node.completeUpload(idOf(seed))));
   }
 
-  /**
-   * Starts each voter's replica from the seed. The group elects a leader once all replicas have
-   * started.
-   */
+  /** Starts each voter's replica from the seed. A leader is elected once all have started. */
   public void bootstrap(Seed seed) throws SeedNodeException {
     await(callVoters(seed, node -> node.bootstrap(idOf(seed))));
   }
 
-  /**
-   * Deletes the seed on its voters, either after the group has elected a leader or to abort before
-   * then.
-   */
+  /** Deletes the seed on its voters, after the group has elected a leader or to abort. */
   public void discard(Seed seed) throws SeedNodeException {
     await(callVoters(seed, node -> node.discard(idOf(seed))));
   }

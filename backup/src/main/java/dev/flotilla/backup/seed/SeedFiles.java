@@ -6,10 +6,7 @@ import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.snapshot.CheckpointFiles;
 import java.io.IOException;
 
-/**
- * The descriptor of a seed (the initial state of a restored group), and the local directory that
- * holds its checkpoint files.
- */
+/** The descriptor of a seed, and the local directory that holds its checkpoint files. */
 public record SeedFiles(Seed seed, Disk disk, String directory) {
   /** Returns an instance whose descriptor lists the files in the directory. */
   public static SeedFiles of(Seed withoutFiles, Disk disk, String directory) throws IOException {

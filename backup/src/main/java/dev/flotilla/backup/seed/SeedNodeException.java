@@ -2,10 +2,7 @@ package dev.flotilla.backup.seed;
 
 import java.io.IOException;
 
-/**
- * Thrown when a node that is to receive a seed (a group's initial state) is unresponsive or rejects
- * a call. The message names the node.
- */
+/** Thrown when a {@link SeedNode} is unresponsive or rejects a call. The message names the node. */
 public final class SeedNodeException extends IOException {
   SeedNodeException(String message, Throwable cause) {
     super(message, cause);

@@ -14,22 +14,16 @@ import java.util.function.Consumer;
 
 /**
  * The continuous backup service behind {@code backup run}. Its three tasks collect the groups' logs
- * and cuts (consistent sets of log positions) into a local spool, upload the spool to the target
- * (backup storage location), and take and prune backups. If the cluster turns out to have been
- * rolled back (its data directories replaced by older copies), the service continues in a new
- * generation (a separate timeline in the target). Within a generation, the log is stored in chains
- * (gap-free runs of segments), which an inventory (catalog) lists.
+ * and cuts into a local {@link Spool}, upload the spool to the target, and take and prune backups.
+ * If the cluster turns out to have been rolled back (its data directories replaced by older
+ * copies), the service continues in a new generation.
  */
 public final class ArchiveService {
   /** The maximum number of times that a shutdown fills and drains the spool. */
   private static final int MAX_FINISH_ROUNDS = 16;
 
   private interface ArchiverFactory {
-    /**
-     * Creates the archiver of one generation.
-     *
-     * @param gaps the number of gaps in the archived log that the service has seen so far
-     */
+    /** Creates one generation's archiver. {@code gaps} counts the log gaps seen so far. */
     GenerationArchiver create(WriterSession session, String divergenceReason, long gaps)
         throws IOException;
   }
@@ -39,16 +33,12 @@ public final class ArchiveService {
   private final List<ServiceTask> tasks;
   private volatile GenerationArchiver current;
 
-  /**
-   * The evidence that the cluster was rolled back, or empty if there is none. Cleared when the next
-   * generation has begun.
-   */
+  /** The evidence of a rollback, or empty. Cleared when the next generation has begun. */
   private String divergenceReason = "";
 
   /**
    * Creates the service and reads the target, which must be reachable.
    *
-   * @param session the connection to the cluster, and exclusive write access to the target
    * @param logReads the executor for reading the groups' logs. Must differ from the executor that
    *     accesses the target, whose threads may all be blocked
    * @param spoolDirectory a local directory that is used for this target only
@@ -105,10 +95,7 @@ public final class ArchiveService {
     return tasks;
   }
 
-  /**
-   * Archives everything committed so far. Must be called after the collect and upload tasks have
-   * stopped.
-   */
+  /** Archives everything committed so far. The collect and upload tasks must have stopped. */
   public void finish() throws IOException {
     for (int round = 0; round < MAX_FINISH_ROUNDS; round++) {
       var _ = collect();

@@ -13,10 +13,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that the backup service's tasks share, and from which its progress reports to the
- * cluster are built. The log is archived in chains (gap-free runs of segments). A chain that has a
- * backup is restorable up to its last uploaded cut (consistent set of log positions). A {@link
- * ChainEnd} is how far a chain has been collected in each group. Thread-safe.
+ * The state that the backup service's tasks share, and from which its progress reports are built. A
+ * chain that has a backup is restorable up to its last uploaded cut. Thread-safe.
  */
 final class ArchiveState {
   private String backupChain = "";
@@ -39,18 +37,14 @@ final class ArchiveState {
   private long uploadedCutMillis;
   private long gaps;
 
-  /**
-   * The damaged segments, which are remembered because the task that merges small segments reports
-   * each one only once.
-   */
+  /** The damaged segments, remembered because the merging task reports each only once. */
   private final Set<SegmentName> knownDamaged = new HashSet<>();
 
   private String brokenChain = "";
   private @Nullable ChainEnd retainedFrom;
 
   /**
-   * Creates the state from the stored backups and log of the current generation (one history of the
-   * cluster; each restore starts a new one).
+   * Creates the state from the stored backups and log of the current generation.
    *
    * @param gaps the number of log gaps that the service has seen in earlier generations
    * @param earlier the progress last reported to the cluster
@@ -61,10 +55,7 @@ final class ArchiveState {
     refresh(generation, List.of());
   }
 
-  /**
-   * Recomputes the state from the stored objects. A chain counts as backed up only if nothing is
-   * missing.
-   */
+  /** Recomputes the state. A chain counts as backed up only if nothing is missing. */
   synchronized void refresh(Generation generation, List<SegmentName> damaged) {
     knownDamaged.addAll(damaged);
     knownDamaged.removeIf(segment -> !generation.chains().containsKey(segment.chain()));
@@ -130,10 +121,7 @@ final class ArchiveState {
     return brokenChain.equals(chain);
   }
 
-  /**
-   * Makes the nodes retain the entries after {@code from} for a running backup, or releases them if
-   * {@code from} is null.
-   */
+  /** Makes the nodes retain the entries after {@code from}, or release them if it is null. */
   synchronized void retainLogFrom(@Nullable ChainEnd from) {
     retainedFrom = from;
   }

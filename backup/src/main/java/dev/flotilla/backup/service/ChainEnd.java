@@ -11,12 +11,9 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * The point up to which the backup service has collected a chain (a gap-free run of archived log
- * segments).
+ * The point up to which the backup service has collected a chain.
  *
- * @param nextSequence the sequence number of the chain's next segment
  * @param positions the last collected entry of each group
- * @param lastCutMillis the timestamp of the chain's newest cut (consistent set of log positions)
  * @param gapReason why the previous chain ended, or empty if unknown
  */
 record ChainEnd(
@@ -32,10 +29,7 @@ record ChainEnd(
     return byGroup;
   }
 
-  /**
-   * Returns an entry's position, with a checksum that distinguishes it from the entry at the same
-   * position in a diverged log.
-   */
+  /** Returns an entry's position, with a checksum that reveals a diverged log. */
   static CutPosition.Builder positionOf(int group, Entry entry) {
     CRC32C crc = new CRC32C();
     crc.update(

@@ -17,13 +17,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The backup service's decision at startup whether to continue the newest chain (gap-free run of
- * archived log segments) that an earlier run of the service wrote. Segments contain cuts
- * (consistent restore points), whose timestamps are called labels. A chain's segments have
- * consecutive sequence numbers. A merged segment covers several, up to {@link SegmentName#last}.
+ * The backup service's decision at startup whether to continue an earlier run's newest chain.
  *
- * @param end the end of that chain, in the spool (the local queue of segments awaiting upload) or
- *     in backup storage, or null if a new chain must begin
+ * @param end the end of that chain, in the spool or in backup storage, or null if a new chain must
+ *     begin
  * @param newestChain the greatest chain name, or empty if there is no chain
  * @param gapReason why the chain cannot be continued
  */
@@ -32,10 +29,7 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
   /**
    * Decides whether to continue the newest chain. Chain names are timestamps, and sort by time.
    *
-   * @param session this run's exclusive write access to backup storage
-   * @param generation the backups and chains stored since the cluster was created or last restored
-   * @param divergenceReason the evidence that the nodes' data directories were rolled back to an
-   *     older copy, or empty if there is none
+   * @param divergenceReason the evidence of a rollback, or empty if there is none
    */
   static ChainResumption find(
       WriterSession session, Generation generation, Spool spool, String divergenceReason)
@@ -53,9 +47,8 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
     Optional<SegmentName> last =
         spooled.or(
             () -> stored.isEmpty() ? Optional.empty() : Optional.of(stored.getLast().name()));
-    // The chain must still reach every segment that a backup or the inventory (the catalog in
-    // backup storage, see recordedSequence) refers to. It may not, if the spool was lost before
-    // those segments were uploaded.
+    // The chain must still reach every segment that a backup or the inventory refers to. It may
+    // not, if the spool was lost before those segments were uploaded.
     long requiredSequence =
         Math.max(
             generation.recordedSequence(chain),

@@ -29,24 +29,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements the backup service's collect, upload and maintenance tasks for one generation, which
- * is a cluster's history between restores. The collect task packs Raft log entries and cuts into
- * files called segments, and queues them in a local spool. A cut is a consistent set of log
- * positions, one per group. The upload task copies the segments to the target (backup storage
- * location), and records them in its inventory (catalog).
- *
- * <p>The segments form chains: gap-free runs of log, each of which needs a backup to be restorable.
- * A {@link ChainEnd} is the point up to which a chain has been collected. Progress is reported to
- * the cluster, whose nodes retain the log entries that are still to be collected.
+ * Implements the backup service's collect, upload and maintenance tasks for one generation. The
+ * collect task packs Raft log entries and cuts into segments, and queues them in the {@link Spool}.
+ * The upload task copies the segments to the target, and records them in its inventory. Progress is
+ * reported to the cluster, whose nodes retain the log entries that are still to be collected.
  */
 final class GenerationArchiver {
   private static final Duration IDLE_DELAY = Duration.ofMillis(100);
   private static final Duration LEVEL_REFRESH_INTERVAL = Duration.ofMinutes(1);
 
-  /**
-   * The maximum number of segments uploaded before the inventory is updated and progress is
-   * reported to the cluster.
-   */
+  /** The most segments uploaded before the inventory is updated and progress is reported. */
   private static final int UPLOAD_BATCH = 8;
 
   private final WriterSession session;
@@ -79,10 +71,7 @@ final class GenerationArchiver {
   /**
    * Creates the archiver and reads the target, which must be reachable.
    *
-   * @param session the connection to the cluster (the source), and write access to the target
-   * @param logReads reads several groups' logs concurrently
-   * @param divergenceReason the evidence that the nodes' data directories were rolled back to an
-   *     older copy, or empty if there is none
+   * @param divergenceReason the evidence of a rollback, or empty if there is none
    * @param gaps the number of log gaps that the service has seen so far
    * @param serviceTasks supplies the service's tasks, whose persistent failures are reported
    */
@@ -107,8 +96,6 @@ final class GenerationArchiver {
     this.serviceTasks = serviceTasks;
     Generation generation = session.read();
     try {
-      // Record any objects that the target's previous writer (an earlier backup process) stored but
-      // did not record.
       session.completeInventory(generation);
     } catch (ArchiveException e) {
       if (!e.isFull()) { // pruning may free space later
@@ -118,7 +105,6 @@ final class GenerationArchiver {
     spool = new Spool(session.archive().store().withTarget(spoolDirectory), settings.spoolBytes());
     spool.load(generation);
     state = new ArchiveState(generation, gaps, session.previousWriterProgress());
-    // Decide whether the newest chain of an earlier run can be continued.
     ChainResumption resumed = ChainResumption.find(session, generation, spool, divergenceReason);
     collector =
         new LogCollector(
@@ -203,10 +189,9 @@ final class GenerationArchiver {
   }
 
   /**
-   * Refreshes the feature level (the cluster-wide format version) only periodically, because the
-   * query waits for nodes that are down. Below release 0.4's level, a new group ends the chain,
-   * because release 0.3 cannot restore a group that was added after the chain's backup. A new group
-   * therefore forces a refresh, so that an outdated level does not end the chain needlessly.
+   * Refreshes the feature level only periodically, because the query waits for nodes that are down.
+   * Below release 0.4's level, a new group ends the chain. A new group therefore forces a refresh,
+   * so that an outdated level does not end the chain needlessly.
    */
   private void refreshLevel(Cut cut) throws SourceException {
     if (clock.nanoTime() - levelRefreshedNanos >= LEVEL_REFRESH_INTERVAL.toNanos()
@@ -304,7 +289,6 @@ final class GenerationArchiver {
    * backup, without which the later log is useless.
    */
   private Duration mergeAndCheck() throws IOException {
-    // List the target's backups and segments, without those known to be damaged.
     Generation generation = session.read().withDamage(damageFoundByPruning).intact();
     List<SegmentName> damaged = List.of();
     try {

@@ -33,8 +33,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the groups' committed log entries, and cuts (consistent sets of log positions, one per
- * group), into segments in the backup service's local spool (its upload queue). Consecutive
+ * Copies the groups' committed log entries and cuts into segments in the {@link Spool}. Consecutive
  * segments form a chain; a gap in any group's log ends the chain, and the next cut begins a new
  * one. Only one thread may collect, but any thread may call {@link #end()} and {@link
  * #newestChain()}.
@@ -56,7 +55,6 @@ final class LogCollector {
   private String gapReason;
   private volatile String newestChain;
 
-  // The segment that is being filled.
   private LogSegment.Builder segment = LogSegment.newBuilder();
   private SortedMap<Integer, CutPosition> positions = new TreeMap<>();
   private long segmentBytes;
@@ -71,10 +69,7 @@ final class LogCollector {
   /**
    * Creates a collector.
    *
-   * @param session the connection to the cluster, and the generation (timeline) being archived
-   * @param reads reads several groups' logs concurrently, and delivers the results in order
-   * @param resumed the point at which an earlier run stopped, or null if its chain cannot be
-   *     continued
+   * @param resumed where an earlier run stopped, or null if its chain cannot be continued
    * @param newestChain the greatest chain name, or empty if there is no chain
    * @param gapReason why there is no chain to resume
    */
@@ -127,11 +122,9 @@ final class LogCollector {
    * groups' entries, but causes the cut to be omitted.
    *
    * @param cut the cut that was just taken, or null if taking it failed
-   * @param clusterLevel the last known feature level (the cluster-wide format version)
-   * @param afterSegment reports progress after each full segment, so that nodes, which retain
-   *     unarchived entries, can compact their logs during a long round
-   * @throws DivergedHistoryException if a log has diverged from the archive; no diverged entry is
-   *     spooled
+   * @param afterSegment reports progress after each full segment, so that nodes can compact their
+   *     logs during a long round
+   * @throws DivergedHistoryException if a log has diverged; no diverged entry is spooled
    */
   void collect(@Nullable ArchivedCut cut, int clusterLevel, Runnable afterSegment)
       throws IOException {
@@ -156,8 +149,7 @@ final class LogCollector {
       Optional<String> gap = readLogs(wanted, afterSegment);
       boolean sameGroups = positions.keySet().containsAll(wanted.keySet());
       if (cut != null && gap.isEmpty() && sameGroups && reached(wanted)) {
-        // A group that is missing from the cut was removed, and its slots have migrated to other
-        // groups.
+        // A group that is missing from the cut was removed, and its slots have migrated.
         positions.keySet().retainAll(wanted.keySet());
         if (cut.getMillis() > Objects.requireNonNull(end).lastCutMillis()) {
           segment.addCuts(withAddedGroups(cut));
@@ -336,18 +328,12 @@ final class LogCollector {
   /** The result of reading one page of a log. The page is empty if the read failed. */
   private record ReadResult(LogPage page, @Nullable SourceException failure) {}
 
-  /**
-   * The state of one pass over all groups' logs. Only {@link #read} runs outside the collector's
-   * thread.
-   */
+  /** One pass over all groups' logs. Only {@link #read} runs outside the collector's thread. */
   private final class Round {
     final List<Integer> laggingGroups = new ArrayList<>();
     volatile @Nullable String gap;
 
-    /**
-     * Each group's applied index when its first page was read. Reading stops there, so that the
-     * round terminates.
-     */
+    /** Each group's applied index at its first page. Reading stops there, so the round ends. */
     private final SortedMap<Integer, Long> targetIndexes = new TreeMap<>();
 
     private final Runnable afterSegment;

@@ -8,11 +8,10 @@ import java.time.Duration;
 
 /**
  * The backup service's retention period, which counts back from the time that the cluster reports
- * ({@code clusterMillis}) and is extended so that a clock jump does not expire backups. If the
- * cluster and the service share a machine, comparing their clocks does not reveal a forward jump,
- * which makes all backups look old. But the jump leaves a gap in the restorable times, so each gap
- * counts as at most a tenth of the period. The times are those of one {@link Generation}: the
- * backups and logs stored between two restores of the cluster.
+ * and is extended so that a clock jump does not expire backups. If the cluster and the service
+ * share a machine, comparing their clocks does not reveal a forward jump, which makes all backups
+ * look old. But the jump leaves a gap in the restorable times, so each gap counts as at most a
+ * tenth of the period.
  */
 final class ServiceRetentionPeriod implements Pruner.RetentionPeriod {
   private static final int GAPS_PER_PERIOD = 10;

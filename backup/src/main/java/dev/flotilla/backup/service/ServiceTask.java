@@ -51,8 +51,7 @@ public final class ServiceTask {
    * Runs the task once, blocking until it is done. Must not be called concurrently.
    *
    * @return how long to wait before the next call
-   * @throws IOException only if the service must stop, as when another process has taken over its
-   *     lease (the exclusive right to write to the backup location)
+   * @throws IOException only if the service must stop, as when it has lost its lease to another
    */
   public Duration step() throws IOException {
     try {
@@ -81,10 +80,7 @@ public final class ServiceTask {
     }
   }
 
-  /**
-   * Returns the failure to show in the cluster's status, or empty unless the task keeps failing.
-   * May be called from any thread.
-   */
+  /** Returns the failure for the cluster's status, if the task keeps failing. Thread-safe. */
   Optional<FailingTask> persistentFailure() {
     return Optional.ofNullable(failure)
         .map(message -> FailingTask.newBuilder().setName(name).setProblem(message).build());
@@ -105,10 +101,7 @@ public final class ServiceTask {
     return pause.compareTo(maxBackoff) < 0 ? pause : maxBackoff;
   }
 
-  /**
-   * Returns whether the cluster being backed up (the source) has rejected the service, or has given
-   * the service's lease to another process.
-   */
+  /** Returns whether the cluster has rejected the service, or given its lease to another. */
   private static boolean isFatal(IOException failure) {
     return failure instanceof SourceException cluster
         && (cluster.reason() == SourceException.Reason.LEASE_LOST

@@ -31,13 +31,9 @@ final class Spool {
   }
 
   /**
-   * Keeps the segments of an earlier run that directly continue their chain (gap-free run of
-   * segments) in backup storage, and deletes the others. Uploading those others could leave a gap,
-   * or conflict with different segments that a backup service on another machine has since uploaded
-   * under the same sequence numbers.
-   *
-   * @param generation what backup storage holds of the cluster's history since its last restore or
-   *     rollback
+   * Keeps the segments of an earlier run that directly continue their chain in backup storage, and
+   * deletes the others. Uploading those could leave a gap, or conflict with different segments that
+   * a service on another machine has since uploaded under the same sequence numbers.
    */
   synchronized void load(Generation generation) throws ArchiveException {
     Set<String> uploaded = new HashSet<>();

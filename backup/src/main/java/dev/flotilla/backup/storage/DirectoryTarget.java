@@ -26,45 +26,30 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.stream.Stream;
 
 /**
- * A {@link Target} (backup storage location) in a file system directory, following symbolic links.
- * An object is written under a temporary name, synced and renamed. The remains of an interrupted
- * write are listed with the suffix {@link #TEMP_SUFFIX}, so that they are found and deleted when
- * old backups are pruned. Objects contain user data, so only their owner may read them ({@link
- * PrivateFiles}).
+ * A {@link Target} in a file system directory, following symbolic links. An object is written under
+ * a temporary name, synced and renamed. The remains of an interrupted write are listed with the
+ * suffix {@link #TEMP_SUFFIX}, so that pruning finds and deletes them. Objects contain user data,
+ * so only their owner may read them ({@link PrivateFiles}).
  */
 public final class DirectoryTarget implements Target {
   public static final String TEMP_SUFFIX = ".tmp";
 
-  /**
-   * The depth up to which a broken link fails a listing, because it may hide a whole directory of
-   * objects.
-   */
+  /** Up to this depth a broken link fails a listing, because it may hide a whole directory. */
   private static final int MAX_DIRECTORY_LINK_DEPTH = 2;
 
   private final Path root;
   private final boolean recreateIfMissing;
   private volatile boolean rootSeen;
 
-  /**
-   * Held in shared mode while a call uses a directory, and exclusively while empty directories are
-   * deleted.
-   */
+  /** The lock is shared while a directory is used, and exclusive to delete empty ones. */
   private final ReadWriteLock directoryLock = new ReentrantReadWriteLock();
 
-  /**
-   * Creates a target whose directory is created by the first write. If the directory disappears
-   * later, every call fails.
-   */
+  /** The first write creates the directory. If it disappears later, every call fails. */
   public DirectoryTarget(Path root) {
     this(root, /* recreateIfMissing= */ false);
   }
 
-  /**
-   * Creates a target.
-   *
-   * @param recreateIfMissing whether a directory that has disappeared is treated as empty instead
-   *     of as an error
-   */
+  /** With {@code recreateIfMissing}, a directory that has disappeared counts as empty. */
   public DirectoryTarget(Path root, boolean recreateIfMissing) {
     this.root = root.toAbsolutePath().normalize();
     this.recreateIfMissing = recreateIfMissing;
@@ -106,10 +91,7 @@ public final class DirectoryTarget implements Target {
     PrivateFiles.sync(directory);
   }
 
-  /**
-   * Creates a directory and its parents. Synchronized so that no thread writes into a directory
-   * that is not yet durable.
-   */
+  /** Synchronized so that no thread writes into a directory that is not yet durable. */
   private synchronized Path createDirectories(String directory) throws IOException {
     if (!checkRootExists()) {
       PrivateFiles.createDirectories(root);
@@ -214,10 +196,7 @@ public final class DirectoryTarget implements Target {
     return IgnoredFiles.matches(root.relativize(file).toString());
   }
 
-  /**
-   * Returns the top-level directories. Broken links are included, so that backups on a missing disk
-   * are not silently skipped.
-   */
+  /** Includes broken links, so that backups on a missing disk are not silently skipped. */
   @Override
   public List<String> directories() throws IOException {
     if (!checkRootExists()) {
@@ -233,10 +212,7 @@ public final class DirectoryTarget implements Target {
     }
   }
 
-  /**
-   * Returns whether the root directory exists. Returns false only if the next write may create it,
-   * and throws if it is unexpectedly missing.
-   */
+  /** Returns false only if the next write may create the root. Throws if it has gone missing. */
   private boolean checkRootExists() throws IOException {
     try {
       if (!Files.readAttributes(root, BasicFileAttributes.class).isDirectory()) {

@@ -3,17 +3,11 @@ package dev.flotilla.backup.storage;
 import dev.flotilla.raft.env.SystemFiles;
 import java.util.Arrays;
 
-/**
- * Recognizes the files that file systems, file managers and S3 browsers add to a backup directory
- * or bucket.
- */
+/** Recognizes the files that file systems, file managers and S3 browsers add to a target. */
 public final class IgnoredFiles {
   private IgnoredFiles() {}
 
-  /**
-   * Returns whether listings must omit the file or directory, whose name is relative to the backup
-   * location.
-   */
+  /** Returns whether listings must omit the name, which is relative to the backup location. */
   public static boolean matches(String name) {
     return name.startsWith("/")
         || name.endsWith("_$folder$")

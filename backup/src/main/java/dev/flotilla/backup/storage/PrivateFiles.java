@@ -89,10 +89,7 @@ public final class PrivateFiles {
     }
   }
 
-  /**
-   * Restricts a directory to its owner, in case an earlier release or a copy left it accessible to
-   * others.
-   */
+  /** Restricts a directory to its owner, in case an earlier release or a copy left it open. */
   public static void restrictToOwner(Path directory) throws IOException {
     try {
       if (!Files.isSymbolicLink(directory)
@@ -100,8 +97,7 @@ public final class PrivateFiles {
         Files.setPosixFilePermissions(directory, DIRECTORY_PERMISSIONS);
       }
     } catch (FileSystemException _) {
-      // Some network file systems have no permission bits, and only a directory's owner may change
-      // them.
+      // Some network file systems have no permission bits, and only the owner may change them.
     }
   }
 

@@ -3,10 +3,7 @@ package dev.flotilla.backup.storage;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A failure of a {@link Target} (backup storage location) that callers handle specially. All other
- * failures are plain {@link IOException}s.
- */
+/** A failure of a {@link Target} that callers handle specially, unlike a plain IOException. */
 public final class TargetException extends IOException {
   public enum Kind {
     /** A server error, throttling, a connection reset or a timeout. A retry may succeed. */

@@ -25,10 +25,7 @@ public final class WatchedTarget implements Target {
   /** The objects that are known to have been in the original target, newest last. */
   private final SequencedSet<String> sentinels = new LinkedHashSet<>();
 
-  /**
-   * The objects that cannot serve as sentinels, because they may have been written to the empty
-   * location.
-   */
+  /** The objects that may have been written to the empty location, and so cannot be sentinels. */
   private final SequencedSet<String> unconfirmed = new LinkedHashSet<>();
 
   /** The top-level directories that have contained a sentinel. */

@@ -26,11 +26,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies the backups of a set of generations (timelines of a cluster). Reads every object that a
- * restore may need, and checks that each group's log is contiguous from each checkpoint to the end
- * of its chain (gap-free run of segments). Verification continues after damage, so that one run
- * reports all of it. A restore point is a backup (a checkpoint of each group) plus the archived log
- * to replay on top of it.
+ * Verifies the backups of a set of generations. Reads every object that a restore may need, and
+ * checks that each group's log is contiguous from each checkpoint to the end of its chain.
+ * Verification continues after damage, so that one run reports all of it.
  */
 public final class ArchiveVerifier {
   /** An additional check, such as a replay, of a restore point whose objects are intact. */
@@ -58,10 +56,7 @@ public final class ArchiveVerifier {
   private final Set<String> problems = new LinkedHashSet<>();
   private final SortedSet<String> affected = new TreeSet<>();
 
-  /**
-   * The damage by object name. A problem with a backup as a whole is recorded under its manifest's
-   * name.
-   */
+  /** The damage by object name. A problem of a whole backup is under its manifest's name. */
   private final Map<String, ArchiveException> damage = new HashMap<>();
 
   private ArchiveVerifier(Archive archive, ProgressMeter progress) {
@@ -69,12 +64,7 @@ public final class ArchiveVerifier {
     this.progress = progress;
   }
 
-  /**
-   * Verifies the given generations.
-   *
-   * @param deepCheck an additional check, or null to check only the objects and the log's
-   *     continuity
-   */
+  /** Without a {@code deepCheck}, checks only the objects and the log's continuity. */
   public static Findings verify(
       Archive archive,
       List<Generation> generations,
@@ -159,10 +149,7 @@ public final class ArchiveVerifier {
     return bytes;
   }
 
-  /**
-   * Returns the restore point for a backup and its log, up to the cut (consistent set of log
-   * positions) of the next backup of the same chain.
-   */
+  /** Returns the point for a backup and its log, up to the cut of the chain's next backup. */
   private RestorePoint pointOf(Generation generation, BackupManifest backup) throws IOException {
     Optional<BackupManifest> next =
         generation.backups().stream()
@@ -178,8 +165,7 @@ public final class ArchiveVerifier {
     }
     while (true) {
       try {
-        // Use the point at the end of these segments. If it is unreadable, retry without the last
-        // one.
+        // If the point at the end of these segments is unreadable, retry without the last one.
         return archive.endOf(generation, backup, log);
       } catch (ArchiveException e) {
         recordOrThrow(e, !log.isEmpty());

@@ -30,17 +30,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Takes one backup into the current generation, which is the cluster's history since its last
- * restore. A backup consists of a checkpoint of each group, a later cut, the log between the two,
- * and a manifest. A cut is a consistent set of log positions, one per group, and its timestamp is
- * called its label. The nodes must retain that log until it is copied, so it is copied first;
- * copying the checkpoints may then take hours.
+ * Takes one backup into the current generation. A backup consists of a checkpoint of each group, a
+ * later cut, the log between the two, and a manifest. The nodes must retain that log until it is
+ * copied, so it is copied first; copying the checkpoints may then take hours.
  */
 public final class BackupJob {
-  /**
-   * The preferred object size, which bounds memory use and is the unit in which a changed file is
-   * uploaded again.
-   */
+  /** The preferred object size. Bounds memory use, and is the unit of incremental uploads. */
   public static final int OBJECT_BYTES = 8 << 20;
 
   public static final int PAGE_BYTES = 1 << 20;
@@ -51,19 +46,14 @@ public final class BackupJob {
 
   /** Coordinates a backup with continuous log archiving, if that is running. */
   public interface LogArchive {
-    /**
-     * Makes the nodes retain their logs until {@link #releaseLogs}. Called before the checkpoints
-     * are taken.
-     */
+    /** Makes the nodes retain their logs until {@link #releaseLogs}. Precedes the checkpoints. */
     void retainLogs() throws IOException;
 
     Cut cut() throws SourceException;
 
     void releaseLogs() throws IOException;
 
-    /**
-     * Records in the manifest which chain of archived log segments continues this backup, if any.
-     */
+    /** Records in the manifest which chain continues this backup, if any. */
     void attach(BackupManifest.Builder manifest);
 
     /** Called when the backup is complete. */
@@ -78,10 +68,6 @@ public final class BackupJob {
    */
   public record Result(BackupManifest manifest, long bytes, long sentBytes) {}
 
-  /**
-   * The exclusive write access to the backup storage (the archive), and the connection to the
-   * cluster (the source).
-   */
   private final WriterSession session;
 
   private final LogArchive logArchive;
@@ -91,12 +77,6 @@ public final class BackupJob {
   /** Whether the attempt is copying checkpoints, each of which is available from only one node. */
   private boolean copyingCheckpoints;
 
-  /**
-   * Creates a backup job.
-   *
-   * @param verifyReusedObjects whether already stored objects are verified before the backup reuses
-   *     them
-   */
   public BackupJob(
       WriterSession session,
       LogArchive logArchive,
@@ -108,17 +88,12 @@ public final class BackupJob {
     this.verifyReusedObjects = verifyReusedObjects;
   }
 
-  /**
-   * Creates a job for a standalone backup without log archiving, as taken by {@code backup create}.
-   */
+  /** Creates a job for a standalone backup, as taken by {@code backup create}. */
   public BackupJob(WriterSession session, ProgressMeter progress, boolean verifyReusedObjects) {
     this(session, new NoLogArchive(session), progress, verifyReusedObjects);
   }
 
-  /**
-   * Takes the backup. Starts over if a node dies, restarts, compacts its log or loses a group in
-   * the meantime.
-   */
+  /** Starts over if a node dies, restarts, compacts its log or loses a group meanwhile. */
   public Result run() throws IOException {
     for (int attempt = 1; ; attempt++) {
       try {
@@ -128,7 +103,6 @@ public final class BackupJob {
             switch (e.reason()) {
               case CHECKPOINT_LOST, COMPACTED, NO_SUCH_GROUP -> true;
               case UNAVAILABLE -> copyingCheckpoints;
-              // The lease admits one writer at a time to the backup location.
               case REFUSED, LEASE_TAKEN, LEASE_LOST -> false;
             };
         if (!isTransient || attempt == MAX_ATTEMPTS) {
@@ -142,10 +116,7 @@ public final class BackupJob {
 
   private Result attempt() throws IOException {
     copyingCheckpoints = false;
-    // Read which backups and log segments the storage already has.
     Generation generation = session.read();
-    // Add whatever an interrupted writer has stored to the inventory (the catalog of backups and
-    // logs).
     session.completeInventory(generation);
     ObjectUpload upload = new ObjectUpload(session, generation, verifyReusedObjects);
     StartMarkers markers = new StartMarkers(session, generation);
@@ -155,8 +126,7 @@ public final class BackupJob {
       BackupManifest.Builder manifest;
       try {
         manifest = capture(generation, checkpoints, upload);
-        // A start marker is an empty object that keeps pruning (the deletion of unneeded objects)
-        // from deleting the files of an interrupted backup.
+        // The start marker keeps pruning from deleting the files of an interrupted backup.
         markers.start(manifest.getId());
         copyingCheckpoints = true;
         copyFiles(manifest, checkpoints, upload);
@@ -185,11 +155,7 @@ public final class BackupJob {
     return new Result(manifest, ManifestObjects.bytes(manifest), sent);
   }
 
-  /**
-   * Takes the checkpoints and the cut, and copies the log between them. The returned manifest also
-   * records the feature level (the cluster-wide format version) and the generation's ancestry
-   * (descent).
-   */
+  /** Takes the checkpoints and the cut, and copies the log between them. */
   private BackupManifest.Builder capture(
       Generation generation, Map<Integer, SourceCheckpoint> checkpoints, ObjectUpload upload)
       throws IOException {
@@ -256,10 +222,7 @@ public final class BackupJob {
         SourceException.Reason.UNAVAILABLE, "New groups appear faster than a backup can follow.");
   }
 
-  /**
-   * Returns the node that supplied the group's previous checkpoint, whose files may be reusable, or
-   * 0 if there is none.
-   */
+  /** Returns the node of the group's previous checkpoint, whose files may be reusable, or 0. */
   private static int lastNode(Generation generation, int group) {
     return generation.backups().reversed().stream()
         .flatMap(backup -> backup.getGroupsList().stream())
@@ -270,9 +233,8 @@ public final class BackupJob {
   }
 
   /**
-   * Returns an unused backup id. Two cuts may have the same timestamp, because timestamps come from
-   * the metadata group's replicated clock, which stalls instead of going back after a node's clock
-   * was ahead.
+   * Returns an unused backup id. Two cuts may have the same timestamp, because the replicated clock
+   * stalls instead of going back after a node's clock was ahead.
    */
   private static String unusedId(Generation generation, long cutMillis) {
     Set<String> taken = generation.backupIds();
@@ -313,7 +275,6 @@ public final class BackupJob {
     return objects;
   }
 
-  /** Uploads the checkpoints' files in parts of at most {@link #OBJECT_BYTES}. */
   private void copyFiles(
       BackupManifest.Builder manifest,
       Map<Integer, SourceCheckpoint> checkpoints,

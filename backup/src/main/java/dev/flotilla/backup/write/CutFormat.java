@@ -6,9 +6,8 @@ import dev.flotilla.proto.source.v1.Cut;
 import dev.flotilla.proto.source.v1.CutGroup;
 
 /**
- * Converts a cut (a consistent set of log positions, one per group) from the nodes' wire format to
- * the backup storage format. The cut's label is its timestamp by the metadata group's replicated
- * clock, and its {@code clockMillis} is the wall clock of that group's leader.
+ * Converts a cut from the nodes' wire format to the backup storage format. The cut's {@code
+ * clockMillis} is the wall clock of the metadata group's leader.
  */
 public final class CutFormat {
   private CutFormat() {}

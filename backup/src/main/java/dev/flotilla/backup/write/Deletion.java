@@ -20,11 +20,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * Executes the deletions of a pruning run in one generation (the cluster's history between
- * restores), and records which succeeded and which the storage rejected. The archived log consists
- * of chains (gap-free runs of segments), in which small segments are merged into larger ones.
- */
+/** Executes a pruning run's deletions in one generation, and records which were rejected. */
 final class Deletion {
   /**
    * The number of consecutive rejections after which the rest of a directory is skipped, because a
@@ -32,7 +28,6 @@ final class Deletion {
    */
   private static final int MAX_REFUSALS = 20;
 
-  /** The exclusive write access to the backup storage, which is called the target or archive. */
   private final WriterSession session;
 
   private final Generation generation;
@@ -81,8 +76,7 @@ final class Deletion {
       }
       for (Map<StoredSegment, List<Target.ObjectInfo>> chain : merges) {
         for (var merge : chain.entrySet()) {
-          // Object locks expire in order of age, so after one rejection the later segments are
-          // locked too.
+          // Object locks expire in order of age, so the later segments are locked too.
           if (verifyMerged(merge.getKey()) && !deleteAll(merge.getValue())) {
             break;
           }

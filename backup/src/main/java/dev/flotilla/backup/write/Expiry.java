@@ -12,16 +12,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Decides which backups of a generation (the cluster's history between restores) have expired. A
- * backup older than the retention period expires only if it has a successor: a later backup that
- * covers all its restorable times within that period, and that has been read and verified. A backup
- * can restore the times from its cut (consistent restore point) to the end of its chain (the
- * archived log that follows it).
+ * Decides which backups of a generation have expired. A backup older than the retention period
+ * expires only if it has a successor: a later backup that covers all its restorable times within
+ * that period, and that has been read and verified.
  */
 final class Expiry {
   private final Generation generation;
 
-  /** Computes the backups' ages in milliseconds. */
   private final RetentionClock ages;
 
   private final long retentionMillis;
@@ -64,7 +61,6 @@ final class Expiry {
   private void evaluate(String id) throws IOException {
     Optional<BackupManifest> old =
         generation.backups().stream().filter(backup -> backup.getId().equals(id)).findFirst();
-    // The ranges are the periods that the backup can restore.
     long logEndMillis =
         old.map(backup -> generation.ranges(backup).getLast().toMillis()).orElse(0L);
     boolean overlapsRetention = old.isPresent() && overlapsRetention(old.get(), logEndMillis);
@@ -88,8 +84,7 @@ final class Expiry {
 
   /**
    * Returns whether a backup's log may extend into the retention period. A log with a missing
-   * segment is assumed to, because the segment may only be missing from the storage's object
-   * listing.
+   * segment is assumed to, because the segment may only be missing from the listing.
    */
   private boolean overlapsRetention(BackupManifest backup, long logEndMillis) {
     long logMillis = logEndMillis - backup.getCut().getMillis();

@@ -17,37 +17,24 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Maintains the inventory of a generation: the catalog of the backups and logs that must exist in
- * backup storage. A generation is the cluster's history between two restores. The inventory is
- * either one object that is overwritten, or a series of numbered objects plus a marker under the
- * unnumbered name, which identifies the format.
+ * Maintains the {@linkplain StoredInventory inventory} of a generation. Thread-safe.
  *
- * <p>A lease in the cluster's metadata admits one writer (backup process) at a time. But a cluster
- * that was started from a copy of the data directories grants leases independently, and may write
- * to the same storage. The inventory therefore records its writer's token (an id) and start time as
- * well as the lease's name; the writer that started later wins. Thread-safe.
+ * <p>A lease in the cluster's metadata admits one writer at a time. But a cluster that was started
+ * from a copy of the data directories grants leases independently, and may write to the same
+ * storage. The inventory therefore records its writer's token and start time as well as the lease's
+ * name; the writer that started later wins.
  */
 final class InventoryWriter {
-  /**
-   * The minimum interval between deferred updates, such as the end of the log, because each update
-   * of a numbered inventory creates an object.
-   */
+  /** Limits deferred updates, because each update of a numbered inventory creates an object. */
   private static final Duration DEFERRED_WRITE_INTERVAL = Duration.ofMinutes(1);
 
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
-  /**
-   * The maximum number of old inventories deleted per write. A backlog builds up while the storage
-   * rejects deletions.
-   */
+  /** The most old inventories deleted per write. Rejected deletions build up a backlog. */
   private static final int MAX_DELETES = 100;
 
   private final ObjectStore store;
 
-  /**
-   * Runs before each write or deletion, and throws {@link SourceException} unless the cluster
-   * confirms this writer's lease.
-   */
   private final ObjectStore.LeaseCheck leaseCheck;
 
   private final Clock clock;
@@ -68,12 +55,7 @@ final class InventoryWriter {
   private long writtenNanos;
   private long checkedNanos;
 
-  /**
-   * Creates a writer.
-   *
-   * @param initial the initial inventory: this writer's identity, plus the existing backups and
-   *     logs
-   */
+  /** The {@code initial} inventory has this writer's identity and the existing backups and logs. */
   InventoryWriter(
       ObjectStore store,
       ObjectStore.LeaseCheck leaseCheck,
@@ -120,10 +102,7 @@ final class InventoryWriter {
     }
   }
 
-  /**
-   * Stores a change, together with any deferred changes. If the write fails, the change is
-   * discarded.
-   */
+  /** Stores a change along with any deferred ones. If the write fails, the change is discarded. */
   synchronized void change(Consumer<Inventory.Builder> change) throws IOException {
     Inventory.Builder next = desired.toBuilder();
     change.accept(next);
@@ -133,10 +112,7 @@ final class InventoryWriter {
     }
   }
 
-  /**
-   * Applies a change like {@link #change}, but may defer writing a numbered inventory by up to a
-   * minute.
-   */
+  /** Like {@link #change}, but may defer writing a numbered inventory by up to a minute. */
   synchronized void changeDeferred(Consumer<Inventory.Builder> change) throws IOException {
     Inventory.Builder next = desired.toBuilder();
     change.accept(next);
@@ -165,10 +141,7 @@ final class InventoryWriter {
     deleteOlder();
   }
 
-  /**
-   * Overwrites the unnumbered inventory. Storage that forbids overwrites or deletions fails with
-   * {@code PROTECTED}.
-   */
+  /** Overwrites the unnumbered inventory, or fails with {@code PROTECTED} if that is forbidden. */
   private void replace(Inventory next) throws IOException {
     try {
       var _ = store.put(ObjectNames.inventory(generation), next.toByteArray(), leaseCheck);
@@ -231,8 +204,7 @@ final class InventoryWriter {
         store.delete(ObjectNames.inventory(generation, numbers.getFirst()), leaseCheck);
         numbers.removeFirst();
       } catch (ArchiveException e) {
-        // Old inventories are harmless, and the operator learns of rejected deletions when old
-        // backups are pruned.
+        // Old inventories are harmless, and pruning reports rejected deletions.
         mayDelete = e.reason() != Reason.PROTECTED;
         return;
       }

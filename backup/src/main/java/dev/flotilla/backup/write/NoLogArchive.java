@@ -7,11 +7,9 @@ import dev.flotilla.proto.source.v1.Cut;
 
 /**
  * Controls log retention for a standalone backup, which has no continuous log archiving. The nodes
- * retain their logs only until the backup has copied the entries up to its cut (a consistent set of
- * log positions, one per group).
+ * retain their logs only until the backup has copied the entries up to its cut.
  */
 final class NoLogArchive implements BackupJob.LogArchive {
-  /** The backup's write access to its storage, and its connection to the cluster (the source). */
   private final WriterSession session;
 
   /**

@@ -20,12 +20,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Uploads the content-addressed objects of one backup, skipping those that the current generation
- * (timeline of the cluster) already has in backup storage. Thread-safe.
- */
+/** Uploads one backup's content-addressed objects, unless the generation has them. Thread-safe. */
 final class ObjectUpload {
-  /** The exclusive write access to backup storage. */
   private final WriterSession session;
 
   private final ObjectStore store;
@@ -33,15 +29,10 @@ final class ObjectUpload {
   private final boolean verifyReusedObjects;
   private final Map<String, Target.ObjectInfo> existing = new HashMap<>();
 
-  /**
-   * The uploads of this backup, keyed by the default object name, which is derived from the
-   * content. The backup fails unless all of them succeed.
-   */
+  /** This backup's uploads by default object name. The backup fails unless all succeed. */
   private final Map<String, Upload> uploads = new ConcurrentHashMap<>();
 
-  /**
-   * Whether the storage has refused to overwrite an object, which it reports as {@code PROTECTED}.
-   */
+  /** Whether the storage has refused to overwrite an object. */
   private volatile boolean writeOnce;
 
   private final AtomicLong sentBytes = new AtomicLong();
@@ -51,12 +42,6 @@ final class ObjectUpload {
     @Nullable ObjectReference sent;
   }
 
-  /**
-   * Creates an instance.
-   *
-   * @param verifyReusedObjects whether an existing object is read and verified before the backup
-   *     reuses it
-   */
   ObjectUpload(WriterSession session, Generation generation, boolean verifyReusedObjects) {
     this.session = session;
     this.verifyReusedObjects = verifyReusedObjects;
@@ -67,10 +52,7 @@ final class ObjectUpload {
         .forEach(object -> existing.put(object.name().substring(prefix.length()), object));
   }
 
-  /**
-   * Stores a chunk of a checkpoint file. The chunk is fetched from its node only if it is not
-   * stored yet.
-   */
+  /** Stores a chunk of a checkpoint file, fetching it from its node only if it is not stored. */
   ObjectReference store(SourceCheckpoint checkpoint, SourceCheckpoint.Part part)
       throws IOException {
     if (!existing.isEmpty()) {
@@ -109,19 +91,13 @@ final class ObjectUpload {
     return Optional.empty();
   }
 
-  /**
-   * Derives an alternative name for content whose name is taken by an unusable object that cannot
-   * be overwritten.
-   */
+  /** Derives a name for content whose name is taken by an unusable, protected object. */
   private ObjectReference withAlternativeName(ObjectReference taken) {
     byte[] seed = ("the name after " + taken.getName()).getBytes(StandardCharsets.US_ASCII);
     return taken.toBuilder().setName(store.reference(seed).getName()).build();
   }
 
-  /**
-   * Returns whether an existing object can be reused. An object that is damaged or in cold storage
-   * (its {@code archiveClass} is set) is uploaded again, which also repairs earlier backups.
-   */
+  /** An object that is damaged or in cold storage is uploaded again, repairing earlier backups. */
   private boolean isIntact(ObjectReference reference) throws ArchiveException {
     if (!Objects.requireNonNull(existing.get(reference.getName())).archiveClass().isEmpty()) {
       return false;
@@ -182,10 +158,7 @@ final class ObjectUpload {
     return sentBytes.get();
   }
 
-  /**
-   * Deletes the objects that this backup has added. Must be called before any manifest references
-   * them.
-   */
+  /** Deletes the objects that this backup has added. No manifest may reference them yet. */
   void undo() throws IOException {
     for (Upload upload : new TreeMap<>(uploads).values()) {
       if (upload.sent != null && !existing.containsKey(upload.sent.getName())) {

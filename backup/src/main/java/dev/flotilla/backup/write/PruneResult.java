@@ -15,9 +15,7 @@ import java.util.SortedSet;
  *     any object
  * @param keptAsFallback the ids of old backups that are kept because no later backup is intact
  * @param damage the unreadable objects that pruning found, by name
- * @param failures the deletions that the storage rejected, and the errors from verifying merged log
- *     segments. Archiving merges small segments into large ones, and pruning reads each large one
- *     before it deletes the originals
+ * @param failures the rejected deletions, and the errors from verifying merged log segments
  */
 public record PruneResult(
     SortedSet<String> backups,

@@ -21,11 +21,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Deletes expired backups and logs from a target (backup storage location), after verifying that an
- * intact backup remains. They are first removed from the inventory, the catalog of what must exist.
- * Each restore starts a new generation (timeline of the cluster). Expiry applies only to the
- * cluster's current one, because another generation may belong to a cluster that is still running,
- * or be the last copy from before a restore.
+ * Deletes expired backups and logs from a target, after verifying that an intact backup remains.
+ * They are first removed from the inventory. Expiry applies only to the cluster's current
+ * generation, because another may belong to a cluster that is still running, or be the last copy
+ * from before a restore.
  */
 public final class Pruner {
   private static final String ALLOW_LAST_HINT = ", or add --allow-last to delete it all the same";
@@ -35,10 +34,6 @@ public final class Pruner {
     long millis(Generation generation, long clusterMillis);
   }
 
-  /**
-   * The exclusive write access to the target, whose holder is called the writer. The session's
-   * {@code archive()} reads the target, and its {@code source()} is the cluster being backed up.
-   */
   private final WriterSession session;
 
   private final ProgressMeter progress;
@@ -50,31 +45,21 @@ public final class Pruner {
     this.dryRun = dryRun;
   }
 
-  /**
-   * Prunes the target, keeping every restorable time within the retention period, and the newest
-   * intact backup.
-   */
+  /** Keeps every restorable time within the retention period, and the newest intact backup. */
   public PruneResult prune(Duration retention) throws IOException {
     return prune(retention, _ -> {});
   }
 
   /**
-   * Prunes with a fixed retention period.
-   *
-   * @param cutoffListener receives the start of the period, by the earlier of the metadata group's
-   *     replicated clock (the cluster time) and this process's clock, before anything is deleted
+   * Prunes with a fixed retention period. Before anything is deleted, {@code cutoffListener}
+   * receives the period's start, by the earlier of the cluster's clock and this process's.
    */
   public PruneResult prune(Duration retention, Consumer<Instant> cutoffListener)
       throws IOException {
     return prune((_, _) -> retention.toMillis(), () -> "", cutoffListener);
   }
 
-  /**
-   * Prunes with a computed retention period.
-   *
-   * @param liveChain supplies the chain (gap-free run of log segments) to which continuous log
-   *     archiving is appending
-   */
+  /** {@code liveChain} supplies the chain to which continuous log archiving is appending. */
   public PruneResult prune(
       RetentionPeriod period, Supplier<String> liveChain, Consumer<Instant> cutoffListener)
       throws IOException {
@@ -88,8 +73,6 @@ public final class Pruner {
     cutoffListener.accept(
         Instant.ofEpochMilli(Math.max(0, Math.min(clusterMillis, localMillis) - retentionMillis)));
     IntegrityChecker integrity = new IntegrityChecker(session.archive(), generation, progress);
-    // Select the backups to delete. RetentionClock computes a backup's age by both clocks and uses
-    // the smaller one, so that one wrong clock cannot expire a backup early.
     Expiry expiry =
         Expiry.decide(
             new RetentionClock(generation, clusterMillis, localMillis), retentionMillis, integrity);
@@ -102,11 +85,7 @@ public final class Pruner {
     return drop(name, /* allowLast= */ false);
   }
 
-  /**
-   * Deletes one backup, or another generation.
-   *
-   * @param allowLast whether to delete even if no intact backup would remain
-   */
+  /** With {@code allowLast}, deletes even if no intact backup would remain. */
   public PruneResult drop(String name, boolean allowLast) throws IOException {
     Generation current = read();
     if (current.backupIds().contains(name)) {
@@ -139,10 +118,7 @@ public final class Pruner {
     return session.source().readBackupRecord().getMetaMillis();
   }
 
-  /**
-   * Reads the generation, and fails if the storage's object listing omits an existing manifest (a
-   * backup's list of objects), whose objects would appear unreferenced.
-   */
+  /** Fails if the listing omits an existing manifest, whose objects would appear unreferenced. */
   private Generation read() throws ArchiveException {
     Generation generation = session.read();
     String prefix = ObjectNames.backups(generation.name());
@@ -186,10 +162,9 @@ public final class Pruner {
   }
 
   /**
-   * Returns whether another cluster appears to be writing {@code other}: its newest cut (consistent
-   * restore point) is recent, and later than a backup of {@code current}. That happens if the
-   * original cluster keeps running alongside a restored one. The exclusive write access does not
-   * prevent it, because each cluster grants that access separately.
+   * Returns whether another cluster appears to be writing {@code other}: its newest cut is recent,
+   * and later than a backup of {@code current}. That happens if the original cluster keeps running
+   * alongside a restored one, because each cluster grants its leases separately.
    */
   private boolean isStillWritten(Generation other, Generation current) {
     long newest = other.newestMillis();
@@ -198,8 +173,7 @@ public final class Pruner {
   }
 
   private PruneResult dropGeneration(Generation other) throws IOException {
-    // All backups expire. The empty strings below mean that nothing is kept for running log
-    // archiving or for an unfinished backup.
+    // The empty strings keep nothing for running log archiving or for an unfinished backup.
     SortedSet<String> all = other.backupIds();
     if (dryRun) {
       return dryRunResult(RetentionPlan.forExpired(other, all, "", ""), new TreeSet<>(), Map.of());
@@ -217,12 +191,7 @@ public final class Pruner {
     return pruned;
   }
 
-  /**
-   * Deletes the expired backups, and the objects that are no longer needed.
-   *
-   * @param keptAsFallback the old backups that are kept only because none of their successors is
-   *     intact
-   */
+  /** Deletes the expired backups, and the objects that are no longer needed. */
   private PruneResult execute(
       Generation generation,
       SortedSet<String> expired,
@@ -230,8 +199,7 @@ public final class Pruner {
       String liveChain,
       long clusterMillis)
       throws IOException {
-    // A backup first stores an empty object, its start marker. If the backup is interrupted, the
-    // marker makes pruning keep the uploaded objects, so that a retry can reuse them.
+    // Keep the objects of an interrupted backup, so that a retry can reuse them.
     String marker = StartMarkers.pending(generation, clusterMillis).orElse("");
     Function<SortedSet<String>, RetentionPlan> planFor =
         ids -> {
@@ -255,7 +223,6 @@ public final class Pruner {
         recordReportedBackup(generation);
       }
     } catch (ArchiveException e) {
-      // PROTECTED means that the target does not let objects be replaced or deleted.
       if (e.reason() == ArchiveException.Reason.PROTECTED
           || (plan.backups().isEmpty() && plan.objects().isEmpty())) {
         throw e;
@@ -272,10 +239,7 @@ public final class Pruner {
     return pruned;
   }
 
-  /**
-   * Adds to the inventory the newest backup that the previous writer recorded in the metadata
-   * group, in case the listing omitted that backup.
-   */
+  /** Adds the previous writer's newest backup to the inventory, in case the listing omitted it. */
   private void recordReportedBackup(Generation generation) throws IOException {
     String id = ObjectNames.backupId(session.previousWriterProgress().getBackupMillis());
     if (!generation.backupIds().contains(id)) {
@@ -290,10 +254,7 @@ public final class Pruner {
     }
   }
 
-  /**
-   * Reports what the plan would delete. {@code unreadable} lists the kept backups whose manifests
-   * cannot be read.
-   */
+  /** Reports what the plan would delete. */
   private static PruneResult dryRunResult(
       RetentionPlan plan, SortedSet<String> keptAsFallback, Map<String, ArchiveException> damage) {
     return new PruneResult(

@@ -10,12 +10,10 @@ import java.util.Objects;
 import java.util.function.ToLongFunction;
 
 /**
- * Computes the ages of the backups in a generation (the cluster's history since its creation or a
- * restore) from two clocks: the cluster's (the replicated clock of its metadata group), and the
- * local clock of the backup process. Each clock is compared with its own reading at the time of the
- * backup, and the smaller age is used. A single wrong clock therefore cannot expire a backup early.
- * Both readings are stored in the backup's cut (its restore point). Backup ids are timestamps, and
- * sort by time.
+ * Computes the ages of a generation's backups from two clocks: the cluster's replicated clock, and
+ * the local clock of the backup process. Each clock is compared with its own reading in the
+ * backup's cut, and the smaller age is used. A single wrong clock therefore cannot expire a backup
+ * early.
  *
  * <p>A reading in the future must have been wrong. Such a backup is considered as old as the next
  * backup taken.
@@ -27,10 +25,8 @@ final class RetentionClock {
   /**
    * The clock readings of one backup.
    *
-   * @param clusterMillis the cluster's clock
    * @param localMillis the local clock, or 0 if it was not recorded or the manifest is unreadable
-   * @param position the index in the generation's inventory (stored catalog), which lists backups
-   *     in the order in which they were added
+   * @param position the index in the inventory, which lists backups in the order of addition
    */
   private record Reading(String id, long clusterMillis, long localMillis, int position) {}
 
@@ -38,10 +34,7 @@ final class RetentionClock {
   private final long clusterNowMillis;
   private final long localNowMillis;
 
-  /**
-   * Creates an instance. Both clocks must have been read after the generation's backups were
-   * listed, so that no backup is newer than the readings.
-   */
+  /** Both clocks must be read after the listing, so that no backup is newer than the readings. */
   RetentionClock(Generation generation, long clusterNowMillis, long localNowMillis) {
     this.clusterNowMillis = clusterNowMillis;
     this.localNowMillis = localNowMillis;
@@ -113,10 +106,7 @@ final class RetentionClock {
     return backup.localMillis() > 0 && backup.localMillis() <= localNowMillis + TOLERANCE_MILLIS;
   }
 
-  /**
-   * Returns the lowest reading of a clock at any later backup, or {@code nowMillis} if that is
-   * lower.
-   */
+  /** Returns a clock's lowest reading at any later backup, or {@code nowMillis} if lower. */
   private long nextReading(Reading backup, ToLongFunction<Reading> clock, long nowMillis) {
     return readings.values().stream()
         .filter(other -> isLater(other, backup))

@@ -18,13 +18,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The items that pruning deletes from a generation (the cluster's history between restores): first
- * backups, then chains, then objects (files in the backup storage). A backup's manifest lists the
- * objects that the backup needs. The generation's inventory is its stored catalog of backups and
- * chains.
+ * The items that pruning deletes from a generation: first backups, then chains, then objects.
  *
- * @param backups the ids of the backups to delete
- * @param chains the chains (gap-free runs of log segments) that no remaining backup needs
+ * @param chains the chains that no remaining backup needs
  * @param objects all other unneeded objects
  * @param unreadable the ids of kept backups whose manifest is unreadable. Their references are
  *     unknown, so no object of any backup is deleted
@@ -38,10 +34,8 @@ record RetentionPlan(
   /**
    * Returns a plan that deletes the expired backups, and everything that no other backup needs.
    *
-   * @param liveChain the chain to which continuous log archiving is appending, or empty if there is
-   *     none
-   * @param marker the name of the object that an interrupted backup stored at its start so that its
-   *     unreferenced uploads are kept, or empty if there is none
+   * @param liveChain the chain to which log archiving is appending, or empty if there is none
+   * @param marker the name of an interrupted backup's start marker, or empty if there is none
    */
   static RetentionPlan forExpired(
       Generation generation, SortedSet<String> expired, String liveChain, String marker) {
@@ -57,7 +51,6 @@ record RetentionPlan(
     Map<String, Long> firstNeeded = new HashMap<>();
     for (BackupManifest backup : kept) {
       ManifestObjects.objects(backup).forEach(object -> needed.add(object.getName()));
-      // The log after a backup continues in its chain, at the segment with this sequence number.
       firstNeeded.merge(backup.getChain(), backup.getNextSequence(), Math::min);
     }
     firstNeeded.putIfAbsent(liveChain, 1L);
@@ -83,8 +76,7 @@ record RetentionPlan(
         SegmentName it = segment.get();
         long end = generation.chain(it.chain()).lastSequence();
         // Keep a chain's last segment, from which archiving resumes, and the temporary file of the
-        // next segment, which the archiver may still be writing. A segment covers the sequence
-        // numbers first() to last().
+        // next segment, which the archiver may still be writing.
         unused =
             chains.contains(it.chain())
                 || replaced.contains(it)

@@ -19,17 +19,13 @@ import java.util.Optional;
  * running restore time to read them.
  */
 public final class SegmentMerger {
-  /** The exclusive write access to backup storage. */
   private final WriterSession session;
 
   public SegmentMerger(WriterSession session) {
     this.session = session;
   }
 
-  /**
-   * Merges the segments within each chain (gap-free run of segments) of a generation (timeline of
-   * the cluster). Returns the segments that were skipped because they are damaged.
-   */
+  /** Merges the segments within each chain. Returns those that were skipped as damaged. */
   public List<SegmentName> merge(Generation generation) throws IOException {
     List<SegmentName> damaged = new ArrayList<>();
     for (LogChainListing chain : generation.chains().values()) {
@@ -64,8 +60,6 @@ public final class SegmentMerger {
         bytes = 0;
         lastCut = 0;
       }
-      // A name has the first and last sequence number that the segment covers in its chain. They
-      // are equal unless the segment has already been merged.
       if (name.first() == name.last()) {
         run.add(name);
         bytes += segment.size();
@@ -79,7 +73,6 @@ public final class SegmentMerger {
       throws IOException {
     List<SegmentName> names = new ArrayList<>();
     LogSegment.Builder merged = LogSegment.newBuilder();
-    // The segments are read concurrently, and passed to the callback in order.
     session
         .archive()
         .executor()

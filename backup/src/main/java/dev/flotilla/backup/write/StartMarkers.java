@@ -13,14 +13,12 @@ import java.util.TreeSet;
 
 /**
  * Manages the empty objects {@code GENERATION/started/ID}, which mark that a backup has begun to
- * upload files to a generation (timeline of the cluster). Pruning normally deletes the files that
- * no completed backup's manifest references. A marker makes it keep them, so that a retry need not
- * upload them again.
+ * upload files. Pruning normally deletes the files that no manifest references. A marker makes it
+ * keep them, so that a retry need not upload them again.
  */
 final class StartMarkers {
   private static final Duration LIFETIME = Duration.ofDays(7);
 
-  /** The exclusive write access to the backup storage. */
   private final WriterSession session;
 
   private final Generation generation;
@@ -32,10 +30,7 @@ final class StartMarkers {
     ids = idsIn(generation);
   }
 
-  /**
-   * Returns the marker that currently protects unreferenced objects: a recent marker after which no
-   * backup has completed.
-   */
+  /** Returns the marker in effect: a recent one after which no backup has completed. */
   static Optional<String> pending(Generation generation, long clusterMillis) {
     String oldest = ObjectNames.backupId(Math.max(0, clusterMillis - LIFETIME.toMillis()));
     String newest = ObjectNames.backupId(clusterMillis + LIFETIME.toMillis());
@@ -70,8 +65,7 @@ final class StartMarkers {
 
   void clear() throws IOException {
     try {
-      // Delete only the newest marker. Older ones exist only if the storage has rejected their
-      // deletion.
+      // Delete only the newest marker. Older ones exist only if their deletion was rejected.
       if (!ids.isEmpty()) {
         session.delete(ObjectNames.startMarkers(generation.name()) + ids.getLast());
       }

@@ -20,43 +20,29 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The lease that admits one writer (backup process) at a time to a target (backup storage
- * location). The lease is stored in the cluster's metadata group. A path or URL cannot identify the
- * lease, because different paths may lead to one target, and the same path on two machines to
- * different targets. So the lease's name is kept in the target's inventory (catalog).
+ * The lease that admits one writer (backup process) at a time to a target. The lease is stored in
+ * the cluster's metadata group. A path or URL cannot identify the lease, because different paths
+ * may lead to one target, and the same path on two machines to different targets. So the lease's
+ * name is kept in the target's inventory.
  *
  * <p>Writers report the times of their newest backup and restore point to the metadata group, whose
  * backup record holds those times with each lease. If an operator copies a target, the copy
  * inherits the lease's name, but gets a separate lease once the record shows restore points that
- * the copy lacks. A label is the timestamp of a restore point.
+ * the copy lacks.
  *
  * @param recordedName the lease name in the inventory, or empty if there was none
  * @param sinceMillis the metadata group's time just before the lease was acquired
- * @param wasRolledBack whether the target has restore points unknown to this cluster, which shows
- *     that the nodes' data was reset to an earlier copy
+ * @param wasRolledBack whether the target has restore points unknown to this cluster
  */
 record TargetLease(
     WriterLease lease, String name, String recordedName, long sinceMillis, boolean wasRolledBack) {
-  /**
-   * The maximum number of lease names per location, which equals the number of targets that a
-   * cluster can record.
-   */
+  /** The limit equals the number of targets that a cluster can record. */
   private static final int MAX_NAMES_PER_LOCATION = 16;
 
-  /**
-   * Allows for the slightly inaccurate time of a node that has just lost the leadership of the
-   * metadata group.
-   */
+  /** Allows for the inaccurate time of a node that has just lost the leadership of meta. */
   private static final Duration TIME_TOLERANCE = Duration.ofMinutes(1);
 
-  /**
-   * Acquires the target's lease.
-   *
-   * @param source the connection to the cluster that is being backed up
-   * @param archive the target's contents, which are stored by generation (one history of the
-   *     cluster; each restore starts a new one)
-   * @param isOtherTarget tests whether a location is known to be a different target from this one
-   */
+  /** {@code isOtherTarget} tests whether a location is known to be a different target. */
   static TargetLease acquire(
       ClusterSource source, Archive archive, String writer, Predicate<String> isOtherTarget)
       throws IOException {
@@ -107,9 +93,8 @@ record TargetLease(
   }
 
   /**
-   * Returns the nearest stored generation from which the current one descends, because a target
-   * keeps its lease across generations. Returns {@code current} if there is no ancestor, or its
-   * lease is unknown.
+   * Returns the nearest stored ancestor, because a target keeps its lease across generations.
+   * Returns {@code current} if there is no ancestor, or its lease is unknown.
    */
   private static Generation nearestAncestor(
       Archive archive, BackupRecord record, Generation current) throws IOException {

@@ -33,36 +33,24 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Predicate;
 
 /**
- * Exclusive write access, under a lease, to one generation in a target (backup storage location). A
- * generation is a branch of the cluster's history; a restore or rollback begins a new one.
- * Thread-safe.
- *
- * <p>The session also maintains the generation's inventory, the catalog of its backups and chains.
- * A chain is a gap-free run of log segments. A cut is a restore point with one log position per
- * group, and its timestamp is called its label.
+ * Exclusive write access, under a {@link TargetLease}, to one generation in a target. The session
+ * also maintains the generation's inventory. Thread-safe.
  */
 public final class WriterSession implements AutoCloseable {
   /** The lease's TTL, which is how long a killed writer blocks the next one. */
   public static final Duration LEASE_TTL = Duration.ofSeconds(10);
 
-  /**
-   * The newest restorable time that {@link #report} sends to the cluster when nothing is
-   * restorable, because 0 means unchanged.
-   */
+  /** What {@link #report} sends when nothing is restorable, because 0 means unchanged. */
   public static final long NOTHING_RESTORABLE = 1;
 
-  /** The connection to the cluster that is backed up. */
   private final ClusterSource source;
 
-  /** The backups and logs that the target holds. */
   private final Archive archive;
 
   private final Clock clock;
   private final TargetLease targetLease;
 
-  /**
-   * The metadata group's record of the current generation, and of each target's lease and progress.
-   */
+  /** The metadata group's record of the generation, and of each target's lease and progress. */
   private final BackupRecord record;
 
   private final String generation;
@@ -70,10 +58,7 @@ public final class WriterSession implements AutoCloseable {
   private final Descent ancestry;
   private final InventoryWriter inventory;
 
-  /**
-   * Held in shared mode by writes and reports, so that none takes effect after the next generation
-   * has begun.
-   */
+  /** Writes and reports share this lock, so that none takes effect in the next generation. */
   private final ReadWriteLock generationLock = new ReentrantReadWriteLock();
 
   private volatile boolean hasEnded;
@@ -136,11 +121,8 @@ public final class WriterSession implements AutoCloseable {
   }
 
   /**
-   * Opens a session on a target that may be a copy of another one. A copy's inventory still names
-   * the original's lease, although the copy needs a separate one.
-   *
-   * @param isOtherTarget tests whether the path or URL after which a lease is named is known to be
-   *     a different target from this one
+   * Opens a session on a target that may be a copy of another one, and then needs a separate lease.
+   * {@code isOtherTarget} tests whether a location is known to be a different target.
    */
   public static WriterSession open(
       ClusterSource source,
@@ -196,9 +178,8 @@ public final class WriterSession implements AutoCloseable {
   }
 
   /**
-   * Returns the generation's ancestry ("descent" on the wire): the generations from which it
-   * branched off. A recorded ancestry is reused. If this generation has no cut yet, a new ancestry
-   * also lists the other generations {@code found} in the target, which this generation supersedes.
+   * Returns the generation's ancestry. A recorded ancestry is reused. If this generation has no cut
+   * yet, a new ancestry also lists the target's other generations, which this one supersedes.
    */
   private Descent findAncestry() throws ArchiveException {
     Generation contents = read();
@@ -235,9 +216,8 @@ public final class WriterSession implements AutoCloseable {
   }
 
   /**
-   * Converts a cut that was just taken to its stored format. Adds the wall-clock times of this
-   * process and of the node that took the cut. If the node's clock has jumped ahead, its steady
-   * clock (its time without the jump) is used, provided that this process's clock agrees.
+   * Converts a cut that was just taken to its stored format, adding the wall-clock times of this
+   * process and of the node that took the cut; see {@code CutTime.nodeClock}.
    */
   public ArchivedCut toArchivedCut(Cut cut) {
     long now = clock.wallMillis();
@@ -260,10 +240,7 @@ public final class WriterSession implements AutoCloseable {
     return ancestry;
   }
 
-  /**
-   * Returns whether the cluster's data was reset to an earlier state, as shown by cuts in the
-   * target that the cluster did not know when the lease was acquired.
-   */
+  /** Returns whether the target had cuts unknown to the cluster when the lease was acquired. */
   public boolean wasRolledBack() {
     return targetLease.wasRolledBack();
   }
@@ -287,8 +264,6 @@ public final class WriterSession implements AutoCloseable {
   private void updateLevel(ClusterLayout layout) {
     level = layout.getLevel().getLevel();
     if (level >= Levels.V0_4) {
-      // From release 0.4 on, each version of the inventory is written as a new, numbered object
-      // instead of overwriting one.
       inventory.useNumberedFormat();
     }
   }
@@ -302,9 +277,7 @@ public final class WriterSession implements AutoCloseable {
     return targetRecord().getProgress();
   }
 
-  /**
-   * Returns whether the target is empty although its previous writer reported a restorable point.
-   */
+  /** Returns whether the target is empty although its previous writer reported a restore point. */
   public boolean wasEmptied() throws ArchiveException {
     if (previousWriterProgress().getRestorableMillis() <= NOTHING_RESTORABLE) {
       return false;
@@ -322,8 +295,7 @@ public final class WriterSession implements AutoCloseable {
     generationLock.readLock().lock();
     try {
       requireCurrent();
-      // The writer of another target may have detected a rollback first, and started a new
-      // generation.
+      // Another target's writer may have detected a rollback first, and begun a new generation.
       if (targetLease.lease().report(progress).getRecord().getGeneration()
           != record.getGeneration()) {
         hasEnded = true;
@@ -351,7 +323,6 @@ public final class WriterSession implements AutoCloseable {
     generationLock.readLock().lock();
     try {
       requireCurrent();
-      // Make sure that the inventory names this writer, and not one that has taken over since.
       inventory.ensureOwnership();
       return archive.store().put(name, content, targetLease.lease()::check);
     } finally {
@@ -361,7 +332,6 @@ public final class WriterSession implements AutoCloseable {
 
   public void delete(String name) throws IOException {
     requireCurrent();
-    // Periodically check that no other writer has taken over the inventory.
     inventory.checkIfDue();
     archive.store().delete(name, targetLease.lease()::check);
   }
@@ -392,10 +362,7 @@ public final class WriterSession implements AutoCloseable {
         next -> raiseLastLabel(next.addBackups(backup.getId()), backup.getCut().getMillis()));
   }
 
-  /**
-   * Adds a segment to the inventory. If each version of the inventory is a new object, the write
-   * may be deferred by up to a minute; see {@link #flushInventory}.
-   */
+  /** Adds a segment to the inventory, up to a minute later; see {@link #flushInventory}. */
   public void recordSegment(SegmentName segment) throws IOException {
     inventory.changeDeferred(next -> {
       StoredInventory.extend(next, segment.chain(), segment.last());
@@ -420,10 +387,7 @@ public final class WriterSession implements AutoCloseable {
     });
   }
 
-  /**
-   * Deletes the inventory when the target has no space for a new one. The next change writes it
-   * again.
-   */
+  /** Deletes the inventory if there is no space for a new one. The next change writes it again. */
   void discardInventory() throws IOException {
     inventory.discard();
   }
@@ -448,9 +412,7 @@ public final class WriterSession implements AutoCloseable {
     }
   }
 
-  /**
-   * Deletes another generation's inventory objects, as the last step of deleting that generation.
-   */
+  /** Deletes another generation's inventory objects, as the last step of deleting it. */
   void deleteInventoryOf(Generation other) throws IOException {
     for (Target.ObjectInfo object : archive.store().list(ObjectNames.inventories(other.name()))) {
       delete(object.name());

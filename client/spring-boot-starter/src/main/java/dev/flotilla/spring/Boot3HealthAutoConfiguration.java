@@ -10,10 +10,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 
-/**
- * Configures the health indicator for Spring Boot 3, whose health types are in a different package
- * than in Spring Boot 4.
- */
+/** Configures the health indicator for Spring Boot 3, whose health types moved in version 4. */
 @AutoConfiguration(after = FlotillaAutoConfiguration.class)
 @ConditionalOnClass(name = "org.springframework.boot.actuate.health.HealthIndicator")
 @ConditionalOnProperty(name = "management.health.flotilla.enabled", matchIfMissing = true)

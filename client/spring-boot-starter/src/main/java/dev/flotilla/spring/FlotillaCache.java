@@ -83,10 +83,7 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
     return keyOf(key).flatMap(client::get).flatMap(this::deserialize).orElse(null);
   }
 
-  /**
-   * Deserializes an entry, or returns empty if that fails, as when another version of the
-   * application wrote the entry.
-   */
+  /** Returns empty if that fails, as when another version of the application wrote the entry. */
   private Optional<Object> deserialize(StoredValue stored) {
     try {
       return Optional.of(serializer.deserializeFromByteArray(stored.bytes()));
@@ -245,10 +242,7 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
     }
   }
 
-  /**
-   * Returns the database key, or empty if the cache key has no stable encoding, in which case
-   * nothing is cached.
-   */
+  /** Returns empty if the cache key has no stable encoding, in which case nothing is cached. */
   private Optional<String> keyOf(Object key) {
     Optional<String> encoded = CacheKeys.encode(key);
     if (encoded.isEmpty()) {

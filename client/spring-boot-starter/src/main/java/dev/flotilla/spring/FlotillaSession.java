@@ -54,10 +54,7 @@ public final class FlotillaSession implements Session {
     return changed;
   }
 
-  /**
-   * Applies this session's changes to a newer stored version, and adopts the result as this
-   * session's content.
-   */
+  /** Applies this session's changes to a newer stored version, and adopts the result. */
   void rebaseOnto(FlotillaSession newer) {
     MapSession merged = newer.content;
     merged.setId(getId());

@@ -25,10 +25,7 @@ public final class FlotillaSessionRepository implements SessionRepository<Flotil
   private static final Log LOG = LogFactory.getLog(FlotillaSessionRepository.class);
   private static final int MAX_ATTEMPTS = 1_000;
 
-  /**
-   * The maximum length of a session id. Ids come from cookies, so they could otherwise exceed the
-   * key size limit.
-   */
+  /** Ids come from cookies, so they could otherwise exceed the key size limit. */
   private static final int MAX_ID_CHARS = 200;
 
   private final FlotillaClient client;
@@ -120,10 +117,7 @@ public final class FlotillaSessionRepository implements SessionRepository<Flotil
             .orElse(null);
   }
 
-  /**
-   * Deserializes a session, or returns empty if that fails, as when another version of the
-   * application wrote the session.
-   */
+  /** Returns empty if that fails, as when another version of the application wrote the session. */
   private Optional<FlotillaSession> deserialize(StoredValue stored) {
     try {
       MapSession content = (MapSession) format.deserializeFromByteArray(stored.bytes());

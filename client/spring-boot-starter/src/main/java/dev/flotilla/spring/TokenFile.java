@@ -18,11 +18,7 @@ final class TokenFile implements Supplier<String> {
   private volatile String token;
   private volatile long lastReadNanos = System.nanoTime();
 
-  /**
-   * Reads the initial token.
-   *
-   * @throws UncheckedIOException if the file is unreadable or empty
-   */
+  /** Throws {@link UncheckedIOException} if the file is unreadable or empty. */
   TokenFile(Path file) {
     this.file = file;
     try {

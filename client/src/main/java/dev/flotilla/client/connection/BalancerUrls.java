@@ -7,10 +7,8 @@ public final class BalancerUrls {
   private BalancerUrls() {}
 
   /**
-   * Appends a route to a base URL.
-   *
-   * @param balancer the base URL, which may include the path prefix of a reverse proxy
-   * @param route the endpoint's path, beginning with a slash
+   * Appends a route, which begins with a slash, to a base URL, which may include the path prefix of
+   * a reverse proxy.
    */
   public static URI of(URI balancer, String route) {
     return balancer.resolve(

@@ -29,11 +29,7 @@ final class DeadlineWheel<T extends DeadlineWheel.Item> {
   private long currentTick;
   private int size;
 
-  /**
-   * Creates an empty wheel.
-   *
-   * @param bucketCount a power of two
-   */
+  /** Creates an empty wheel. {@code bucketCount} must be a power of two. */
   DeadlineWheel(int bucketCount, long tickNanos, long nowNanos) {
     if (Integer.bitCount(bucketCount) != 1 || tickNanos < 1) {
       throw new IllegalArgumentException(bucketCount + " buckets of " + tickNanos + " ns");

@@ -25,20 +25,13 @@ public final class DeletionReporter implements AutoCloseable {
   private final Supplier<List<String>> addresses;
   private volatile CompletableFuture<Void> lastReport = CompletableFuture.allOf();
 
-  /**
-   * Creates a reporter.
-   *
-   * @param addresses supplies the nodes' current gRPC addresses
-   */
+  /** {@code addresses} supplies the nodes' current gRPC addresses. */
   public DeletionReporter(Network network, Supplier<List<String>> addresses) {
     this.channels = new ChannelCache(network);
     this.addresses = addresses;
   }
 
-  /**
-   * Sends the record. The future completes normally as soon as one node has the record, or all
-   * calls have failed.
-   */
+  /** Completes normally as soon as one node has the record, or all calls have failed. */
   public CompletableFuture<Void> report(MassDeletion deletion) {
     List<String> nodes = addresses.get();
     channels.retainOnly(nodes);

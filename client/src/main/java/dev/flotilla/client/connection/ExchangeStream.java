@@ -24,10 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExchangeStream {
 
-  /**
-   * Receives the stream's events. Called on the event loop, and never after {@link
-   * ExchangeStream#abandon}.
-   */
+  /** Called on the event loop, and never after {@link ExchangeStream#abandon}. */
   interface Listener {
     /** Called when the stream accepts more requests, for the first time when it has connected. */
     void onReady();
@@ -57,12 +54,7 @@ final class ExchangeStream {
     this.channel = network.channelBuilder(address, loop).build();
   }
 
-  /**
-   * Opens the stream.
-   *
-   * @param control whether to call the gRPC service {@code Control}, which only nodes may use,
-   *     instead of {@code Client}
-   */
+  /** Opens the stream, to the nodes' own service {@code Control} or to {@code Client}. */
   void start(boolean control) {
     if (control) {
       ControlGrpc.newStub(channel).withOnReadyThreshold(READY_BYTES).exchange(new Callbacks());
@@ -125,8 +117,7 @@ final class ExchangeStream {
       try {
         loop.execute(() -> runOnLoop(action));
       } catch (RejectedExecutionException loopsEnded) {
-        // The event loops stop only after all their clients have closed, so no request waits for
-        // this callback.
+        // The event loops stop only after their clients have closed, so no request is waiting.
         channel.shutdownNow();
       }
     }

@@ -126,10 +126,7 @@ public final class GrpcConnections implements NodeConnections {
     closeDrained();
   }
 
-  /**
-   * Returns the normalised address, or an empty string if it is invalid. Requests to the node are
-   * then rejected.
-   */
+  /** Returns the normalised address, or "" if it is invalid, so that requests are rejected. */
   private static String parse(int node, String text) {
     try {
       return NodeAddress.parse(text).toString();

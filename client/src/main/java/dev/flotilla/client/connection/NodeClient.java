@@ -106,17 +106,12 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
           /* internal= */ false);
     }
 
-    /**
-     * Returns the default options, whose size limit fits the largest message of a two-phase commit.
-     */
+    /** Returns the defaults, whose size limit fits the largest message of a two-phase commit. */
     public static Options of(String clusterId) {
       return new Options(clusterId, TxnLimits.MAX_STEP_BYTES, 200, Integer.MAX_VALUE, 0);
     }
 
-    /**
-     * Returns options for a node that sends privileged commands, such as the steps of a slot
-     * migration.
-     */
+    /** Returns options for a node that sends privileged commands, such as a move's steps. */
     public Options forControl() {
       return new Options(
           clusterId,
@@ -128,19 +123,13 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
           /* internal= */ true);
     }
 
-    /**
-     * Returns options for a balancer or a node. Nodes omit its requests from their statistics of
-     * direct application traffic.
-     */
+    /** Returns options for a balancer or a node, which do not count as application traffic. */
     public Options forInternal() {
       return new Options(
           clusterId, maxRequestBytes, maxBackoffMillis, maxUnanswered, idleMillis, control, true);
     }
 
-    /**
-     * Returns options for large responses. Few are in flight at a time, to limit the node's memory
-     * use.
-     */
+    /** Returns options for large responses. Few are in flight, to limit the node's memory use. */
     Options forLargeAnswers() {
       return new Options(
           clusterId,
@@ -187,10 +176,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private boolean tickScheduled;
   private long lastIdAtTick;
 
-  /**
-   * The next tick (check for timed-out requests), if it was postponed because no request has been
-   * sent since the last one, as during long polls.
-   */
+  /** The next timeout check, if postponed because nothing has been sent since the last one. */
   private @Nullable Future<?> postponedTick;
 
   private boolean idleCheckScheduled;
@@ -198,11 +184,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private long redialAtNanos;
   private String disconnectReason = "not connected yet";
 
-  /**
-   * Creates a client, which connects on first use.
-   *
-   * @param address {@code host:port} of the node's gRPC server
-   */
+  /** Creates a client for a node's gRPC {@code host:port}. Connects on first use. */
   public NodeClient(String address, Options options, Network network) {
     this.address = NodeAddress.parse(address);
     this.options = options;
@@ -221,9 +203,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     return address.toString();
   }
 
-  /**
-   * Returns whether the node has answered on the current stream. The next request may still fail.
-   */
+  /** Returns whether the node has answered on the current stream. */
   public boolean isConnected() {
     return connected;
   }
@@ -261,9 +241,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     return future;
   }
 
-  /**
-   * Sends a query. A stale read waits until the replica has applied the log up to {@code minIndex}.
-   */
+  /** Sends a query. A stale read waits until the replica has applied {@code minIndex}. */
   @Override
   public void query(
       int group,
@@ -380,8 +358,6 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private RequestBatch nextBatch() {
     RequestBatch.Builder batch = RequestBatch.newBuilder();
     if (!clusterIdSent) {
-      // The level is the newest feature level (cluster-wide format version) that this client
-      // supports.
       batch.setClusterId(options.clusterId).setLevel(Levels.NEWEST).setInternal(options.internal);
     }
     long now = System.nanoTime();

@@ -11,16 +11,10 @@ import java.util.concurrent.TimeUnit;
  * <p>Only the connection's event loop updates the state, and any thread may read the estimate.
  */
 final class Pings {
-  /**
-   * The number of samples needed before a long round trip is trusted, because a process that has
-   * just started is slow.
-   */
+  /** The samples needed before a long round trip is trusted, because a new process is slow. */
   private static final int WARM_UP_PINGS = 4;
 
-  /**
-   * The ping interval after the warm-up samples. It starts short and doubles, because the process
-   * may still be warming up.
-   */
+  /** The interval after the first samples. It doubles, as the process may still be warming up. */
   private static final long FIRST_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final int MAX_DOUBLINGS = 8;
@@ -52,10 +46,7 @@ final class Pings {
     return !inFlight && nowNanos - dueNanos >= 0;
   }
 
-  /**
-   * Returns whether more warm-up samples are needed, so the next ping should not wait for a
-   * request.
-   */
+  /** Returns whether more samples are needed, so the next ping should not wait for a request. */
   boolean isWarmingUp() {
     return replyCount > 0 && roundTripNanos == 0;
   }

@@ -19,7 +19,6 @@ public final class ThreadTimer implements Timer, AutoCloseable {
   private static final long TICK_NANOS = 1_000_000L;
   private static final Cancellable NO_OP = () -> {};
 
-  /** Logs and counts a task's exception, so that the thread survives it. */
   private final PeriodicTask taskRunner = Tasks.PROCESS.named("timer");
 
   private final Thread thread;

@@ -6,9 +6,7 @@ import java.util.Optional;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Describes the cause of a failed TLS connection, which libraries wrap in a generic "io exception".
- */
+/** Describes the cause of a failed TLS connection, which libraries wrap in an "io exception". */
 public final class TlsFailures {
   private TlsFailures() {}
 

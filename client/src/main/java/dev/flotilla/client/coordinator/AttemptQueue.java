@@ -20,25 +20,20 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A local shared/exclusive lock table that keeps the attempts (single tries at a two-phase commit)
- * of one client or balancer from conflicting in the cluster, which would cost extra commits and
- * back-off. An attempt holds the keys that it locks in the prepare phase exclusively. The keys of
- * the primary group (the one that stores the commit decision), which the Commit request writes
- * without locking them, are held in shared mode. An attempt acquires all its keys atomically, and
- * never before an older transaction that waits for one of them, so there is no starvation or
- * deadlock.
+ * A local shared/exclusive lock table that keeps the two-phase commit attempts of one client or
+ * balancer from conflicting in the cluster, which would cost extra commits and back-off. An attempt
+ * holds the keys that it locks in the prepare phase exclusively. The keys of the primary group,
+ * which the Commit request writes without locking them, are held in shared mode. An attempt
+ * acquires all its keys atomically, and never before an older transaction that waits for one of
+ * them, so there is no starvation or deadlock.
  *
- * <p>A client uses a second instance to order the attempts of its optimistic read-then-write
- * transactions ({@code FlotillaClient.transact}).
+ * <p>A client uses a second instance to order the attempts of {@code FlotillaClient.transact}.
  *
  * <p>Correctness does not depend on the queue. Thread-safe; the monitor is never held during calls
  * to other objects.
  */
 public final class AttemptQueue {
-  /**
-   * How long an attempt may hold its keys, so that one that waits for an unhealthy group does not
-   * block the others.
-   */
+  /** The hold is limited, so that an attempt at an unhealthy group does not block others. */
   static final long MAX_HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final Comparator<Ticket> OLDEST_FIRST =
@@ -58,12 +53,7 @@ public final class AttemptQueue {
     this(timer, () -> 0);
   }
 
-  /**
-   * Creates a queue.
-   *
-   * @param wanRttNanos supplies the round-trip time to other data centers, which extends the hold
-   *     time
-   */
+  /** {@code wanRttNanos}, the round-trip time to other data centers, extends the hold time. */
   public AttemptQueue(RouterEnvironment.Timer timer, LongSupplier wanRttNanos) {
     this.timer = timer;
     this.wanRttNanos = wanRttNanos;
@@ -119,10 +109,7 @@ public final class AttemptQueue {
       this.arrivalOrder = arrivalOrder;
     }
 
-    /**
-     * Returns a future that completes with true when the keys are granted, or with false on
-     * timeout.
-     */
+    /** Completes with true when the keys are granted, or with false on timeout. */
     public CompletableFuture<Boolean> whenGranted() {
       return whenGranted;
     }
@@ -135,10 +122,7 @@ public final class AttemptQueue {
       startGranted();
     }
 
-    /**
-     * Releases all keys. Call when the attempt's locks in the cluster are resolved or abandoned.
-     * Idempotent.
-     */
+    /** Releases all keys, once the locks in the cluster are resolved or abandoned. Idempotent. */
     public void end() {
       Cancellable armed;
       synchronized (AttemptQueue.this) {

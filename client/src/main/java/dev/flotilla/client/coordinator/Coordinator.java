@@ -16,21 +16,14 @@ import java.util.random.RandomGenerator;
 
 /**
  * The two-phase commit coordinator of one client or balancer. Limits the number and total size of
- * open transactions, and holds the components that the {@link TxnCall}s (one per transaction)
- * share. A transaction stays open until its locks are released, which happens after its response is
- * returned. Thread-safe.
+ * open transactions, and holds the components that the {@link TxnCall}s share. A transaction stays
+ * open until its locks are released, which happens after its response is returned. Thread-safe.
  */
 public final class Coordinator implements TxnService {
-  /**
-   * The timeout for resolving locks or deleting commit decisions. By then the lock resolver (the
-   * task on the nodes that finishes abandoned transactions) has taken over.
-   */
+  /** The timeout for releasing locks or deleting decisions. Then the lock resolver takes over. */
   static final long CLEAN_UP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /**
-   * The maximum number of round trips of an attempt: Prepare, Commit and Resolve (which releases
-   * the locks) each go to a leader and from there to a majority.
-   */
+  /** Prepare, Commit and Resolve each go to a leader and from there to a majority. */
   static final int ATTEMPT_ROUND_TRIPS = 6;
 
   static final String CLOSED = "the client or balancer is closing";
@@ -44,24 +37,17 @@ public final class Coordinator implements TxnService {
 
   private static final int OPEN_LIMIT_FACTOR = 4;
 
-  /**
-   * The approximate memory overhead of an operation beyond its key and value, including its queue
-   * entry.
-   */
+  /** The approximate memory overhead of an operation, including its queue entry. */
   private static final int BYTES_PER_OP = 512;
 
-  /** Sends the steps (the individual requests of a two-phase commit) to their groups. */
   final StepRouter router;
 
   final RandomGenerator random;
 
-  /** Issues the timestamps that decide which of two conflicting transactions is older. */
   final Ballots ballots;
 
-  /** Orders this coordinator's transactions that share keys. */
   final AttemptQueue queue;
 
-  /** Sends the steps that release locks and delete commit decisions. */
   final LockCleanup lockCleanup;
 
   /** The commit decisions that are no longer needed and await deletion. */
@@ -87,7 +73,6 @@ public final class Coordinator implements TxnService {
 
   @Override
   public CompletableFuture<KvAnswer> execute(KvRequest.Txn txn, CallOptions options) {
-    // The size limit depends on the feature level (the cluster-wide format version).
     KvAnswer invalid = txn.validate(router.featureLevel());
     if (invalid != null) {
       return CompletableFuture.completedFuture(invalid);
@@ -117,10 +102,8 @@ public final class Coordinator implements TxnService {
   }
 
   /**
-   * Releases the reservations of an optimistic transaction: advisory locks ("claims" on the wire)
-   * that keep it from starving. The plan splits the transaction's operations into one part per
-   * group. Each of those groups is sent a read of no keys, whose {@code endsClaims} flag requests
-   * the release. The responses are ignored, because reservations soon expire anyway.
+   * Releases the reservations of an optimistic transaction, by sending each of its groups a read of
+   * no keys with {@code endsClaims}. The responses are ignored, because reservations soon expire.
    */
   private CompletableFuture<KvAnswer> releaseReservations(TxnPlan plan, long timeoutNanos) {
     Snapshot.Builder end = plan.withReservation(Snapshot.newBuilder().setEndsClaims(true));

@@ -10,8 +10,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Garbage-collects the stored decisions of two-phase commits whose locks are all resolved, in
  * batches, so that one {@code Forget} command per group deletes many. Decisions that exceed the
- * capacity or cannot be deleted are left to the lock resolver (the task on the nodes that finishes
- * abandoned transactions). Thread-safe.
+ * capacity or cannot be deleted are left to the lock resolver. Thread-safe.
  */
 final class ForgetQueue {
   /** The batching delay, well below the time after which the lock resolver takes over. */
@@ -52,9 +51,7 @@ final class ForgetQueue {
     }
   }
 
-  /**
-   * Sends the queued deletions. The future completes normally once they succeed or are abandoned.
-   */
+  /** Sends the queued deletions. Completes normally once they succeed or are abandoned. */
   CompletableFuture<Void> flush() {
     List<Attempt> batch;
     synchronized (this) {

@@ -22,13 +22,10 @@ import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
 /**
- * Sends the clean-up steps (requests) of a two-phase commit attempt to the Raft groups that
- * currently own the affected slots (the owners). A step lists items: locks to release, or commit
- * decisions to delete. Items that a group rejects are regrouped by the newest slot table and
- * retried. Thread-safe. Futures always complete normally, by the timeout or shortly after, with
- * whether every owner has confirmed.
- *
- * @param router sends a step to the leader of the group that owns its slot
+ * Sends the clean-up steps of a two-phase commit attempt to the groups that currently own the
+ * affected slots. A step lists items: locks to release, or commit decisions to delete. Items that a
+ * group rejects are regrouped by the newest slot table and retried. Thread-safe. Futures always
+ * complete normally, by the timeout or shortly after, with whether every owner has confirmed.
  */
 record LockCleanup(StepRouter router) {
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -47,19 +44,14 @@ record LockCleanup(StepRouter router) {
     return new Delivery<>(SlotLock::getSlot, resolve, timeoutNanos).send(locks);
   }
 
-  /**
-   * Deletes the commit decisions stored in the attempts' primary slots ("anchor" on the wire). All
-   * locks of the attempts must have been resolved.
-   */
+  /** Deletes the attempts' commit decisions. All their locks must have been resolved. */
   CompletableFuture<Boolean> forget(List<Attempt> attempts, long timeoutNanos) {
     Function<List<Attempt>, Command.Builder> forget =
         chunk -> Command.newBuilder().setForget(Forget.newBuilder().addAllAttempts(chunk));
     return new Delivery<>(Attempt::getAnchorSlot, forget, timeoutNanos).send(attempts);
   }
 
-  /**
-   * Sends items to the owners of their slots. The futures report whether all owners have confirmed.
-   */
+  /** Sends items to the owners of their slots. */
   private final class Delivery<T> {
     private final ToIntFunction<T> slotOf;
     private final Function<List<T>, Command.Builder> command;

@@ -19,38 +19,27 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A multi-key read that is atomic within each group but not across groups ("loose" on the wire).
- * Each round sends one step (request) per group. Only a group that rejects its share of the keys is
- * retried, so a contended key does not cause the other groups to be read twice. A read that
- * precedes a write may reserve its keys. A reservation is an advisory lock, to which transactions
- * that began later yield.
+ * Each round sends one step per group. Only a group that rejects its part is retried, so a
+ * contended key does not cause the other groups to be read twice. A read that precedes a write may
+ * reserve its keys.
  *
  * <p>Each round begins after all responses of the previous round, so the fields need no lock.
  */
 final class PerGroupRead {
-  /**
-   * The operations that one group has yet to read (its part of the transaction), and the limit on
-   * the size of their values.
-   */
+  /** The part that one group has yet to read, and the limit on the size of its values. */
   private record PendingRead(TxnPart part, int valueBytes) {}
 
   private final StepRouter router;
 
-  /** The operations and options of the whole read. */
   private final TxnPlan plan;
 
-  /** Sends the requests, and backs off between rounds, until the read's timeout. */
   private final TxnDeadline deadline;
 
   private final boolean mayLock;
   private final TxnResults results;
   private final long startNanos;
 
-  /**
-   * Creates a read.
-   *
-   * @param mayLock whether to give up on keys that stay locked, in which case {@link #run} returns
-   *     empty, and the keys must be read with locks
-   */
+  /** With {@code mayLock}, gives up on keys that stay locked: {@link #run} returns empty. */
   PerGroupRead(StepRouter router, TxnPlan plan, TxnDeadline deadline, boolean mayLock) {
     this.router = router;
     this.plan = plan;
@@ -80,8 +69,6 @@ final class PerGroupRead {
 
   private CompletableFuture<GroupAnswer> send(PendingRead unread) {
     TxnPart part = unread.part;
-    // With awaitsTurn, the group rejects the read while another transaction's reservation has
-    // priority on a key.
     Snapshot.Builder read =
         Snapshot.newBuilder()
             .setPart(part.message().setMaxValueBytes(unread.valueBytes))
@@ -107,7 +94,6 @@ final class PerGroupRead {
       }
       RetryReason retryReason = answer.retryReason();
       if (retryReason != null) {
-        // Count the retry and its reason in the metrics.
         deadline.recordRejection(answer, retryReason);
         if (retryReason == RetryReason.KEY_LOCKED && isLockWaitOver()) {
           return CompletableFuture.completedFuture(Optional.empty());
@@ -138,10 +124,7 @@ final class PerGroupRead {
     return mayLock && router.now() - startNanos >= SnapshotCall.MAX_LOCK_WAIT_NANOS;
   }
 
-  /**
-   * Returns whether the size limit made the group omit a value or some of a key's parts
-   * (sub-records).
-   */
+  /** Returns whether the size limit made the group omit a value or some of a key's parts. */
   private static boolean isTruncated(TxnPart part, CommandResult answer) {
     for (int i = 0; i < answer.getResultsCount(); i++) {
       CommandResult result = answer.getResults(i);
@@ -161,9 +144,7 @@ final class PerGroupRead {
         .thenCompose(hasTime -> hasTime ? runRound(splitByOwner(retries)) : end(blocked));
   }
 
-  /**
-   * Splits the reads by their current groups, because slots may have moved since the last split.
-   */
+  /** Splits the reads by their current groups, because slots may have moved. */
   private List<PendingRead> splitByOwner(List<PendingRead> unread) {
     List<PendingRead> divided = new ArrayList<>();
     for (PendingRead pending : unread) {

@@ -31,11 +31,7 @@ import java.util.stream.IntStream;
 final class SnapshotCall {
   private static final int MAX_FAILURES = 2;
 
-  /**
-   * The number of sub-records that usually fit in a small response, at about 2 KiB each. A read may
-   * request sub-records of its key ("parts" on the wire), such as the B+tree pages of a Redis
-   * collection.
-   */
+  /** The number of sub-records that usually fit in a small response, at about 2 KiB each. */
   private static final int MAX_INLINE_SUB_RECORDS = 8;
 
   /**
@@ -44,13 +40,10 @@ final class SnapshotCall {
    */
   static final long MAX_LOCK_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** Sends each request to its group's leader. */
   private final StepRouter router;
 
-  /** The read's operations, which {@code parts} splits by group. */
   private final TxnPlan plan;
 
-  /** Sends requests with the remaining timeout, and backs off between retries. */
   private final TxnDeadline deadline;
 
   private final long startNanos;
@@ -96,10 +89,7 @@ final class SnapshotCall {
                 : runRound(parts, /* stampsOnly= */ true, second -> compare(parts, first, second)));
   }
 
-  /**
-   * Sends each group a step (request) for its {@link TxnPart}, its share of the keys, and continues
-   * with {@code next} if all succeed.
-   */
+  /** Sends each group a step for its part, and continues with {@code next} if all succeed. */
   private CompletableFuture<Optional<KvAnswer>> runRound(
       List<TxnPart> parts,
       boolean stampsOnly,
@@ -129,13 +119,9 @@ final class SnapshotCall {
             .setPart(part.message().setMaxValueBytes(valueBytes))
             .setStampsOnly(stampsOnly);
     if (!stampsOnly) {
-      // A client that reads keys in order to update them may reserve them in the first round. A
-      // reservation is an advisory lock that holds off other writers, whose changes could otherwise
-      // make every attempt at the update fail.
       plan.withReservation(snapshot);
     }
-    // Large responses use a separate connection, so that they delay no other requests. Many results
-    // make a response large even without values. positions() has one index per operation.
+    // Many results make a response large even without values.
     boolean largeResponse =
         part.positions().size() > TxnLimits.MAX_STORED_RESULTS
             || (!stampsOnly && valueBytes > KvRequest.SMALL_RESPONSE_BYTES);

@@ -62,15 +62,12 @@ final class TxnAttempt {
 
   private final Coordinator coordinator;
 
-  /** Sends each step (Prepare, Commit or Resolve) to its group's leader. */
   private final StepRouter router;
 
-  /** The operations and options that all attempts of the transaction share. */
   private final TxnPlan plan;
 
   private final TxnIdentity identity;
 
-  /** Sends the steps within the transaction's timeout, and backs off between their retries. */
   private final TxnDeadline deadline;
 
   private final Attempt id;
@@ -89,27 +86,20 @@ final class TxnAttempt {
   /** The Prepares that were still unanswered when the attempt stopped waiting for them. */
   private final Map<TxnPart, CompletableFuture<GroupAnswer>> latePrepares = new LinkedHashMap<>(0);
 
-  /**
-   * The result of the first operation that failed in Prepare, as by an unmet condition, or null.
-   */
+  /** The result of the first operation that failed in Prepare, or null. */
   private @Nullable CommandResult failure;
 
   /** Whether a Commit may have taken effect, or still may, without its answer being known. */
   private boolean inDoubt;
 
-  /**
-   * The locks listed in this attempt's commit decision, once the primary has returned the result.
-   */
+  /** The locks in this attempt's commit decision, once the primary has returned the result. */
   private List<SlotLock> committedLocks = List.of();
 
   /**
    * Creates an attempt.
    *
-   * @param identity the sequence number by which the retry session recognises the transaction
    * @param parts the operations by group, with the primary's group first
-   * @param reservation the caller's reservation (an advisory hold on contended keys, "claim" on the
-   *     wire), with which the steps yield to older reservations of the same keys, or null to ignore
-   *     reservations
+   * @param reservation the caller's reservation, or null to ignore reservations
    */
   TxnAttempt(
       Coordinator coordinator,
@@ -173,8 +163,6 @@ final class TxnAttempt {
   }
 
   private CompletableFuture<GroupAnswer> sendPrepare(TxnPart part) {
-    // "Keep" says how much of the result the retry session stores, and "large answer" that the
-    // response may exceed KvRequest.SMALL_RESPONSE_BYTES.
     Prepare.Builder prepare =
         Prepare.newBuilder()
             .setAttempt(id)
@@ -190,8 +178,7 @@ final class TxnAttempt {
 
   private CompletableFuture<Result> onPrepared(List<TxnPart> parts, List<GroupAnswer> answers) {
     List<TxnPart> refused = new ArrayList<>();
-    // A fault is the failure of a whole request, and ends the attempt. A blocked request may be
-    // retried.
+    // A fault fails the whole request, and ends the attempt. A blocked request may be retried.
     KvAnswer fault = null;
     Failed blocked = null;
     boolean waits = true;
@@ -262,9 +249,8 @@ final class TxnAttempt {
           if (answer instanceof StepAnswer step) {
             return onCommitted(step);
           }
-          // If the transaction is set to keep waiting until its outcome is known, restart the
-          // timeout and resend the Commit. All copies have the same sequence number, so at most one
-          // takes effect.
+          // Resend the Commit if the transaction waits until its outcome is known. All copies have
+          // the same sequence number, so at most one takes effect.
           return inDoubt && deadline.extendWhileInDoubt()
               ? waitOrGiveUp(/* waits= */ true, (Failed) answer, this::commit)
               : end((Failed) answer);
@@ -317,8 +303,7 @@ final class TxnAttempt {
       // not rejected again.
       return inDoubt ? commit() : end(new KvAnswer.KeyReserved(answer.group(), answer.term()));
     }
-    // Aborting an attempt raises the fence of its primary's slot, which rejects all ballots up to
-    // that value. So this attempt can never commit.
+    // The primary slot's fence rejects this ballot, so the attempt can never commit.
     if (result.getStatus() == Status.STATUS_FENCED) {
       coordinator.ballots.observe(result.getFence());
       String message = "the transaction was too slow to keep its locks";
@@ -339,7 +324,6 @@ final class TxnAttempt {
   // ---- lock conflicts and slot migrations ----
 
   private Failed recordConflict(StepAnswer refused, RetryReason retryReason) {
-    // As with a Lamport clock, observing a ballot advances the coordinator's own.
     coordinator.ballots.observe(refused.result().getLocked().getAttempt().getBallot());
     deadline.recordRejection(refused, retryReason);
     return plan.blockedFailure(refused, retryReason);
@@ -350,8 +334,7 @@ final class TxnAttempt {
    * transactions waits (wait-die), which prevents deadlock.
    */
   private boolean mayWait(TxnPart part, StepAnswer refused) {
-    // If a slot migration has split the part's keys between groups, a new attempt must regroup
-    // them.
+    // If a move has split the part's keys between groups, a new attempt must regroup them.
     if (part.spansGroups(router.slots())) {
       return false;
     }
@@ -378,10 +361,7 @@ final class TxnAttempt {
 
   // ---- Resolve ----
 
-  /**
-   * Applies or drops the locks. The future completes normally once they are gone or left to the
-   * lock resolver.
-   */
+  /** Applies or drops the locks. Completes normally once they are gone or left to the resolver. */
   CompletableFuture<?> release() {
     if (inDoubt) {
       return CompletableFuture.completedFuture(false); // see rule 3 in the class comment
@@ -398,7 +378,6 @@ final class TxnAttempt {
         .resolve(id, committedLocks, Coordinator.CLEAN_UP_NANOS)
         .thenAccept(allConfirmed -> {
           if (allConfirmed) {
-            // No lock needs the stored commit decision any more, so queue it for deletion.
             coordinator.obsoleteDecisions.add(id);
           }
         });

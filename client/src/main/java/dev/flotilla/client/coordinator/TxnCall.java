@@ -22,12 +22,10 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one transaction, by making two-phase commit attempts ({@link TxnAttempt}) until one has a
- * final result or the deadline passes. A read-only transaction first tries a lock-free {@link
- * SnapshotCall}, or a {@link PerGroupRead} if it need only be atomic within each group. The call
- * may stop at any point, because the nodes resolve abandoned locks. A part is one group's share of
- * the operations, and the router sends it to that group's leader. The primary ("anchor" on the
- * wire) is the slot that stores the commit decision.
+ * Runs one transaction, by making {@link TxnAttempt}s until one has a final result or the deadline
+ * passes. A read-only transaction first tries a lock-free {@link SnapshotCall}, or a {@link
+ * PerGroupRead} if it need only be atomic within each group. The call may stop at any point,
+ * because the nodes resolve abandoned locks.
  *
  * <p>Each attempt begins after the previous one has ended, so the fields need no lock.
  */
@@ -41,22 +39,15 @@ final class TxnCall {
   private final Coordinator coordinator;
   private final StepRouter router;
 
-  /** The operations and options that all attempts share. */
   private final TxnPlan plan;
 
-  /**
-   * The client id and sequence number by which the cluster deduplicates the transaction's retries.
-   */
   private final TxnIdentity identity;
 
   private final boolean hasCallerIdentity;
   private final TxnDeadline deadline;
   private final long startNanos;
 
-  /**
-   * The transaction's priority, across all attempts, in the queue in which this router's
-   * transactions on the same keys wait for each other.
-   */
+  /** The transaction's priority in the {@link AttemptQueue}, across all attempts. */
   private final long arrivalOrder;
 
   private final CompletableFuture<KvAnswer> answer = new CompletableFuture<>();
@@ -65,10 +56,7 @@ final class TxnCall {
   /** How the transaction is being executed, for metrics. */
   private TxnPath path = TxnPath.SNAPSHOT;
 
-  /**
-   * The wait-die timestamp of the next attempt. The timestamp must exceed the primary slot's fence:
-   * the highest ballot aborted there, up to which that slot rejects commits.
-   */
+  /** The next attempt's ballot, which must exceed the primary slot's fence. */
   private long ballot;
 
   /** Whether the Commit of some attempt may have taken effect, or still may. */
@@ -87,10 +75,7 @@ final class TxnCall {
     this.ballot = arrivalOrder;
   }
 
-  /**
-   * Starts the transaction. The future completes by the deadline or shortly after, never
-   * exceptionally.
-   */
+  /** The future completes by the deadline or shortly after, never exceptionally. */
   CompletableFuture<KvAnswer> start() {
     if (plan.writes()) {
       enqueue();
@@ -110,18 +95,12 @@ final class TxnCall {
             .thenAccept(read -> read.ifPresentOrElse(this::finish, this::enqueue));
   }
 
-  /**
-   * Returns a future that completes when the caller has its response and all lock clean-up has
-   * ended.
-   */
+  /** Completes when the caller has its response and all lock clean-up has ended. */
   CompletableFuture<?> whenFinished() {
     return answer.thenCompose(unused -> locksReleased);
   }
 
-  /**
-   * Starts an attempt. If the transaction's options request queueing, first waits for this router's
-   * other transactions on the same keys.
-   */
+  /** Starts an attempt, after waiting in the {@link AttemptQueue} if the options request that. */
   private void enqueue() {
     List<TxnPart> parts = plan.parts(router.slots());
     if (plan.writes()) {
@@ -134,8 +113,6 @@ final class TxnCall {
       return;
     }
     List<ByteString> toLock = parts.stream().skip(1).flatMap(part -> part.keys().stream()).toList();
-    // The ticket holds the primary group's keys in shared mode, because Commit writes them without
-    // locking them, and all other keys exclusively.
     AttemptQueue.Ticket ticket =
         coordinator.queue.enter(
             arrivalOrder, toLock, parts.getFirst().keys(), deadline.maxWaitNanos());
@@ -176,8 +153,7 @@ final class TxnCall {
             .setRandom(parts.size() == 1 ? 0 : coordinator.random.nextLong())
             .setAnchorSlot(plan.primarySlot())
             .build();
-    // A reservation ("claim" on the wire) gives an older transaction priority on contended keys. A
-    // group checks a request's reservation before it deduplicates, so it could report a conflict
+    // A group checks a request's reservation before it deduplicates, so it could report a conflict
     // for a transaction that has already committed. The reservation is therefore omitted if an
     // earlier attempt, or an earlier call with the same caller-supplied sequence number, may have
     // committed.

@@ -15,9 +15,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deadline of a transaction, and the back-off between the retries of its steps (the individual
- * requests of a two-phase commit, such as Prepare and Commit). Only one thread at a time may use an
- * instance.
+ * The deadline of a transaction, and the back-off between the retries of its steps. Only one thread
+ * at a time may use an instance.
  */
 final class TxnDeadline {
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -26,7 +25,6 @@ final class TxnDeadline {
 
   private final Coordinator coordinator;
 
-  /** Sends each step to its group's leader, and provides the clock and the timer. */
   private final StepRouter router;
 
   private final long timeoutNanos;
@@ -64,10 +62,7 @@ final class TxnDeadline {
     recordWait(reason.phase());
   }
 
-  /**
-   * Reports to the retry policy, for latency statistics, that the transaction has waited until now
-   * in the given phase.
-   */
+  /** Reports, for latency statistics, that the transaction has waited in a phase until now. */
   void recordWait(LatencyPhase phase) {
     retryPolicy.onWait(phase, rejectingGroup, startNanos, router.now());
   }
@@ -93,10 +88,7 @@ final class TxnDeadline {
     return true;
   }
 
-  /**
-   * Returns whether to retry. The retry policy decides until a Commit is in doubt. After that, only
-   * the deadline ends the retries.
-   */
+  /** The retry policy decides until a Commit is in doubt, and after that only the deadline. */
   boolean mayRetry() {
     return inDoubt || retryPolicy.mayRetry(/* inDoubt= */ false);
   }
@@ -134,10 +126,7 @@ final class TxnDeadline {
         group, 0, KvAnswer.FailureCode.TIMEOUT, "the group was too slow to prepare");
   }
 
-  /**
-   * Returns how much longer the transaction may wait before it retries a rejected step, such as one
-   * that found a key locked.
-   */
+  /** Returns how much longer the transaction may wait before it retries a rejected step. */
   long maxWaitNanos() {
     // An attempt just before the deadline would time out, turning a definite failure into an
     // unknown outcome.
@@ -154,9 +143,7 @@ final class TxnDeadline {
     return backOff(0);
   }
 
-  /**
-   * Like {@link #backOff()}, but adds the given number of round trips if nodes are at other sites.
-   */
+  /** Like {@link #backOff()}, but adds the round trips if nodes are at other sites. */
   CompletableFuture<Boolean> backOff(int roundTrips) {
     if (coordinator.isClosed()) {
       return CompletableFuture.completedFuture(false);

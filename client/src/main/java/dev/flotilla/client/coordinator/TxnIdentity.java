@@ -7,10 +7,9 @@ import dev.flotilla.proto.kv.v1.Command;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sequence number and fingerprint (a hash of the operations) that a transaction sends with each
- * attempt's Commit request, so that the group recognises retries. Unless the caller supplies the
- * number, it comes from a client session of the router, which sends requests to the groups'
- * leaders.
+ * The sequence number and {@link TxnFingerprint} that a transaction sends with each attempt's
+ * Commit request, so that the group recognises retries. Unless the caller supplies the number, it
+ * comes from a client session of the router.
  *
  * <p>A group keeps a session's results from the lowest unreleased number on. To keep those results
  * few, the number is allocated as late as possible, at the first Commit. Only one thread at a time
@@ -25,12 +24,7 @@ final class TxnIdentity {
   /** The session that issued the number, or null if the caller supplied it or there is none yet. */
   private @Nullable ClientSession session;
 
-  /**
-   * Creates the identity of a transaction.
-   *
-   * @param callerIdentity the caller's identity, or null to let the router allocate the sequence
-   *     number
-   */
+  /** If {@code callerIdentity} is null, the router allocates the sequence number. */
   TxnIdentity(StepRouter router, TxnPlan plan, @Nullable CallerIdentity callerIdentity) {
     this.router = router;
     this.plan = plan;
@@ -38,17 +32,12 @@ final class TxnIdentity {
     this.fingerprint = plan.writes() ? TxnFingerprint.of(plan.ops()) : 0;
   }
 
-  /**
-   * Adds the identity to a Commit, unless the transaction is read-only.
-   *
-   * @return false when the router's session has no free number
-   */
+  /** Adds the identity unless read-only. Returns false if the session has no free number. */
   boolean addTo(Command.Builder commit) {
     if (!plan.writes()) {
       return true;
     }
     if (identity == null) {
-      // The Commit goes to the primary slot, which stores the transaction's commit decision.
       session = router.sessionOf(plan.primarySlot());
       identity = session.begin();
     }

@@ -25,10 +25,8 @@ final class TxnPart {
   private TxnPart() {}
 
   /**
-   * Splits operations by group.
-   *
-   * @param slots the slot of each operation's key
-   * @return the parts, beginning with the one that contains the first operation
+   * Splits operations, whose keys have the given slots, by group. The first part contains the first
+   * operation.
    */
   static List<TxnPart> splitByGroup(List<Command> ops, int[] slots, SlotTable table) {
     Map<Integer, TxnPart> parts = new LinkedHashMap<>();

@@ -25,10 +25,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The properties that all two-phase commit attempts of a transaction share, regardless of which
  * groups own its slots. The primary key is the first key, whose group stores the commit decision. A
- * part is one group's share of the operations, and a step is one request to a group. The router is
- * the component of a client or balancer that sends the steps to the groups' leaders. A reservation
- * ("claim" on the wire) is an advisory lock on contended keys, to which transactions that began
- * later yield.
+ * reservation ("claim" on the wire) is an advisory lock on contended keys, to which transactions
+ * that began later yield.
  */
 final class TxnPlan {
   private final List<Command> ops;
@@ -39,11 +37,7 @@ final class TxnPlan {
   private final Mode mode;
   private final @Nullable Claim reservation;
 
-  /**
-   * Creates a plan.
-   *
-   * @param txn a valid transaction with at least one operation
-   */
+  /** The transaction must be valid and have at least one operation. */
   TxnPlan(KvRequest.Txn txn) {
     ops = txn.ops();
     slots = new int[ops.size()];
@@ -96,9 +90,7 @@ final class TxnPlan {
     return resultRetention == Keep.KEEP_RESULTS;
   }
 
-  /**
-   * Returns whether the transaction waits for this router's other transactions on the same keys.
-   */
+  /** Returns whether the transaction waits in the {@link AttemptQueue}. */
   boolean isQueued() {
     return mode == Mode.QUEUED;
   }
@@ -112,9 +104,7 @@ final class TxnPlan {
     return mode == Mode.PER_GROUP_YIELDING;
   }
 
-  /**
-   * Returns the reservation for a writing transaction's steps, or null if they ignore reservations.
-   */
+  /** Returns the reservation for a writing transaction's steps, or null if they ignore them. */
   @Nullable Claim writeReservation() {
     return writes() ? reservation : null;
   }
@@ -124,10 +114,7 @@ final class TxnPlan {
     return reservation == null ? read : read.setClaim(reservation);
   }
 
-  /**
-   * Encodes a part for Prepare or Commit at the given feature level (the cluster-wide version that
-   * enables new formats).
-   */
+  /** Encodes a part for Prepare or Commit at the given feature level. */
   Part.Builder message(TxnPart part, int level) {
     // "Large" selects the higher limit on a transaction's size that release 0.5 introduced.
     Part.Builder message = part.message().setLarge(level >= Levels.V0_5);

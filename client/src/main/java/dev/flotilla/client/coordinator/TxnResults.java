@@ -10,11 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Collects the results of a transaction's parts (each group's share of the operations) and builds
- * the response. The primary is the group that decides the two-phase commit, and a step is one
- * request to a group.
- */
+/** Collects the results of a transaction's {@linkplain TxnPart parts} and builds the response. */
 final class TxnResults {
   private final TxnPlan plan;
   private final @Nullable CommandResult[] results;
@@ -24,12 +20,7 @@ final class TxnResults {
     this.results = new CommandResult[plan.ops().size()];
   }
 
-  /**
-   * Adds the results of one part, whose {@code positions} are the indexes of its operations in the
-   * transaction.
-   *
-   * @throws IllegalStateException unless there is one result for each operation
-   */
+  /** Throws {@code IllegalStateException} unless there is one result for each operation. */
   void add(TxnPart part, List<CommandResult> partResults) {
     requireCount(partResults, part.positions().size());
     for (int i = 0; i < partResults.size(); i++) {
@@ -50,9 +41,8 @@ final class TxnResults {
   }
 
   /**
-   * Returns a failure for the first operation at which the returned values add up to more than one
-   * response may hold, or null if they fit. The total is checked here because a group sees only its
-   * own part.
+   * Returns a failure for the first operation at which the returned values exceed the limit of one
+   * response, or null. The total is checked here because a group sees only its own part.
    */
   @Nullable CommandResult sizeLimitFailure() {
     long bytes = 0;
@@ -70,10 +60,7 @@ final class TxnResults {
     return null;
   }
 
-  /**
-   * Returns the size of a key's value and of its sub-records (such as a collection's pages), which
-   * the wire format also calls parts.
-   */
+  /** Returns the size of a key's value and of its sub-records. */
   private static long bytesOf(CommandResult result) {
     long bytes = result.getValue().size();
     for (int i = 0; i < result.getPartsCount(); i++) {
@@ -101,17 +88,13 @@ final class TxnResults {
         : opFailed(primary, tooLarge);
   }
 
-  /**
-   * Returns the transaction's response, given the primary's reply to the commit step. That reply
-   * must not be a transient rejection.
-   */
+  /** Converts the primary's reply to the Commit, which must not be a transient rejection. */
   KvAnswer commitAnswer(TxnPart primaryPart, StepAnswer primary) {
     CommandResult result = primary.result();
     if (!primary.isOk()) {
       return failureAnswer(primary);
     }
-    // The primary answers a repeated commit from a stored response, which may record only the
-    // outcome, without the operations' results.
+    // The stored response to a repeated commit may lack the operations' results.
     if (result.getResultsOmitted()) {
       return new KvAnswer.Committed(primary.group(), primary.term(), List.of());
     }
@@ -127,10 +110,7 @@ final class TxnResults {
         : snapshotAnswer(primary);
   }
 
-  /**
-   * Returns the response for a step in which an operation has failed, or which is invalid as a
-   * whole.
-   */
+  /** Returns the response for a step that has a failed operation, or is invalid as a whole. */
   KvAnswer failureAnswer(StepAnswer step) {
     if (step.result().hasFailedOp()) {
       return opFailed(step, step.result());

@@ -14,12 +14,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/**
- * Fetches the cluster's layout (the groups, their members and the owner of each slot) from a
- * balancer over HTTP.
- *
- * @param balancer the balancer's base URL
- */
+/** Fetches the cluster's layout over HTTP from the balancer with the given base URL. */
 public record BalancerSource(URI balancer, HttpClient http) implements LayoutSource {
   /** Path at which a balancer serves its {@link ClusterLayout}. */
   public static final String PATH = "/v1/layout";

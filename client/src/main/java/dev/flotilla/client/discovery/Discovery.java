@@ -14,16 +14,13 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Discovers a cluster's layout (the groups, their members and the owner of each slot) from seed
- * addresses. Queries all sources concurrently and takes the first response. If none responds,
- * retries after a pause, so that a cluster that is still starting is found too.
+ * Discovers a cluster's layout from seed addresses. Queries all sources concurrently and takes the
+ * first response. If none responds, retries after a pause, in case the cluster is still starting.
  */
 public final class Discovery {
   private static final long QUERY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /**
-   * The round trips of a query, including the TCP, TLS and HTTP/2 handshakes of its new connection.
-   */
+  /** The round trips of a query, including the TCP, TLS and HTTP/2 handshakes. */
   private static final int QUERY_ROUND_TRIPS = 4;
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -38,10 +35,7 @@ public final class Discovery {
   /** The reason why each source returned no layout. */
   private final AtomicReferenceArray<String> failures;
 
-  /**
-   * The timeout of one query. It doubles while all sources time out, because the cause may be a
-   * high-latency link.
-   */
+  /** The timeout doubles while all sources time out, as the link may have high latency. */
   private volatile long queryTimeoutNanos = QUERY_TIMEOUT_NANOS;
 
   private volatile boolean allTimedOut;
@@ -81,11 +75,7 @@ public final class Discovery {
     return findOnce(sources, clusterId, environment, 0);
   }
 
-  /**
-   * Queries each source once.
-   *
-   * @param wanRttNanos the round-trip time to sources at other sites, or 0 if unknown
-   */
+  /** {@code wanRttNanos} is the round-trip time to sources at other sites, or 0 if unknown. */
   public static CompletableFuture<Layout> findOnce(
       List<LayoutSource> sources,
       String clusterId,

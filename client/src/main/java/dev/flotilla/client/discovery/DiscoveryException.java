@@ -8,10 +8,7 @@ import org.jspecify.annotations.Nullable;
 public final class DiscoveryException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /**
-   * The reason reported for a timeout. Any other failure of the same address is more informative
-   * and takes precedence.
-   */
+  /** The reason for a timeout. Any other failure of the same address takes precedence. */
   static final String NO_ANSWER = "no answer in time";
 
   private final boolean otherCluster;

@@ -4,14 +4,8 @@ import dev.flotilla.proto.client.v1.ClusterLayout;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * A node or balancer that can be queried for the cluster's layout (the groups, their members and
- * the owner of each slot).
- */
+/** A node or balancer that can be queried for the cluster's layout. */
 public interface LayoutSource {
-  /**
-   * Fetches the layout without retrying. The future fails with a {@link DiscoveryException} if no
-   * valid response arrives in time.
-   */
+  /** Does not retry. Fails with a {@link DiscoveryException} without a valid, timely response. */
   CompletableFuture<ClusterLayout> fetch(Duration timeout);
 }

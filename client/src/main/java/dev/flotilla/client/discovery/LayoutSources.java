@@ -9,10 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The seed nodes and balancers that the user configured, from which a client fetches the cluster's
- * layout (the groups, their members and the owner of each slot).
- */
+/** The configured seed nodes and balancers, from which a client fetches the cluster's layout. */
 public final class LayoutSources implements AutoCloseable {
   private final List<LayoutSource> sources = new ArrayList<>();
   private final @Nullable Credentials credentials;

@@ -17,11 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Fetches the cluster's layout (the groups, their members and the owner of each slot) from a node
- * over gRPC.
- *
- * @param address the address of the node's gRPC server
- * @param tls whether {@code network} is configured with a client certificate
+ * Fetches the cluster's layout from a node over gRPC. {@code tls} says whether {@code network} is
+ * configured with a client certificate.
  */
 record NodeSource(NodeAddress address, Network network, boolean tls) implements LayoutSource {
 
@@ -33,10 +30,7 @@ record NodeSource(NodeAddress address, Network network, boolean tls) implements 
                 .thenCompose(text -> CompletableFuture.failedFuture(new DiscoveryException(text))));
   }
 
-  /**
-   * Returns a builder for a new channel. Using one per query avoids gRPC's back-off after a failed
-   * connection.
-   */
+  /** A new channel per query avoids gRPC's back-off after a failed connection. */
   private NettyChannelBuilder channel() {
     return network.channelBuilder(address, network.nextLoop());
   }

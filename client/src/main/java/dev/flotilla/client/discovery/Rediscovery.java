@@ -10,8 +10,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches the cluster's layout (the groups, their members and the owner of each slot) from the seed
- * addresses again while a router (which sends each request to its group's leader) cannot reach a
+ * Fetches the cluster's layout from the seed addresses again while a {@link Router} cannot reach a
  * group. All nodes may have restarted at new addresses, in which case no known address can report
  * the change.
  */
@@ -30,11 +29,7 @@ public final class Rediscovery {
     this.timer = timer;
   }
 
-  /**
-   * Enables rediscovery for a router.
-   *
-   * @param search discovers the router's cluster, like {@link Discovery#findOnce}
-   */
+  /** {@code search} discovers the router's cluster, like {@link Discovery#findOnce}. */
   public static void attach(
       Router router, Supplier<CompletableFuture<Layout>> search, RouterEnvironment.Timer timer) {
     router.setUnreachableAction(new Rediscovery(router, search, timer)::scheduleSearch);

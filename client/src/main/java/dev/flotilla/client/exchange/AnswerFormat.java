@@ -24,14 +24,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The codec for the responses of {@code POST /v1/exchange}, the Java client's protocol with
- * balancers. The balancer encodes and the client decodes. A response concerns either the sharded
- * keys, which are spread over the Raft groups by slot, or a keyspace, which is an etcd-compatible
- * MVCC store in one group.
+ * balancers. The balancer encodes and the client decodes.
  */
 public final class AnswerFormat {
-  /**
-   * A limit far above any real response, which guards against endless output from a wrong server.
-   */
+  /** A limit far above any real response, against endless output from a wrong server. */
   private static final int MAX_ANSWER_BYTES = 256 << 20;
 
   private AnswerFormat() {}
@@ -50,10 +46,7 @@ public final class AnswerFormat {
                 .setMessage(message));
   }
 
-  /**
-   * Encodes the response to a write. Clients expect the new value of an incremented counter as
-   * {@code KIND_ADDED}.
-   */
+  /** Clients expect the new value of an incremented counter as {@code KIND_ADDED}. */
   public static Answer.Builder encodeWrite(KvRequest.Write write, KvAnswer answer) {
     if (!(write.message().hasAdd() && answer instanceof KvAnswer.Written done)) {
       return encodeKv(answer);
@@ -80,10 +73,7 @@ public final class AnswerFormat {
     return encodeKv(answer);
   }
 
-  /**
-   * Returns the error message for a client of an earlier release that lists or watches a
-   * collection.
-   */
+  /** Returns the error message for an older client that lists or watches a collection. */
   public static String unknownType(ByteString key, ValueType type) {
     return "the key '%s' holds a Redis %s, which this client does not know; update the client jar"
         .formatted(Refusals.printable(key), ValueTypes.name(type));
@@ -102,8 +92,6 @@ public final class AnswerFormat {
                   result(Kind.KIND_OUT_OF_BOUNDS, rejected.revision()).setNumber(rejected.value()));
           case KvAnswer.ConditionFailed rejected ->
               out.setKey(result(Kind.KIND_CONDITION_FAILED, rejected.revision()));
-          // Unlike the revision, the change revision also rises when only the expiry changes.
-          // clockMillis is the group's replicated time, to which the expiry refers.
           case KvAnswer.Found found ->
               out.setKey(
                   result(Kind.KIND_FOUND, found.revision())
@@ -116,8 +104,7 @@ public final class AnswerFormat {
           case KvAnswer.Committed done ->
               out.setCommitted(TxnResults.newBuilder().addAllResults(done.results()));
           case KvAnswer.OpFailed failed -> encodeKv(failed.cause()).setFailedOp(failed.op());
-          // The next four never reach a client: summed key sizes, Redis hashes with expired fields,
-          // key counts, and conflicts with a reservation (an advisory hold on a key, or "claim").
+          // The next four never reach a client.
           case KvAnswer.KeySizes unused ->
               throw new IllegalArgumentException("no call asks for sums");
           case KvAnswer.ExpiredFieldKeys unused ->
@@ -146,8 +133,6 @@ public final class AnswerFormat {
   }
 
   private static KeyList.Builder list(KvAnswer.Keys page) {
-    // messagesPerDelete estimates how many messages a watching client would receive if one listed
-    // key were deleted.
     KeyList.Builder list = KeyList.newBuilder().setMessagesPerDelete(page.messagesPerDelete());
     for (KvAnswer.Key key : page.keys()) {
       KeyInfo.Builder info =

@@ -40,10 +40,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes a client's requests through balancers, batching the calls in one queue per group. A read
- * returns the whole value, and a scan returns the keys of all groups. {@link KvService} covers the
- * sharded keys, and {@link MvccService} the etcd-compatible keyspaces. {@link #fetchLayout} fetches
- * the cluster's layout (the groups, their members and the owner of each slot), and must succeed
- * before any other method is called. Thread-safe.
+ * returns the whole value, and a scan returns the keys of all groups. {@link #fetchLayout} must
+ * succeed before any other method is called. Thread-safe.
  */
 public final class BalancerService implements KvService, MvccService {
   // The ids of the special queues. A group's queue uses the group's id, which is positive.
@@ -60,28 +58,19 @@ public final class BalancerService implements KvService, MvccService {
   private final Balancers balancers;
   private final TaskLoop loop;
 
-  /** Records the metrics of requests. */
   private final RouterEvents events;
 
-  /**
-   * The header of each exchange (batch of calls): the cluster and user that the client expects,
-   * which the balancer verifies.
-   */
+  /** The cluster and user that the client expects, which the balancer verifies per exchange. */
   private final AtomicReference<ExchangeHeader> header =
       new AtomicReference<>(ExchangeHeader.getDefaultInstance());
 
   /** The queues by id. Confined to the event loop. */
   private final Map<Integer, CallQueue> queues = new HashMap<>();
 
-  /**
-   * The last fetched layout. It may be stale, because it only selects queues and names the groups.
-   */
+  /** The layout may be stale, because it only selects queues and names the groups. */
   private volatile @Nullable Layout layout;
 
-  /**
-   * Whether the balancer and the feature level (the cluster-wide version that enables new formats)
-   * support watches that omit values.
-   */
+  /** Whether the balancer and the feature level support watches that omit values. */
   private volatile boolean supportsNamesOnlyWatch;
 
   public BalancerService(Balancers balancers, TaskLoop loop, RouterEvents events) {
@@ -90,10 +79,7 @@ public final class BalancerService implements KvService, MvccService {
     this.events = events;
   }
 
-  /**
-   * Fetches the layout and the authenticated user's name. Completes with the failure, if there is
-   * one.
-   */
+  /** Fetches the layout and the authenticated user's name. Completes with the failure, if any. */
   public CompletableFuture<Optional<KvAnswer.Failed>> fetchLayout(CallOptions options) {
     Call.Builder describe = Call.newBuilder().setDescribe(Describe.getDefaultInstance());
     return send(LAYOUT_REQUESTS, describe, /* isWrite= */ false, options)
@@ -138,10 +124,9 @@ public final class BalancerService implements KvService, MvccService {
   }
 
   /**
-   * Executes a write probe, a request for a no-op write that tests a group's availability.
-   * Balancers allow that write only to users with the monitoring privilege. This method therefore
-   * sends a small linearizable read, which also needs a quorum, and reports success as an empty
-   * write result.
+   * Tests a group's availability. Balancers allow a write probe only to users with the monitoring
+   * privilege. This method therefore sends a small linearizable read, which also needs a quorum,
+   * and reports success as an empty write result.
    */
   private CompletableFuture<KvAnswer> probe(int group, CallOptions options) {
     return execute(
@@ -184,12 +169,7 @@ public final class BalancerService implements KvService, MvccService {
     });
   }
 
-  /**
-   * Queries the position (one log index per group) at which a watch on these keys would start now.
-   *
-   * @param found maps the position to the result
-   * @param failed maps a failure to the result
-   */
+  /** Queries the position at which a watch on these keys would start now. */
   public <T> CompletableFuture<T> currentWatchPosition(
       KeyInterval keys,
       CallOptions options,
@@ -207,9 +187,7 @@ public final class BalancerService implements KvService, MvccService {
                     () -> failed.apply(AnswerFormat.decodeFailure(answer, /* isWrite= */ false))));
   }
 
-  /**
-   * Has the balancer authorise and audit a delete by prefix. Completes with the rejection, if any.
-   */
+  /** Has a delete by prefix authorised and audited. Completes with the rejection, if any. */
   public CompletableFuture<Optional<KvAnswer.Failed>> authorizeDeletion(
       KeyInterval prefix, CallOptions options) {
     Call.Builder call = Call.newBuilder().setBeginDeletion(CallFormat.range(prefix));
@@ -241,10 +219,8 @@ public final class BalancerService implements KvService, MvccService {
   }
 
   /**
-   * Starts a watch on sharded keys.
-   *
-   * @param awaited a position (one log index per group) on reaching which the watch immediately
-   *     reports its progress to the listener, or null
+   * Starts a watch on sharded keys. On reaching {@code awaited}, unless that is null, the watch
+   * immediately reports its progress to the listener.
    */
   public RemoteWatch watch(
       KeyInterval keys,

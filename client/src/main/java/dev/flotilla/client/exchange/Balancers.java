@@ -108,11 +108,7 @@ public final class Balancers implements AutoCloseable {
     return uri;
   }
 
-  /**
-   * Returns the token without surrounding whitespace.
-   *
-   * @throws IllegalArgumentException when the token is malformed; the message does not reveal it
-   */
+  /** Strips the token, or throws {@code IllegalArgumentException} without revealing the token. */
   public static String checkedToken(String text) {
     String stripped = text.strip();
     if (!TOKEN.matcher(stripped).matches()) {
@@ -126,17 +122,12 @@ public final class Balancers implements AutoCloseable {
     return current.get();
   }
 
-  /**
-   * Switches from the failed balancer to the next, unless a concurrent failure has already done so.
-   */
+  /** Switches to the next balancer, unless a concurrent failure has already done so. */
   void failOver(int balancer) {
     current.compareAndSet(balancer, (balancer + 1) % addresses.size());
   }
 
-  /**
-   * Runs a blocking task, which is interrupted if the future is cancelled. Does nothing after
-   * {@link #close}.
-   */
+  /** Runs a blocking task, which cancelling interrupts. Does nothing after {@link #close}. */
   Future<?> start(Runnable task) {
     try {
       return threads.submit(task);
@@ -147,9 +138,7 @@ public final class Balancers implements AutoCloseable {
 
   /**
    * Sends calls, blocks until the balancer has admitted the request, and returns the response
-   * stream.
-   *
-   * @param leftNanos the time until the latest deadline of the calls
+   * stream. {@code leftNanos} is the time until the latest deadline of the calls.
    */
   InputStream send(int balancer, ExchangeHeader header, List<Call> calls, long leftNanos)
       throws ExchangeException, IOException, InterruptedException {

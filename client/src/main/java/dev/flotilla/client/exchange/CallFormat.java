@@ -50,9 +50,8 @@ public final class CallFormat {
     return switch (request) {
       case KvRequest.Write write -> {
         Command command = write.message();
-        // Writes that need the feature level (the cluster-wide version that enables new formats) of
-        // release 0.4 or later use the call's field "write", which holds any command. Other writes
-        // have one field per operation.
+        // Writes that need the feature level of release 0.4 or later use the call's field "write",
+        // which holds any command. Other writes have one field per operation.
         if (write.operation().level(command) >= Levels.V0_4) {
           yield call.setWrite(command);
         }
@@ -82,8 +81,7 @@ public final class CallFormat {
                   .setNamesOnly(scan.namesOnly())
                   .setKnowsTypes(true));
       case KvRequest.Txn txn -> call.setTxn(TxnOperations.newBuilder().addAllOps(txn.ops()));
-      // The protocol has no calls for the remaining requests, such as the no-op write that probes
-      // whether a group accepts writes.
+      // The protocol has no calls for the remaining requests.
       case KvRequest.WriteProbe unused -> throw unsupported(request);
       case KvRequest.ExpiredFieldKeys unused -> throw unsupported(request);
       case KvRequest.Count unused -> throw unsupported(request);
@@ -116,9 +114,8 @@ public final class CallFormat {
   }
 
   /**
-   * Decodes a call for keys that are assigned to groups by slot, rather than stored in a keyspace.
-   * Unknown fields are stripped from a write, because admission control cannot check them, and
-   * replicas of different versions would interpret them differently.
+   * Decodes a call for sharded keys. Unknown fields are stripped from a write, because admission
+   * control cannot check them, and replicas of different versions would interpret them differently.
    *
    * @throws IllegalArgumentException when the call is of another kind, or a number is out of range
    */
@@ -171,9 +168,8 @@ public final class CallFormat {
         && op.hasPut()
         && !op.getPut().hasCondition()
         && op.getPut().getEditsCount() == 0) {
-      // A fast path for puts without nested messages (a condition, or edits to the B+tree pages
-      // that store a Redis collection): an import sends millions, and the generic traversal uses
-      // reflection.
+      // A fast path for puts without nested messages: an import sends millions, and the generic
+      // traversal uses reflection.
       return !op.getUnknownFields().isEmpty() || !op.getPut().getUnknownFields().isEmpty();
     }
     if (value instanceof List<?> repeated) {
@@ -200,7 +196,6 @@ public final class CallFormat {
 
   private static Put.Builder sanitize(Put put) {
     requireNotNegative(put.getTtlMillis());
-    // A put that imports an exported key may specify the key's revision (the restored revision).
     requireNotNegative(put.getRestoredRevision());
     Put.Builder known = put.toBuilder().setUnknownFields(NO_FIELDS);
     // An empty condition would waste space in the log.
@@ -245,7 +240,6 @@ public final class CallFormat {
   private static Condition sanitize(Condition condition) {
     return switch (condition.getTestCase()) {
       case REVISION_IS -> Conditions.revisionIs(condition.getRevisionIs());
-      // A key's change revision is like its revision, but also rises when only the TTL changes.
       case CHANGE_REVISION_IS -> Conditions.changeRevisionIs(condition.getChangeRevisionIs());
       case ABSENT -> Conditions.ABSENT;
       case PRESENT -> Conditions.PRESENT;

@@ -39,10 +39,7 @@ final class CallQueue {
   private static final long MAX_PENDING_BYTES = 64 << 20;
   private static final int MAX_BATCH_BYTES = 512 << 10;
 
-  /**
-   * How long to wait past the deadline for the balancer's response, which is more informative than
-   * a local timeout.
-   */
+  /** The wait past the deadline for the balancer's response, which says more than a timeout. */
   private static final long GRACE_NANOS = 500_000_000L;
 
   private static final long FIRST_PAUSE_NANOS = 10_000_000L;
@@ -68,10 +65,6 @@ final class CallQueue {
 
   private final Mode mode;
 
-  /**
-   * The HTTP client, which uses one of the configured balancers until it fails over to the next.
-   * Its {@code start} runs a blocking task on another thread.
-   */
   private final Balancers balancers;
 
   private final AtomicReference<ExchangeHeader> header;
@@ -184,8 +177,7 @@ final class CallQueue {
     long bytes = 0;
     while (!waiting.isEmpty() && batch.size() < mode.maxCalls) {
       PendingCall call = waiting.getFirst();
-      // Fails the call if it may have been applied under another user, because its retry would not
-      // be deduplicated.
+      // A retry under another user would not be deduplicated.
       call.requireSameUser(user);
       if (!call.answer.isDone()) {
         bytes += call.bytes;
@@ -199,10 +191,7 @@ final class CallQueue {
     return batch;
   }
 
-  /**
-   * Assigns a sequence number if the call needs one. Returns false while the session's window is
-   * full.
-   */
+  /** Assigns a sequence number if needed. Returns false while the session's window is full. */
   private boolean assignSequenceNumber(PendingCall call) {
     if (call.isWrite && call.identity == null) {
       call.identity = session.begin();
@@ -281,8 +270,7 @@ final class CallQueue {
     }
 
     private void onAnswer(Answer answer) {
-      // The credentials belong to a different user than the header names, as after a change of
-      // token.
+      // The credentials belong to another user than the header names, as after a new token.
       if (answer.hasOtherUser()) {
         onUserChanged(answer.getOtherUser());
         return;

@@ -3,9 +3,8 @@ package dev.flotilla.client.exchange;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 
 /**
- * Signals that an exchange (a batch of calls in one HTTP request to a balancer's {@code
- * /v1/exchange} endpoint) failed, with all its unanswered calls. The exception has no stack trace,
- * because such failures are part of normal operation.
+ * Signals that an exchange with a balancer failed, with all its unanswered calls. The exception has
+ * no stack trace, because such failures are part of normal operation.
  */
 final class ExchangeException extends Exception {
   private static final long serialVersionUID = 1L;

@@ -21,16 +21,10 @@ final class PendingCall {
   final int bytes;
   private final Call call;
 
-  /**
-   * The client id and sequence number for deduplication, or null for a query and until they are
-   * assigned. Its {@code ackedBelow} is the number below which the client has received all results.
-   */
+  /** The identity is null for a query, and until the sequence number is assigned. */
   @Nullable CallerIdentity identity;
 
-  /**
-   * Whether the sequence number was assigned by the {@link CallQueue}, which sends this call and
-   * releases the number afterwards, rather than passed to the constructor.
-   */
+  /** Whether the {@link CallQueue} assigned the sequence number, and so releases it afterwards. */
   boolean numberedByQueue;
 
   boolean inFlight;
@@ -40,10 +34,7 @@ final class PendingCall {
   private FailureCode code = FailureCode.TIMEOUT;
   private String reason = "the request could not be sent in time";
 
-  /**
-   * The index of the transaction's operation at which the last attempt failed, or -1 if there is
-   * none.
-   */
+  /** The index of the transaction's operation at which the last attempt failed, or -1. */
   private int failedOp = -1;
 
   PendingCall(Call call, boolean isWrite, @Nullable CallerIdentity identity, long deadlineNanos) {

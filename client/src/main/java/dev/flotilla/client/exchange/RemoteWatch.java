@@ -16,18 +16,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch on sharded keys (as opposed to etcd's keys) that runs on a balancer and lasts for one
- * streaming HTTP request and response (an exchange). When the response breaks, the listener is
- * notified of the end, and may start another watch at the last position (one log index per group).
+ * A watch on sharded keys that runs on a balancer and lasts for one exchange. When the response
+ * breaks, the listener is notified of the end, and may start another watch at the last position.
  */
 public final class RemoteWatch {
   /** The read timeout. A balancer reports an idle watch's position every ten seconds. */
   private static final long READ_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /**
-   * The delay before a broken watch is reported as ended, so that no listener reconnects in a busy
-   * loop.
-   */
+  /** Delays the report of a broken watch, so that no listener reconnects in a busy loop. */
   private static final long PAUSE_MILLIS = 200;
 
   private final Balancers balancers;
@@ -37,11 +33,7 @@ public final class RemoteWatch {
   private final Semaphore resumed = new Semaphore(0);
   private volatile @Nullable Future<?> reader;
 
-  /**
-   * Creates a watch on the balancer that the client is currently using.
-   *
-   * @param listener called on the watch's own thread
-   */
+  /** Creates a watch on the current balancer. The listener is called on the watch's own thread. */
   RemoteWatch(Balancers balancers, RouterEnvironment.Timer timer, KeyWatch.Listener listener) {
     this.balancers = balancers;
     this.timer = timer;
@@ -64,10 +56,7 @@ public final class RemoteWatch {
         });
   }
 
-  /**
-   * Streams updates to the listener. Returns false if the stream broke, and true if the listener is
-   * done.
-   */
+  /** Returns false if the stream broke, and true if the listener is done. */
   private boolean streamUpdates(ExchangeHeader header, Call watch) throws InterruptedException {
     try (InputStream in = balancers.send(balancer, header, List.of(watch), READ_TIMEOUT_NANOS)) {
       for (Answer answer = next(in); answer != null; answer = next(in)) {
@@ -110,10 +99,7 @@ public final class RemoteWatch {
     }
   }
 
-  /**
-   * Waits until the listener can accept more changes. Returns false if the listener wants no more
-   * events.
-   */
+  /** Waits until the listener is ready. Returns false if it wants no more events. */
   private boolean awaitListener() throws InterruptedException {
     resumed.drainPermits();
     while (!listener.isReady() && listener.mayContinue()) {

@@ -10,9 +10,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Change feeds that poll a group's history of changes separately for each subscription, instead of
  * sharing one poll among them. This suits a process with few watches.
- *
- * @param options the options for each request
- * @param filter selects the events that the group returns
  */
 public record DirectFeeds(
     MvccService service, TaskLoop loop, CallOptions options, EventFilter filter) implements Feeds {
@@ -24,8 +21,7 @@ public record DirectFeeds(
   @Override
   public Subscription subscribe(
       int group, KeyInterval keys, long from, MvccAnswer.Read groupState, Subscriber subscriber) {
-    // groupState is a replica's earlier report of the group's range of revisions. Read from
-    // revision "from", on a replica that is at least as current as that one.
+    // Read on a replica that is at least as current as the one that reported groupState.
     Poller poller =
         new Poller(
             new HistoryReader(service, group, options, filter),

@@ -9,8 +9,7 @@ import dev.flotilla.proto.mvcc.v1.ReadEvents;
  *
  * @param omitTypes a mask with the bit {@code 1 << number} set for each omitted {@link ValueType}
  * @param withNotes whether to add events for expiry changes and for notes (opaque bytes that a
- *     writer attaches to a write for watchers). Needs a feature level (the cluster-wide version
- *     that enables new formats) of at least 6
+ *     writer attaches to a write for watchers). Needs feature level 6
  */
 public record EventFilter(
     int omitTypes, boolean omitValues, boolean onlyRemovals, boolean withNotes) {
@@ -50,10 +49,7 @@ public record EventFilter(
         omitted, /* omitValues= */ true, /* onlyRemovals= */ false, /* withNotes= */ false);
   }
 
-  /**
-   * Starts a query with this filter. {@code knowsTypes} declares that the reader handles Redis
-   * collections as well as strings.
-   */
+  /** Starts a query with this filter. */
   ReadEvents.Builder query() {
     return ReadEvents.newBuilder()
         .setKnowsTypes(true)

@@ -22,10 +22,7 @@ public interface Feeds {
       int group, KeyInterval keys, long from, MvccAnswer.Read state, Subscriber subscriber);
 
   interface Subscriber {
-    /**
-     * Returns whether the subscriber accepts events now. If not, it must call {@link
-     * Subscription#resume} later.
-     */
+    /** If this returns false, the subscriber must call {@link Subscription#resume} later. */
     boolean isReady();
 
     /**
@@ -45,10 +42,7 @@ public interface Feeds {
   }
 
   interface Subscription {
-    /**
-     * Returns a log index before which all events have been delivered. It may lag behind the calls
-     * to the subscriber.
-     */
+    /** Returns a log index before which all events have been delivered. The index may lag. */
     long next();
 
     void resume();

@@ -20,13 +20,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads the change history of a group in whole revisions. A group that owns slots answers the same
- * {@code Mvcc} queries as an etcd-style MVCC group. Any replica may answer, so this works without a
- * quorum. The reader has no state: the caller keeps a {@link Cursor}. Futures always complete
- * normally.
- *
- * @param options the options for each request
- * @param filter selects the kinds of event that the group returns
+ * Reads the change history of a group of either kind in whole revisions. Any replica may answer, so
+ * this works without a quorum. The reader has no state: the caller keeps a {@link Cursor}. Futures
+ * always complete normally.
  */
 public record HistoryReader(
     MvccService service, int group, CallOptions options, EventFilter filter) {
@@ -73,31 +69,21 @@ public record HistoryReader(
   public sealed interface Result {}
 
   /**
-   * A successful read.
-   *
-   * @param events all events of the requested keys up to the cursor, in order; may be empty
-   * @param newest the newest revision of the responding replica
-   * @param term the term of the responding replica
+   * A successful read: all events of the requested keys up to the cursor, in order, possibly none.
+   * The revision {@code newest} and the term are those of the responding replica.
    */
   public record Batch(List<Event> events, Cursor cursor, long newest, long term)
       implements Result {}
 
-  /**
-   * The history at the requested cursor has been compacted.
-   *
-   * @param oldest a cursor at the first revision that can still be read
-   */
+  /** The cursor's history has been compacted. {@code oldest} is the first readable revision. */
   public record Compacted(Cursor oldest) implements Result {}
 
   /** The read failed, or the long poll timed out without a new entry. */
   public record Unanswered(KvAnswer.Failed failure) implements Result {}
 
   /**
-   * Reads the next events. An up-to-date cursor first waits for a new log entry, with a small
-   * query, so any number of readers can wait concurrently.
-   *
-   * @param withPrevious whether events include previous values
-   * @param pollOptions the options for the long poll
+   * Reads the next events. An up-to-date cursor first waits for a new log entry, with a small query
+   * that uses {@code pollOptions}, so any number of readers can wait concurrently.
    */
   public CompletableFuture<Result> next(
       Cursor from, KeyInterval keys, boolean withPrevious, CallOptions pollOptions) {

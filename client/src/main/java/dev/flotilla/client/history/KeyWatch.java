@@ -54,9 +54,7 @@ public final class KeyWatch {
 
   /** Receives a watch's events on the event loop. */
   public interface Listener {
-    /**
-     * Returns whether the listener accepts changes now. If not, it must call {@link #resume} later.
-     */
+    /** If this returns false, the listener must call {@link #resume} later. */
     boolean isReady();
 
     /**
@@ -95,10 +93,8 @@ public final class KeyWatch {
     void onEnded();
   }
 
-  /** The registry of this process's watches, which also queries the groups for them. */
   private final KeyWatches watches;
 
-  /** The streams of change events, one per group. */
   private final Feeds feeds;
 
   private final TaskLoop loop;
@@ -110,20 +106,15 @@ public final class KeyWatch {
   private final Optional<WatchPosition> from;
   private final Listener listener;
 
-  /**
-   * The next log index ("revision" in the etcd-style messages) by group, including removed groups
-   * and those that this process does not know yet.
-   */
+  /** The next log index by group, including removed groups and those not yet known here. */
   private final SortedMap<Integer, Long> positions = new TreeMap<>();
 
   /** The watches on the current groups, by group id. */
   private final SortedMap<Integer, GroupWatch> groupWatches = new TreeMap<>();
 
   /**
-   * The running query of all groups for the position of a new watch, or for the next position after
-   * lost changes. An {@code EpochRound} repeats the query until all responses match one epoch
-   * (version) of the slot table. Stopping the query completes it with the responses received so
-   * far.
+   * The running query for the position of a new watch, or for the next position after lost changes.
+   * Stopping the query completes it with the responses received so far.
    */
   private @Nullable EpochRound<MvccAnswer> positionQuery;
 
@@ -270,10 +261,7 @@ public final class KeyWatch {
   private final class GroupWatch implements Feeds.Subscriber {
     private final int group;
 
-    /**
-     * The group's epoch (the slot table version of its last migration, initially 1) when the watch
-     * began.
-     */
+    /** The group's epoch when the watch began. */
     private final long firstEpoch;
 
     /** The group's reported epoch and range of available revisions, or null before subscribing. */
@@ -288,10 +276,7 @@ public final class KeyWatch {
       this.firstEpoch = firstEpoch;
     }
 
-    /**
-     * Reads the group's state and subscribes, retrying until the group responds. Other groups
-     * deliver changes meanwhile.
-     */
+    /** Reads the group's state and subscribes, with retries. Other groups deliver meanwhile. */
     void join() {
       if (stopped) {
         return;
@@ -377,10 +362,7 @@ public final class KeyWatch {
       }
     }
 
-    /**
-     * Returns the first migration marker ({@code MovedIn}) whose source group has not been read far
-     * enough.
-     */
+    /** Returns the first {@code MovedIn} marker whose source has not been read far enough. */
     private @Nullable Event firstBlockingMarker(List<Event> events) {
       for (Event event : events) {
         if (event.hasMovedIn() && !mayPass(event)) {
@@ -461,10 +443,7 @@ public final class KeyWatch {
     return new WatchPosition(new TreeMap<>(positions));
   }
 
-  /**
-   * Reports the current position. Clients take the first report as the sign that the watch has
-   * begun in all groups.
-   */
+  /** Clients take the first report as the sign that the watch has begun in all groups. */
   private void report() {
     if (begun && !closed && positionQuery == null && !positions.containsValue(NOT_BEGUN)) {
       listener.onProgress(position());

@@ -24,13 +24,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Creates and tracks one process's watches on the keys that are spread over groups by slot, as
- * opposed to etcd's keys, which stay in one group. The watches are notified when groups are added
- * to or removed from the cluster's layout (the groups, their members and the owner of each slot).
- *
- * <p>A group's epoch is the slot table version of its last slot migration. A watch's position is
- * the next log index to read in each group. All groups serve their change history through the
- * etcd-style queries of {@link MvccService}.
+ * Creates and tracks one process's {@link KeyWatch}es, and notifies them when groups are added to
+ * or removed from the layout.
  */
 public final class KeyWatches implements AutoCloseable {
   /** How long a position query waits for a group that has never had a slot. */
@@ -38,7 +33,6 @@ public final class KeyWatches implements AutoCloseable {
 
   final TaskLoop loop;
 
-  /** The streams of key changes, one per group, from which the watches get their events. */
   private final Feeds feeds;
 
   private final MvccService service;
@@ -52,11 +46,7 @@ public final class KeyWatches implements AutoCloseable {
   private int migratedGroupCount;
   private boolean closed;
 
-  /**
-   * Creates the registry.
-   *
-   * @param options the options for the requests with which open watches find their position
-   */
+  /** Open watches use the {@code options} for the requests that find their position. */
   public KeyWatches(
       MvccService service, LiveLayout layouts, Feeds feeds, TaskLoop loop, CallOptions options) {
     this.service = service;
@@ -67,11 +57,7 @@ public final class KeyWatches implements AutoCloseable {
     this.layoutSubscription = layouts.onChange(layout -> loop.execute(() -> onLayout(layout)));
   }
 
-  /**
-   * Creates a watch; call {@link KeyWatch#start} next.
-   *
-   * @param from where an earlier watch ended, or empty to start now
-   */
+  /** Creates a watch, from now if {@code from} is empty. Call {@link KeyWatch#start} next. */
   public KeyWatch watch(
       KeyInterval range, Optional<WatchPosition> from, KeyWatch.Listener listener) {
     return new KeyWatch(this, feeds, range, from, listener);
@@ -174,10 +160,7 @@ public final class KeyWatches implements AutoCloseable {
     return new WatchPosition(entries);
   }
 
-  /**
-   * Returns the epoch in a group's state, or 0 if the response has no state. Release 0.1 reports no
-   * epoch, which counts as 1.
-   */
+  /** Returns 0 if the response has no state. Release 0.1 reports no epoch, which counts as 1. */
   static long epochOf(MvccAnswer answer) {
     return answer instanceof MvccAnswer.Read state && state.result().getStatus() == Status.STATUS_OK
         ? Math.max(1, state.result().getEpoch())
@@ -212,7 +195,6 @@ public final class KeyWatches implements AutoCloseable {
     if (!layout.kvGroups().equals(groups) || moved != migratedGroupCount) {
       groups = layout.kvGroups();
       migratedGroupCount = moved;
-      // Each watch starts reading from added groups, and stops reading from removed ones.
       List.copyOf(open).forEach(KeyWatch::followLayout);
     }
   }

@@ -7,10 +7,7 @@ import java.util.function.BiConsumer;
 
 /**
  * An event loop with a timer. The state of watches, locks and lease renewals is confined to such a
- * loop.
- *
- * @param executor runs tasks one after another
- * @param environment provides the monotonic clock and the timer
+ * loop. The executor must run tasks one after another.
  */
 public record TaskLoop(Executor executor, RouterEnvironment environment) implements Executor {
   private static final long RETRY_NANOS = 50_000_000L;
@@ -33,10 +30,7 @@ public record TaskLoop(Executor executor, RouterEnvironment environment) impleme
     after(RETRY_NANOS, task);
   }
 
-  /**
-   * Like {@link #retry}, but skips the pause if the attempt, such as a long poll, took longer than
-   * the pause.
-   */
+  /** Like {@link #retry}, but skips the pause if the attempt took longer than the pause. */
   public void retrySince(long startNanos, Runnable task) {
     if (nanoTime() - startNanos > RETRY_NANOS) {
       task.run();
@@ -45,10 +39,7 @@ public record TaskLoop(Executor executor, RouterEnvironment environment) impleme
     }
   }
 
-  /**
-   * Like {@code whenCompleteAsync}, but an exception from the action is logged by the loop instead
-   * of being lost in a future.
-   */
+  /** Like {@code whenCompleteAsync}, but the loop logs an exception from the action. */
   public <T> void whenDone(CompletableFuture<T> future, BiConsumer<T, Throwable> action) {
     var unused = future.whenComplete((value, error) -> execute(() -> action.accept(value, error)));
   }

@@ -25,10 +25,7 @@ import org.jspecify.annotations.Nullable;
  * attempt is never removed, because the client may still be using the lock.
  */
 public final class Contender {
-  /**
-   * The page size of a scan. It is below 16 KiB, because a larger response would have to wait for a
-   * share of the balancer's memory budget.
-   */
+  /** A scan's page is below 16 KiB, so that it need not wait for the balancer's memory. */
   private static final int PAGE_BYTES = 12 << 10;
 
   /** What to do next. */
@@ -82,10 +79,8 @@ public final class Contender {
   private @Nullable KeyValue predecessor;
 
   /**
-   * Creates a contender for a named lock.
-   *
-   * @param wasGranted tests whether the key with a given create revision is known to have acquired
-   *     the lock, in which case the key need not be rewritten
+   * Creates a contender. {@code wasGranted} tests whether the key with a given create revision is
+   * known to have acquired the lock, in which case the key need not be rewritten.
    */
   public Contender(ByteString name, ByteString value, long lease, LongPredicate wasGranted) {
     this.name = name;
@@ -112,8 +107,7 @@ public final class Contender {
                   .addFailure(
                       RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)))
                   .build());
-      // A plain key is an existing key with the same name as this contender's key, but without its
-      // lease.
+      // A plain key has the same name as this contender's key, but lacks its lease.
       case DELETE_PLAIN_KEY -> new Step.Write(LockKeys.deleteIfWrittenAt(key, plainKeyRevision));
       case SCAN -> {
         RangeRequest.Builder page = LockKeys.candidates(name).setMaxCreateRevision(createRevision);
@@ -244,10 +238,7 @@ public final class Contender {
     }
   }
 
-  /**
-   * Gives up. The first call returns the transaction that removes the key, if this attempt is
-   * responsible for that.
-   */
+  /** Gives up. The first call returns the removal of the key, if this attempt is responsible. */
   public Optional<TxnRequest> leave() {
     long revision = writtenAt;
     writtenAt = 0;

@@ -31,10 +31,7 @@ public final class LockKeys {
     return name.concat(ByteString.copyFromUtf8("/" + suffix));
   }
 
-  /**
-   * Returns whether a key is named after its own lease. Some of etcd's clients write the lease id
-   * in decimal.
-   */
+  /** Returns whether a key is named after its own lease. Some etcd clients write it in decimal. */
   static boolean isContender(ByteString name, KeyValue kv) {
     long lease = kv.getLease();
     return lease != 0
@@ -53,10 +50,7 @@ public final class LockKeys {
         : Optional.of(kv.getKey().substring(0, slash)).filter(name -> isContender(name, kv));
   }
 
-  /**
-   * Returns a request for the keys under {@code NAME/} whose suffix begins like a number. These
-   * include all contenders.
-   */
+  /** Returns a request for the keys under {@code NAME/} whose suffix begins like a number. */
   public static RangeRequest.Builder candidates(ByteString name) {
     return RangeRequest.newBuilder()
         .setKey(childKey(name, "-"))
@@ -91,10 +85,7 @@ public final class LockKeys {
         .build();
   }
 
-  /**
-   * Returns a transaction conditional on the key's create revision, or on its absence if {@code
-   * revision} is 0.
-   */
+  /** Returns a transaction conditional on the key's create revision, which is 0 if absent. */
   public static TxnRequest.Builder ifCreatedAt(ByteString key, long revision) {
     return TxnRequest.newBuilder().addCompare(createdAt(key, revision));
   }

@@ -13,10 +13,8 @@ import java.security.SecureRandom;
 import java.util.Map;
 
 /**
- * A self-contained connection to the metadata group (the Raft group that stores the cluster's
- * configuration), for a process that has no other {@link Router} (the component that sends a
- * request to its group's leader). The connection keeps a copy of the cluster's layout (the groups,
- * their members and the owner of each slot).
+ * A self-contained connection to the metadata group, for a process that has no other {@link
+ * Router}. The connection keeps a copy of the cluster's layout.
  */
 public final class MetaConnection implements AutoCloseable {
   private final ThreadTimer timer = new ThreadTimer("meta-timer");
@@ -25,12 +23,7 @@ public final class MetaConnection implements AutoCloseable {
   private final Router router;
   private final MetaFollower follower;
 
-  /**
-   * Connects and starts following the layout.
-   *
-   * @param initial the layout from the cluster's configuration file, which must include the
-   *     metadata group
-   */
+  /** Connects and follows the layout. The {@code initial} one must include the metadata group. */
   public MetaConnection(Layout initial, Network network) {
     connections =
         new GrpcConnections(Map.of(), NodeClient.Options.of(initial.clusterId()), network);

@@ -6,10 +6,7 @@ import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/**
- * An immutable copy, as of one revision, of the keys with some prefix in the metadata group (the
- * Raft group that stores the cluster's configuration).
- */
+/** An immutable copy, as of one revision, of the metadata group's keys with some prefix. */
 public record MetaCopy(long revision, SortedMap<String, Entry> entries) {
 
   /** A value and the revision at which its key was last written. */

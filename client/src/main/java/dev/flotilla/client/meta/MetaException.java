@@ -2,10 +2,7 @@ package dev.flotilla.client.meta;
 
 import dev.flotilla.client.routing.request.KvAnswer;
 
-/**
- * Thrown when the metadata group (the Raft group that stores the cluster's configuration) does not
- * respond, or rejects a request as invalid.
- */
+/** Thrown when the metadata group does not respond, or rejects a request as invalid. */
 public final class MetaException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -29,10 +29,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Keeps a local copy of the keys with a prefix in the metadata group (the Raft group that stores
- * the cluster's configuration), by reading them once and then long-polling the group's history of
- * changes, as with etcd's list and watch. Any replica can serve both steps, so this works without a
- * quorum.
+ * Keeps a local copy of the metadata group's keys with a prefix, by reading them once and then
+ * long-polling the history, as with etcd's list and watch. Any replica can serve both steps, so
+ * this works without a quorum.
  */
 public final class MetaFollower implements AutoCloseable {
   private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -53,7 +52,6 @@ public final class MetaFollower implements AutoCloseable {
   private final int group;
   private final HistoryReader history;
 
-  /** The clock, timer and source of randomness. */
   private final RouterEnvironment environment;
 
   /** Wraps each request, to report its exceptions as failures of a background task. */
@@ -69,10 +67,7 @@ public final class MetaFollower implements AutoCloseable {
   // No lock needed: one request is in flight at a time, and only its callback uses these fields.
   private SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
 
-  /**
-   * The position in the history: the first revision that the copy lacks (or 0 if there is no copy),
-   * the highest log index seen, and whether all events up to that index have been read.
-   */
+  /** The position in the history, whose revision is 0 if there is no copy. */
   private Cursor cursor = new Cursor(0, 0, /* upToDate= */ false);
 
   /** Whether the initial read may be stale. Toggled on each retry, in case there is no leader. */
@@ -108,8 +103,7 @@ public final class MetaFollower implements AutoCloseable {
   private void readAll(RangePages pages, RangeRequest page) {
     Query query = Query.newBuilder().setRange(page).build();
     Consistency consistency = anyReplica ? Consistency.STALE : Consistency.LINEARIZABLE;
-    // A replica serves a stale read only once it has applied the highest log index seen here, so
-    // that the copy never goes back in time.
+    // The minimum log index keeps the copy from going back in time.
     MvccRequest read =
         new MvccRequest.Read(
             group, query, consistency, anyReplica ? cursor.index() : 0, /* large= */ true);

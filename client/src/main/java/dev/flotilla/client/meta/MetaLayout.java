@@ -17,17 +17,15 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes the cluster's layout (the groups, their members and the owner of each slot) in
- * the metadata group, {@code meta}. The stored layout is initialised from the configuration file at
- * bootstrap and is authoritative from then on. Its keys are:
+ * Reads and writes the cluster's {@link Layout} in the metadata group, {@code meta}. The stored
+ * layout is initialised from the configuration file at bootstrap and is authoritative from then on.
+ * Its keys are:
  *
  * <ul>
- *   <li>{@code layout/slots}: a {@code ClusterLayout} with the group of each slot, and the version
- *       (epoch) of that assignment.
+ *   <li>{@code layout/slots}: a {@code ClusterLayout} with the group of each slot, and the epoch.
  *   <li>{@code layout/groups/ID}: a {@code GroupLayout}. The group's leader updates its members.
  *       The key exists as long as the group does.
- *   <li>{@code layout/level}: a {@code ClusterLevel} with the feature level (the cluster-wide
- *       version that enables new formats). Absent in a cluster of release 0.1.
+ *   <li>{@code layout/level}: a {@code ClusterLevel}. Absent in a cluster of release 0.1.
  * </ul>
  */
 public final class MetaLayout {
@@ -85,11 +83,8 @@ public final class MetaLayout {
   }
 
   /**
-   * Keeps the layout of a router (which sends each request to its group's leader) up to date until
-   * the returned watch is closed. The router keeps its last layout while the metadata group is
-   * unavailable.
-   *
-   * @return empty when the cluster has no metadata group
+   * Keeps a router's layout up to date until the returned watch is closed. The router keeps its
+   * last layout while the metadata group is unavailable. Returns empty if there is no such group.
    */
   public static Optional<MetaFollower> follow(Router router, RouterEnvironment environment) {
     return MetaStore.of(router.groups(), router, environment)
@@ -115,9 +110,7 @@ public final class MetaLayout {
     private final Router router;
     private final MetaLevel levels;
 
-    /**
-     * The parsed slot table, cached because it is large and changes less often than the other keys.
-     */
+    /** The parsed slot table, cached because it is large and changes less often than the rest. */
     private @Nullable SlotTable slots;
 
     private long slotsRevision;
@@ -146,7 +139,6 @@ public final class MetaLayout {
           stored == null
               ? ClusterLevel.getDefaultInstance()
               : parse(ClusterLevel.parser(), LEVEL, stored);
-      // movesAllowed says whether slot migrations are enabled.
       router.learn(
           new Layout(
               router.layout().clusterId(),

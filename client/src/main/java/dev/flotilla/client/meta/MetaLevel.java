@@ -7,11 +7,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Reads the feature level (the cluster-wide version that enables new formats) from the metadata
- * group on demand. The router (which sends each request to its group's leader) has a copy, but that
- * is updated in the background and may be seconds behind. Any request that needs a higher level
- * than the copy's may trigger a read, so concurrent requests share one, to avoid overloading the
- * metadata group.
+ * Reads the feature level from the metadata group on demand. The router's copy is updated in the
+ * background and may be seconds behind. Any request that needs a higher level than the copy's may
+ * trigger a read, so concurrent requests share one, to avoid overloading the metadata group.
  */
 final class MetaLevel implements LevelSource {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -23,11 +21,7 @@ final class MetaLevel implements LevelSource {
   // Guarded by this.
   private CompletableFuture<Void> refresh = CompletableFuture.allOf();
 
-  /**
-   * Creates a source.
-   *
-   * @param read passes the stored level to the router, and completes with whether a level is stored
-   */
+  /** {@code read} passes the stored level to the router, and completes with whether one exists. */
   MetaLevel(Supplier<CompletableFuture<Boolean>> read, RouterEnvironment.Timer timer) {
     this.read = read;
     this.timer = timer;

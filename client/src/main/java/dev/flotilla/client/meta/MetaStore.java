@@ -37,12 +37,10 @@ import java.util.function.Consumer;
 public final class MetaStore {
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** Sends requests to etcd-style MVCC stores, of which the metadata group is one. */
   private final MvccService service;
 
   private final int group;
 
-  /** The clock, timer and source of randomness. */
   private final RouterEnvironment environment;
 
   private MetaStore(MvccService service, int group, RouterEnvironment environment) {
@@ -51,9 +49,7 @@ public final class MetaStore {
     this.environment = environment;
   }
 
-  /**
-   * Returns a store for the metadata group among the cluster's groups, or empty if there is none.
-   */
+  /** Returns a store for the metadata group, or empty if the cluster has none. */
   public static Optional<MetaStore> of(
       List<GroupView> groups, MvccService service, RouterEnvironment environment) {
     return groups.stream()
@@ -131,11 +127,7 @@ public final class MetaStore {
     return new MetaCopy.Entry(kv.getValue(), kv.getModRevision());
   }
 
-  /**
-   * Commits a transaction, at most once.
-   *
-   * @return the new revision, or empty if a condition did not hold, and nothing was written
-   */
+  /** Commits at most once. Completes with the new revision, or empty if a condition failed. */
   public CompletableFuture<OptionalLong> commit(MetaTransaction transaction) {
     return execute(Command.newBuilder().setTxn(transaction.toProto()))
         .thenApply(result ->

@@ -11,9 +11,8 @@ import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.range.KeyInterval;
 
 /**
- * Builds an etcd-style transaction for the metadata group (the Raft group that stores the cluster's
- * configuration). The writes take effect atomically, and only if all conditions hold. At most 128
- * conditions and 128 writes are allowed.
+ * Builds an etcd-style transaction for the metadata group. The writes take effect atomically, and
+ * only if all conditions hold. At most 128 conditions and 128 writes are allowed.
  */
 public final class MetaTransaction {
   private final TxnRequest.Builder txn = TxnRequest.newBuilder();
@@ -28,9 +27,7 @@ public final class MetaTransaction {
     return this;
   }
 
-  /**
-   * Requires that no key with the prefix was written after this revision. Deletes are not detected.
-   */
+  /** Requires that no key with the prefix was written later. Deletes are not detected. */
   public MetaTransaction ifNotWrittenAfter(String prefix, long revision) {
     ByteString start = ByteString.copyFromUtf8(prefix);
     txn.addCompare(

@@ -40,20 +40,12 @@ public final class SlotTable {
     moved.forEach(group -> groupEpochs.put(group.getGroup(), group));
   }
 
-  /**
-   * Creates a table without a history of slot migrations.
-   *
-   * @param owners the group id of each slot, from slot 0 on
-   */
+  /** Creates a table without a history of migrations, from the group id of each slot. */
   public static SlotTable ofOwners(List<Integer> owners, long epoch) {
     return of(owners, epoch, List.of());
   }
 
-  /**
-   * Decodes a table.
-   *
-   * @throws IllegalArgumentException when the table does not cover all slots
-   */
+  /** Throws {@code IllegalArgumentException} when the table does not cover all slots. */
   public static SlotTable of(ClusterLayout layout) {
     return of(layout.getSlotOwnersList(), layout.getEpoch(), layout.getGroupEpochsList());
   }
@@ -83,9 +75,7 @@ public final class SlotTable {
     return slotCounts.size();
   }
 
-  /**
-   * Returns the groups that have taken part in a slot migration, including removed groups, by id.
-   */
+  /** Returns the groups that have taken part in a migration, including removed ones, by id. */
   public SortedMap<Integer, GroupEpoch> groupEpochs() {
     return Collections.unmodifiableSortedMap(groupEpochs);
   }
@@ -96,10 +86,7 @@ public final class SlotTable {
     return moved == null ? 1 : moved.getEpoch();
   }
 
-  /**
-   * Returns the log index at which the group last froze (stopped writing to) slots that then
-   * migrated away, or 0 if no slot has left the group.
-   */
+  /** Returns the log index at which the group last froze slots that then left it, or 0. */
   public long frozenIndex(int group) {
     GroupEpoch moved = groupEpochs.get(group);
     return moved == null ? 0 : moved.getFrozenIndex();

@@ -27,10 +27,8 @@ public record CallOptions(
   }
 
   /**
-   * Returns the options for another request of the same call. Their timeout is the time left until
-   * the call's deadline, and at least 1 ns.
-   *
-   * @param elapsedNanos the time since the call began
+   * Returns the options for another request of the same call, {@code elapsedNanos} after it began.
+   * Their timeout is the time left until the call's deadline, and at least 1 ns.
    */
   public CallOptions remainingAfter(long elapsedNanos) {
     long callNanos = timeoutNanos == 0 ? MAX_CALL_NANOS : timeoutNanos;

@@ -6,9 +6,7 @@ import java.util.Locale;
 public enum GroupKind {
   /** A shard of the key-value store, whose keys are spread over groups by slot. */
   KV,
-  /**
-   * An ordered, etcd-compatible store with history, held entirely by one group that owns no slots.
-   */
+  /** An ordered, etcd-compatible store with history, in one group that owns no slots. */
   MVCC;
 
   private final String text = name().toLowerCase(Locale.ROOT);

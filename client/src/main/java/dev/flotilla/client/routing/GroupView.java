@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param leader the leader, or null if it is unknown
  * @param term the newest known term, or 0 if none is known
- * @param slots the number of slots that the group owns
  * @param members the members in ascending order of node id
  */
 public record GroupView(
@@ -26,13 +25,9 @@ public record GroupView(
     members = members.stream().sorted(Comparator.comparingInt(Member::node)).toList();
   }
 
-  /**
-   * The name of the metadata group, which is of the kind {@code MVCC} (an etcd-style store) and
-   * stores the cluster's configuration but no user data.
-   */
+  /** The name of the metadata group, an {@code MVCC} group that stores no user data. */
   public static final String META = "meta";
 
-  /** Returns whether this is the metadata group. */
   public boolean isMeta() {
     return isMeta(name, kind);
   }
@@ -48,12 +43,7 @@ public record GroupView(
 
   public record Leader(int node, long term) {}
 
-  /**
-   * A node that has a replica of the group.
-   *
-   * @param address {@code host:port} of the node's gRPC server
-   * @param voter false for a learner
-   */
+  /** A node that has a replica of the group, with the {@code host:port} of its gRPC server. */
   public record Member(int node, String address, boolean voter) {
     public Member(int node, String address) {
       this(node, address, /* voter= */ true);

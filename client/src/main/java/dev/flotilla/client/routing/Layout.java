@@ -36,11 +36,7 @@ public record Layout(
     this(clusterId, slots, groups, Levels.V0_1, /* movesAllowed= */ false);
   }
 
-  /**
-   * Decodes a layout.
-   *
-   * @throws IllegalArgumentException when the table does not cover all slots
-   */
+  /** Throws {@code IllegalArgumentException} when the table does not cover all slots. */
   public static Layout of(ClusterLayout layout) {
     return new Layout(
         layout.getClusterId(),
@@ -74,11 +70,7 @@ public record Layout(
     return Optional.empty();
   }
 
-  /**
-   * Returns the ids of the {@code KV} groups in ascending order, including those that own no slots
-   * at present. Such groups store keys by slot, whereas an {@code MVCC} group holds a whole
-   * etcd-style store.
-   */
+  /** Returns the {@code KV} groups' ids in ascending order, including those without slots. */
   public List<Integer> kvGroups() {
     return groups.stream()
         .filter(group -> group.kind() == GroupKind.KV)

@@ -2,10 +2,7 @@ package dev.flotilla.client.routing;
 
 import java.util.function.Consumer;
 
-/**
- * Provides a cluster's newest known layout (the groups, their members and the owner of each slot),
- * and notifies listeners of changes. Thread-safe.
- */
+/** Provides the newest known {@link Layout}, and notifies listeners of changes. Thread-safe. */
 public interface LiveLayout {
   Layout layout();
 

@@ -40,11 +40,7 @@ public interface NodeConnections extends AutoCloseable {
   interface NodeChannel {
     void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply);
 
-    /**
-     * Sends a query.
-     *
-     * @param minIndex the log index that a replica must have applied before it serves a stale query
-     */
+    /** A replica serves a stale query only once it has applied the log up to {@code minIndex}. */
     void query(
         int group,
         ByteString query,
@@ -55,8 +51,7 @@ public interface NodeConnections extends AutoCloseable {
 
     /**
      * Returns the shortest recent round-trip time to the node, excluding processing, or 0 if it is
-     * unknown. A call may trigger a measurement, so call this only when there is work that needs
-     * the value.
+     * unknown. A call may trigger a measurement, so call this only when the value is needed.
      */
     default long roundTripNanos() {
       return 0;

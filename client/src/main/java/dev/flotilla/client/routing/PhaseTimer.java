@@ -53,9 +53,7 @@ public final class PhaseTimer implements RetryPolicy {
     onLongLockWait = action;
   }
 
-  /**
-   * Records the group that the operation is waiting for. An id of 0 leaves the record unchanged.
-   */
+  /** Records the group that the operation is waiting for. An id of 0 is ignored. */
   public synchronized void setAwaitedGroup(int forGroup) {
     group = forGroup == 0 ? group : forGroup;
   }

@@ -21,10 +21,7 @@ public interface RetryPolicy {
     return true;
   }
 
-  /**
-   * Returns whether to restart the timeout of a transaction that would otherwise end with an
-   * unknown outcome.
-   */
+  /** Returns whether to restart a transaction's timeout if its outcome would be unknown. */
   default boolean awaitsOutcome() {
     return false;
   }
@@ -40,10 +37,7 @@ public interface RetryPolicy {
   /** Reports that another transaction's lock on this key has rejected a transaction's attempt. */
   default void onLocked(ByteString key) {}
 
-  /**
-   * Returns how long a transaction waits for its groups to prepare before it aborts, or 0 to wait
-   * until the deadline.
-   */
+  /** Returns how long a transaction waits for its Prepares, or 0 for until the deadline. */
   default long prepareTimeoutNanos() {
     return 0;
   }

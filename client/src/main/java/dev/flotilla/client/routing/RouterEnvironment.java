@@ -5,8 +5,7 @@ import dev.flotilla.proto.task.Tasks;
 import java.util.random.RandomGenerator;
 
 /**
- * The clock, timer and source of randomness of the router (the component that sends a request to
- * its group's leader). They are injected so that a simulation can replace them.
+ * The router's clock, timer and source of randomness, which a simulation can replace.
  *
  * @param random generates client ids and jitter; must be unpredictable, and thread-safe if several
  *     threads call the router
@@ -36,9 +35,7 @@ public record RouterEnvironment(Ticker ticker, Timer timer, RandomGenerator rand
     void cancel();
   }
 
-  /**
-   * Returns a named wrapper that reports the failures of periodic work; see {@link Tasks#named}.
-   */
+  /** See {@link Tasks#named}. */
   public PeriodicTask task(String name) {
     return timer.tasks().named(name);
   }

@@ -11,10 +11,8 @@ public final class SpanAttributes {
   private SpanAttributes() {}
 
   /**
-   * Returns the attributes in a map to which the caller may add strings, longs and doubles.
-   *
-   * @param nanos the time spent in each phase of the operation, or an empty map if it is unknown
-   * @param retries the number of retries
+   * Returns the attributes in a map to which the caller may add strings, longs and doubles. {@code
+   * nanos} has the time spent in each phase, and is empty if that is unknown.
    */
   public static Map<String, Object> of(
       String operation, Map<LatencyPhase, Long> nanos, int retries) {

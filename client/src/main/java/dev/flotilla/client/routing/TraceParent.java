@@ -4,22 +4,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The headers of W3C Trace Context, as a caller sent them. They are parsed only when a span is
- * created.
- *
- * @param state the {@code tracestate} header, or an empty string if there is none
+ * created. {@code state} is the {@code tracestate} header, or empty if there is none.
  */
 public record TraceParent(String parent, String state) {
   public static final String PARENT_HEADER = "traceparent";
   public static final String STATE_HEADER = "tracestate";
 
-  /**
-   * The maximum header length, which is the minimum that the standard asks vendors to propagate.
-   */
+  /** The maximum header length: the minimum that the standard asks vendors to propagate. */
   private static final int MAX_CHARS = 512;
 
-  /**
-   * Returns the headers, or null if there is no parent. A header that is too long counts as absent.
-   */
+  /** Returns null if there is no parent. A header that is too long counts as absent. */
   public static @Nullable TraceParent of(
       @Nullable CharSequence parent, @Nullable CharSequence state) {
     if (parent == null || parent.isEmpty() || parent.length() > MAX_CHARS) {

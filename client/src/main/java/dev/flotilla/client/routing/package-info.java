@@ -3,10 +3,9 @@
  * timers, randomness and connections are injected, so that the deterministic simulator runs this
  * code unchanged. Nothing here blocks.
  *
- * <p>This package has the shared types: the layout (the groups, their members and the owner of each
- * slot), the options and the environment. The subpackage {@code request} defines requests and
- * services, {@code leader} tracks and finds leaders, {@code call} sends and retries one request,
- * and {@code scan} iterates over all groups through any of those services.
+ * <p>This package has the shared types: the layout, the options and the environment. The subpackage
+ * {@code request} defines requests and services, {@code leader} tracks and finds leaders, {@code
+ * call} sends and retries one request, and {@code scan} iterates over all groups.
  *
  * <p>Internal: may change at any time. Public only for the balancer, the command line and the
  * simulator.

@@ -24,11 +24,10 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * The state transitions of the backup record, which the metadata group stores. For each target
- * (backup storage location), the record holds the backup progress (the times of the last backup and
- * of the newest restorable point) and a lease that admits one writing process at a time, identified
- * by a token. The record also identifies the cluster's generation (one history of the cluster; a
- * restore starts a new one) and the generations it descends from.
+ * The state transitions of the backup record, which the metadata group stores. For each target, the
+ * record holds the backup progress (the times of the last backup and of the newest restorable
+ * point) and a lease that admits one writing process at a time, identified by a token. The record
+ * also identifies the cluster's generation and the generations it descends from.
  */
 public final class BackupRecords {
   /**
@@ -41,10 +40,7 @@ public final class BackupRecords {
   public static final int MIN_TTL_MILLIS = 1_000;
   public static final int MAX_TTL_MILLIS = 600_000;
 
-  /**
-   * How long nodes retain unarchived log entries for a restarting log archiver (a writer that
-   * continuously copies the Raft logs to its target).
-   */
+  /** How long nodes retain unarchived log entries for a restarting log archiver. */
   static final long ARCHIVER_RESTART_GRACE_MILLIS = 600_000;
 
   /** The number of targets beyond which a new target evicts one that expects no further backup. */
@@ -75,11 +71,9 @@ public final class BackupRecords {
   /**
    * The state of the metadata group's leader at the time of an update.
    *
-   * @param millis the time of the metadata group's replicated clock, which follows its leaders'
-   *     wall clocks but never goes back
+   * @param millis the time of the metadata group's replicated clock
    * @param aheadMillis how far that time is ahead of the nodes' wall clocks, as after one of them
    *     was set back
-   * @param level the feature level (the cluster-wide version that enables new formats)
    */
   public record UpdateContext(long millis, long aheadMillis, int level) {}
 
@@ -95,10 +89,7 @@ public final class BackupRecords {
     }
   }
 
-  /**
-   * Returns the initial record of a cluster that is rebuilt from a backup or from surviving
-   * replicas. The record lists only the ancestor generations.
-   */
+  /** Returns the initial record of a restored or recovered cluster: only its ancestry. */
   public static BackupRecord childOf(BackupRecord parent) {
     return BackupRecord.newBuilder()
         .addAllAncestors(
@@ -109,10 +100,7 @@ public final class BackupRecords {
         .build();
   }
 
-  /**
-   * Applies {@link #childOf} to a serialized record. Returns empty if the parent has no readable
-   * record.
-   */
+  /** Applies {@link #childOf} to a serialized record, or returns empty if that is unreadable. */
   public static Optional<ByteString> serializedChildOf(Optional<ByteString> parent) {
     try {
       BackupRecord child = childOf(BackupRecord.parseFrom(parent.orElse(ByteString.EMPTY)));
@@ -144,7 +132,6 @@ public final class BackupRecords {
     TargetRecord old =
         record.getTargetsOrDefault(request.getTarget(), TargetRecord.getDefaultInstance());
     Writer last = old.getWriter();
-    // A request's step acquires, renews or releases the lease, or retires (forgets) the target.
     boolean retires = request.getStep() == Step.STEP_RETIRE;
     boolean holdsLease = !retires && last.getToken() == request.getToken();
     if (request.getStep() == Step.STEP_RELEASE && !holdsLease) {
@@ -167,9 +154,8 @@ public final class BackupRecords {
     if (retires) {
       return next.removeTargets(request.getTarget()).build();
     }
-    // Start a new generation if there is none yet, or if the writer asks to leave the current one.
-    // It does so when the nodes' data has been replaced by older copies, so that their logs no
-    // longer continue the archived ones.
+    // Start a new generation if there is none yet, or if the writer asks to leave the current one
+    // after a rollback of the nodes' data.
     if (record.getGeneration() == 0 || record.getGeneration() == request.getLeaveGeneration()) {
       next.setGeneration(random.nextLong(1, Long.MAX_VALUE))
           .clearAncestors()
@@ -209,7 +195,6 @@ public final class BackupRecords {
     if (progress.getBackupMillis() == 0) {
       progress.setBackupMillis(known.getBackupMillis());
     }
-    // The writer's persistently failing background tasks, which the cluster's status shows.
     List<FailingTask> failing = Tasks.sanitize(progress.getFailingTasksList());
     progress.clearFailingTasks();
     if (request.getStep() == Step.STEP_RENEW) {

@@ -12,10 +12,7 @@ import java.util.concurrent.CompletableFuture;
  * future completes in bounded time, with an empty result if the node did not respond.
  */
 public interface CutCalls {
-  /**
-   * Asks the node to block new writes in the groups that it leads, and to report where their logs
-   * end.
-   */
+  /** Asks the node to block writes in the groups it leads, and to report where their logs end. */
   CompletableFuture<Optional<HoldReply>> hold(int node, String address, HoldRequest request);
 
   /** Asks the node to unblock writes, and to confirm the log positions that it reported. */

@@ -52,7 +52,6 @@ public final class CutCoordinator {
   private final CutCalls calls;
   private final StateStore store;
 
-  /** Provides the monotonic clock and the timer. */
   private final RouterEnvironment environment;
 
   /** The timeout of holds, which grows when a hold expires, and shrinks after a fast cut. */
@@ -70,10 +69,7 @@ public final class CutCoordinator {
     this.notBeforeNanos = environment.ticker().nanoTime();
   }
 
-  /**
-   * Returns the timeout after which the leaders will unblock writes in the next cut, even without a
-   * release.
-   */
+  /** Returns the timeout after which leaders will unblock writes without a release. */
   public int holdLimitMillis() {
     return holdTimeout.millis();
   }
@@ -81,8 +77,7 @@ public final class CutCoordinator {
   /**
    * Makes one attempt to take a cut.
    *
-   * @param state any committed version of the cluster state (the metadata group's record of all
-   *     nodes and groups); at worst, a stale one makes the attempt fail
+   * @param state any committed cluster state; at worst, a stale one makes the attempt fail
    * @return a future that fails with a {@link CutFailedException} or with the store's exception if
    *     no cut was taken
    */
@@ -133,7 +128,6 @@ public final class CutCoordinator {
     CompletableFuture<SortedMap<Integer, Leader>> requestHolds(
         SortedSet<Integer> nodes, int limitMillis) {
       HoldRequest request = HoldRequest.newBuilder().setLimitMillis(limitMillis).build();
-      // Collects each leader's node and log end, and is done as soon as every group has a leader.
       LeaderAnswers answers = new LeaderAnswers(groups.keySet(), nodes.size());
       for (int node : nodes) {
         var _ =
@@ -193,7 +187,6 @@ public final class CutCoordinator {
         requireConfirmed(group, answer.getVerdict(), roundMillis);
         cut.addGroups(position(leader, answer));
         if (group == metaGroup) {
-          // The cut's label is its timestamp, taken from the metadata group's clock.
           cut.setLabelMillis(answer.getGroupMillis());
         }
       });

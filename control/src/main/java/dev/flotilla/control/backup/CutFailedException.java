@@ -1,9 +1,6 @@
 package dev.flotilla.control.backup;
 
-/**
- * Thrown if an attempt to take a consistent cut (one log position per group, for a backup) fails.
- * The attempt has changed nothing and may be retried.
- */
+/** Thrown if an attempt to take a cut fails. The attempt changed nothing and may be retried. */
 public final class CutFailedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -1,10 +1,9 @@
 package dev.flotilla.control.backup;
 
 /**
- * The adaptive timeout for holds. While a coordinator takes a cut for a backup (one log position
- * per group, all at the same instant), each leader holds (blocks) writes until the coordinator
- * releases it or this timeout expires. Writes wait for the full timeout only if the coordinator
- * fails, so the timeout is kept just long enough for cuts to succeed. Thread-safe.
+ * The adaptive timeout after which a leader stops holding writes for a {@link CutCoordinator}.
+ * Writes wait for the full timeout only if the coordinator fails, so the timeout is kept just long
+ * enough for cuts to succeed. Thread-safe.
  */
 final class HoldLimit {
   static final int MIN_MILLIS = 20;
@@ -16,11 +15,7 @@ final class HoldLimit {
     return millis;
   }
 
-  /**
-   * Raises the timeout after a hold expired before its release.
-   *
-   * @param roundMillis how long the leaders took to respond to the hold requests
-   */
+  /** Raises the timeout after a hold expired. The leaders took {@code roundMillis} to respond. */
   synchronized void onHoldExpired(long roundMillis) {
     millis = (int) Math.min(MAX_MILLIS, 2 * Math.max(millis, roundMillis));
   }

@@ -9,9 +9,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Collects the replies to one round of hold requests, which ask the leaders to block writes and
- * report the ends of their logs for a backup. The round completes as soon as every group has a
- * leader, so an unreachable node that leads no group does not delay writes.
+ * Collects the replies to one round of hold requests. The round completes as soon as every group
+ * has a leader, so an unreachable node that leads no group does not delay writes.
  */
 final class LeaderAnswers {
   record Leader(int node, LogEnd end) {}
@@ -38,7 +37,6 @@ final class LeaderAnswers {
   }
 
   private synchronized Optional<SortedMap<Integer, Leader>> merge(int node, HoldReply reply) {
-    // The reply lists the end of the log of each group that the node leads.
     for (LogEnd end : reply.getLeadsList()) {
       if (groups.contains(end.getGroup())) {
         leaders.merge(

@@ -43,10 +43,7 @@ import org.slf4j.LoggerFactory;
 public final class BalancerMembership implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(BalancerMembership.class);
 
-  /**
-   * The lease TTL of a balancer that serves Sentinel clients. It is short because those clients
-   * must wait for a dead master's lease to expire.
-   */
+  /** The lease TTL is short, because Sentinel clients must wait for a dead master's to expire. */
   public static final int SENTINEL_LEASE_SECONDS = 2;
 
   /**
@@ -55,10 +52,7 @@ public final class BalancerMembership implements AutoCloseable {
    */
   private static final int LEASE_SECONDS = 10;
 
-  /**
-   * How long a former master keeps its clients connected, so that the Sentinels they query next
-   * already know the new master.
-   */
+  /** How long a former master keeps its clients, so that all Sentinels first learn the new one. */
   public static final long PROPAGATION_MILLIS = 100;
 
   private static final int RENEWALS_PER_LEASE = 4;
@@ -105,8 +99,7 @@ public final class BalancerMembership implements AutoCloseable {
   /**
    * Creates the membership of the balancer {@code self}.
    *
-   * @param level supplies the feature level (the cluster-wide version that enables new formats);
-   *     nothing is written below {@code Levels.V0_6}, the level of release 0.6
+   * @param level supplies the feature level; nothing is written below {@code Levels.V0_6}
    * @param reachesMajority tests whether a majority of some group responds to this balancer
    * @param isHostUnresponsive tests whether the nodes on an address's host have stopped responding
    */
@@ -131,10 +124,7 @@ public final class BalancerMembership implements AutoCloseable {
     this.rebalanceUntilNanos = renewedNanos;
   }
 
-  /**
-   * Registers the balancer. The balancer's ports must already be open, because clients may be
-   * directed to them immediately.
-   */
+  /** The balancer's ports must already be open, because clients may be sent there at once. */
   public void start() {
     rosterWatch =
         meta.follow(BalancerRoster.PREFIX, copy -> timerExecutor.execute(() -> updateRoster(copy)));
@@ -146,9 +136,7 @@ public final class BalancerMembership implements AutoCloseable {
     listeners.add(listener);
   }
 
-  /**
-   * Adds a listener, which is called when another balancer starts or rejoins and must not block.
-   */
+  /** Adds a non-blocking listener, which is called when another balancer starts or rejoins. */
   public void onJoin(Consumer<BalancerRecord> listener) {
     joinListeners.add(listener);
   }
@@ -161,9 +149,7 @@ public final class BalancerMembership implements AutoCloseable {
     return roster != null;
   }
 
-  /**
-   * Returns the newest known roster, which does not change while the metadata group has no leader.
-   */
+  /** Returns the newest known roster, which is frozen while the metadata group has no leader. */
   public BalancerRoster roster() {
     return Objects.requireNonNullElse(roster, BalancerRoster.EMPTY);
   }
@@ -176,10 +162,7 @@ public final class BalancerMembership implements AutoCloseable {
     return roster().master(name).orElseGet(() -> BalancerRoster.asMaster(self));
   }
 
-  /**
-   * Returns the status of all balancers in the roster. This balancer is always reported as up, even
-   * if it cannot register.
-   */
+  /** This balancer is always reported as up, even if it cannot register. */
   public List<BalancerSummary> statuses() {
     BalancerRoster known = roster();
     SortedMap<String, BalancerSummary> all = new TreeMap<>();
@@ -239,9 +222,8 @@ public final class BalancerMembership implements AutoCloseable {
   }
 
   /**
-   * Handles a successful lease renewal. Rereads the roster if the metadata group's revision has
-   * advanced, because {@link #rosterWatch} may be stuck on an unresponsive replica and miss the
-   * change.
+   * Rereads the roster if the metadata group's revision has advanced, because {@link #rosterWatch}
+   * may be stuck on an unresponsive replica and miss the change.
    */
   private CompletableFuture<Void> onLeaseRenewed(long revision) {
     renewedNanos = now();
@@ -304,10 +286,6 @@ public final class BalancerMembership implements AutoCloseable {
     reconcile();
   }
 
-  /**
-   * Returns a builder of transactions on the current roster. Its {@code next} picks the most urgent
-   * one: taking a master name, marking a dead balancer as down, or deleting an expired record.
-   */
   private RosterChanges changes() {
     return new RosterChanges(roster(), self, wallMillis.getAsLong());
   }
@@ -378,10 +356,7 @@ public final class BalancerMembership implements AutoCloseable {
         .thenCompose(revision -> revision.isPresent() ? refresh() : commit(change, attempts - 1));
   }
 
-  /**
-   * Hands over the master names and deregisters. Completes with whether this balancer held a master
-   * name.
-   */
+  /** Hands over the master names and deregisters. Completes with whether it held any name. */
   public CompletableFuture<Boolean> leave() {
     stopping = true;
     return CompletableFuture.allOf()

@@ -14,8 +14,7 @@ import java.util.TreeMap;
 /**
  * An immutable snapshot of the registered balancers, as stored in the metadata group at one
  * revision. Each balancer has a permanent record, and a leased key that exists while it is alive.
- * Balancers emulate Redis Sentinel, so the roster also says which balancer holds (is announced as
- * the master for) each master name.
+ * The roster also says which balancer holds each Redis Sentinel master name.
  */
 public final class BalancerRoster {
   // These prefixes are part of the persistent format. The last three are followed by a balancer
@@ -81,10 +80,7 @@ public final class BalancerRoster {
     return alive().stream().filter(each -> each.getMastersList().contains(master)).toList();
   }
 
-  /**
-   * Returns the holder of the master name. A dead balancer keeps the name until another takes it
-   * over.
-   */
+  /** Returns the name's holder. A dead balancer keeps the name until another takes it over. */
   public Optional<SentinelMaster> master(String name) {
     return Optional.ofNullable(masters.get(name));
   }
@@ -101,10 +97,7 @@ public final class BalancerRoster {
         .toList();
   }
 
-  /**
-   * Describes a balancer as a master, with its Redis address and the id of its current process
-   * (Redis's run id).
-   */
+  /** Describes a balancer as a master, with its Redis address and its run id. */
   static SentinelMaster asMaster(BalancerRecord balancer) {
     return SentinelMaster.newBuilder()
         .setBalancer(balancer.getName())

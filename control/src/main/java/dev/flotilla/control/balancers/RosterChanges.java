@@ -19,11 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Builds the transactions with which one balancer updates the roster in the metadata group. The
- * roster has a record for each balancer, a leased key for each live one, and for each Redis
- * Sentinel master name its holder: the balancer that is announced as the master. A name's
- * candidates are the live balancers that are configured to serve it. Each transaction compares the
- * revisions that it depends on, so only one of several competing balancers succeeds.
+ * Builds the transactions with which one balancer updates the {@link BalancerRoster}. Each compares
+ * the revisions that it depends on, so only one of several competing balancers succeeds.
  */
 record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis) {
   /**
@@ -32,10 +29,7 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
    */
   static final long UNNAMED_RETENTION_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
-  /**
-   * Registers this balancer. The registration replaces an inactive balancer at the same address,
-   * for example after a rename.
-   */
+  /** Registers this balancer, replacing an inactive one at its address, as after a rename. */
   MetaTransaction register(long lease) {
     MetaTransaction change =
         inactiveBalancers()
@@ -48,16 +42,12 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
   }
 
   private boolean isAtOwnAddress(BalancerRecord other) {
-    // "Named" means that the name was configured, not derived from the address. The machine's host
-    // name distinguishes equal loopback addresses.
+    // The machine's host name distinguishes equal loopback addresses.
     return other.getHttp().equals(self.getHttp())
         && (!other.getNamed() || other.getMachine().equals(self.getMachine()));
   }
 
-  /**
-   * Returns whether this process is registered, which is false if its lease has expired or a later
-   * process has taken its name. The run id is random and changes at each start.
-   */
+  /** Returns false if this process's lease has expired or a later process has taken its name. */
   boolean isRegistered() {
     return roster.alive().stream().anyMatch(each -> each.getRunId().equals(self.getRunId()));
   }
@@ -121,10 +111,7 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
         .map(this::removeRecord);
   }
 
-  /**
-   * Deregisters the balancer as if its lease had expired, unless it has registered again in the
-   * meantime.
-   */
+  /** Deregisters the balancer as if its lease had expired, unless it has registered again. */
   MetaTransaction deregister(BalancerRecord balancer) {
     String key = LEASES + balancer.getName();
     return ifUnchanged(key).delete(key);
@@ -167,10 +154,7 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
         BalancerRoster.asMaster(to).toBuilder().setForced(true).build());
   }
 
-  /**
-   * Returns the other candidates for a master name in round-robin order, so that repeated failovers
-   * visit all of them.
-   */
+  /** Returns the other candidates in round-robin order, so that repeated failovers visit all. */
   private List<BalancerRecord> successors(String name) {
     String holder = roster.master(name).map(SentinelMaster::getBalancer).orElse("");
     return roster.candidates(name).stream()
@@ -179,11 +163,7 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
         .toList();
   }
 
-  /**
-   * Removes an inactive balancer.
-   *
-   * @throws RefusedChange if the balancer is unknown or still running
-   */
+  /** Removes an inactive balancer, or throws {@link RefusedChange} if it is unknown or running. */
   MetaTransaction remove(String name) {
     BalancerRecord record =
         roster

@@ -10,16 +10,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Sends the control plane's status requests and membership changes to the nodes' admin services.
- */
+/** Sends the control plane's status requests and membership changes to the nodes. */
 public final class AdminNodeCalls implements NodeCalls {
   private static final long STATUS_TIMEOUT_SECONDS = 2;
 
-  /**
-   * The margin by which the RPC deadline of a membership change exceeds the new member's catch-up
-   * timeout.
-   */
+  /** The margin by which a membership change's RPC deadline exceeds its catch-up timeout. */
   private static final long CHANGE_MARGIN_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
   private final ClusterAdmin admin;

@@ -15,10 +15,7 @@ import java.util.Map;
  * @param failures why connections to balancers have failed, by their names, if known
  */
 record BalancerFindings(Installation installation, Map<String, ConnectFailure> failures) {
-  /**
-   * Reports the balancers that have failed. Those that stopped gracefully are reported only if none
-   * is running.
-   */
+  /** Reports failed balancers, and those that stopped gracefully only if none is running. */
   List<Finding> of(List<BalancerSummary> balancers) {
     boolean anyRunning = balancers.stream().anyMatch(BalancerSummary::running);
     return balancers.stream()

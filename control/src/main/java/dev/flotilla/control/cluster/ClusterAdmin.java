@@ -21,9 +21,8 @@ public interface ClusterAdmin {
   CompletableFuture<NodeAnswer> status(String address, StatusRequest request, Deadline deadline);
 
   /**
-   * Transfers leadership of one group, or of all groups the node leads.
-   *
-   * @return empty when the node did not answer in time; the transfer may still happen
+   * Transfers leadership of one group, or of all groups the node leads. The result is empty when
+   * the node did not answer in time; the transfer may still happen.
    */
   CompletableFuture<Optional<TransferLeadershipReply>> transferLeadership(
       String address, TransferLeadershipRequest request, Deadline deadline);

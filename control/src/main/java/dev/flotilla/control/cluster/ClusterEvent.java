@@ -50,10 +50,7 @@ public record ClusterEvent(
     /** A client began to delete a Redis database, a key prefix or a key range. */
     MASS_DELETION;
 
-    /**
-     * Returns whether events of this kind are detected by polling the cluster, rather than reported
-     * by a node.
-     */
+    /** Returns whether such events are detected by polling, rather than reported by a node. */
     public boolean isObservedExternally() {
       return switch (this) {
         case REACHABLE, UNREACHABLE, LEADERLESS, QUORUM_LOST, AVAILABLE -> true;
@@ -116,8 +113,7 @@ public record ClusterEvent(
         switch (event.getKind()) {
           case EVENT_KIND_FAILED, EVENT_KIND_DISK_FULL -> Severity.BAD;
           case EVENT_KIND_REMOVED, EVENT_KIND_UNKNOWN_PEER -> Severity.WARN;
-          // The lost leader is the node that timed out, or 0 if there was none, as in a first
-          // election.
+          // The lost leader is the node that timed out, or 0, as in a first election.
           case EVENT_KIND_CAMPAIGN -> event.getLostLeader() == 0 ? Severity.INFO : Severity.WARN;
           case EVENT_KIND_MASS_DELETION -> event.getWholeDatabase() ? Severity.WARN : Severity.INFO;
           default -> Severity.INFO;

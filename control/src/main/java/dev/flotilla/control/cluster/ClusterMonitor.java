@@ -53,11 +53,7 @@ public final class ClusterMonitor {
     this(admin, wallMillis, timeout, includeStateHash, ClusterViewBuilder.NAMES_BY_ID);
   }
 
-  /**
-   * Creates a monitor with custom fallback names.
-   *
-   * @param fallbackNames maps the id of a node that has never responded to its name
-   */
+  /** {@code fallbackNames} maps the id of a node that has never responded to its name. */
   public ClusterMonitor(
       ClusterAdmin admin,
       LongSupplier wallMillis,
@@ -72,11 +68,8 @@ public final class ClusterMonitor {
   }
 
   /**
-   * Queries all nodes concurrently.
-   *
-   * @param known the groups whose members are queried
-   * @param addresses the {@code host:port} of additional nodes' gRPC servers
-   * @return a future that completes normally within the timeout
+   * Queries the members of the {@code known} groups and the additional gRPC {@code addresses}
+   * concurrently. The future completes normally within the timeout.
    */
   public CompletableFuture<ClusterView> fetchView(
       List<GroupView> known, Collection<String> addresses) {
@@ -85,17 +78,12 @@ public final class ClusterMonitor {
     Poll poll = new Poll();
     return poll.query(Stream.concat(members, addresses.stream()))
         .thenApply(_ -> {
-          // Close the connections to all nodes that this poll did not query.
           admin.retainOnly(poll.queried);
           return buildView(known, poll.answers);
         });
   }
 
-  /**
-   * Queries all nodes that are registered in the cluster state, including nodes without a replica.
-   *
-   * @param state the state stored in the metadata group, or null if unknown
-   */
+  /** Queries all nodes in the cluster state, if it is known, including those without a replica. */
   public CompletableFuture<ClusterView> fetchRegistered(
       List<GroupView> known, @Nullable ClusterState state) {
     return state == null
@@ -121,12 +109,9 @@ public final class ClusterMonitor {
     final Set<String> queried = new HashSet<>();
     final Map<String, NodeAnswer> answers = new LinkedHashMap<>();
 
-    /**
-     * Queries the addresses that have not been queried yet, and then any that the responses list.
-     */
+    /** Queries the addresses not yet queried, and then any that the responses list. */
     CompletableFuture<Void> query(Stream<String> addresses) {
-      // All addresses are marked first, so that MAX_NODES excludes discovered nodes rather than
-      // known ones.
+      // Mark all addresses first, so that MAX_NODES excludes discovered nodes, not known ones.
       List<String> newAddresses = addresses.filter(this::markQueried).toList();
       return CompletableFuture.allOf(
           newAddresses.stream().map(this::queryNode).toArray(CompletableFuture<?>[]::new));

@@ -88,9 +88,8 @@ public record ClusterView(
 
   /**
    * Returns a copy that includes the cluster state stored in the metadata group. Removed groups and
-   * nodes are omitted even if a node still reports them. Externally observed events (availability
-   * changes that polling detects, such as a lost quorum) are omitted for them, and for a group that
-   * is still bootstrapping ({@code FOUNDING}).
+   * nodes are omitted even if a node still reports them. Externally observed events are omitted for
+   * them, and for a group that is still bootstrapping.
    */
   public ClusterView withState(ClusterState state) {
     Predicate<Node> isRemoved =
@@ -153,10 +152,7 @@ public record ClusterView(
     return new NodeReports(answers);
   }
 
-  /**
-   * Returns the backup status. The report of the metadata group's leader is preferred, because
-   * backup timestamps come from that leader's clock.
-   */
+  /** Prefers the report of the metadata group's leader, whose clock gives backups their times. */
   public Optional<BackupStatus> backup() {
     List<Member> meta =
         groups.stream().filter(Group::isMeta).flatMap(group -> group.members().stream()).toList();
@@ -169,10 +165,7 @@ public record ClusterView(
         .findFirst();
   }
 
-  /**
-   * Returns the health of each node, by id. Without an {@link #overview}, no node is reported as
-   * degraded or dead.
-   */
+  /** Returns each node's health, by id. Without an {@link #overview}, none is degraded or dead. */
   public SortedMap<Integer, HealthSummary> health() {
     SortedMap<Integer, HealthSummary> health = new TreeMap<>();
     if (overview == null) {
@@ -196,18 +189,12 @@ public record ClusterView(
         : overview.groups().stream().filter(each -> each.id() == group.id()).findFirst();
   }
 
-  /**
-   * Returns whether the group is still bootstrapping ("founding" on the wire), and so is not
-   * expected to have a leader.
-   */
+  /** Returns whether the group is still bootstrapping, and so is not expected to have a leader. */
   public boolean isBootstrapping(Group group) {
     return desiredState(group).filter(desired -> desired.state().equals("founding")).isPresent();
   }
 
-  /**
-   * Returns the reachable nodes that have no replica, or an empty list without an {@link
-   * #overview}.
-   */
+  /** Returns the reachable nodes that have no replica, or none without an {@link #overview}. */
   public List<String> spareNodes() {
     if (overview == null) {
       return List.of();
@@ -220,18 +207,12 @@ public record ClusterView(
     return overview.spareNodes().stream().filter(answering::contains).toList();
   }
 
-  /**
-   * Returns the sites (data centres), or an empty list if there is no {@link #overview} or the
-   * {@code sites} setting is unset.
-   */
+  /** Returns the sites, or none without an {@link #overview} or the {@code sites} setting. */
   public List<Site> sites() {
     return overview == null ? List.of() : overview.sites();
   }
 
-  /**
-   * Returns the round-trip times between the nodes' availability zones, or an empty list without an
-   * {@link #overview}.
-   */
+  /** Returns the round-trip times between zones, or none without an {@link #overview}. */
   public List<SiteRoundTrip> roundTrips() {
     return overview == null ? List.of() : overview.roundTrips();
   }
@@ -344,10 +325,7 @@ public record ClusterView(
           .toList();
     }
 
-    /**
-     * Returns how many missing voters must return to restore a quorum, or 0 if the group has a
-     * quorum.
-     */
+    /** Returns how many missing voters must return to restore a quorum, or 0 if there is one. */
     public int quorumShortfall() {
       int voters = voters().size();
       return Math.max(0, voters / 2 + 1 - (voters - missingVoters().size()));
@@ -364,10 +342,7 @@ public record ClusterView(
       return quorumShortfall() == 0;
     }
 
-    /**
-     * Returns whether the group has a quorum and a reachable leader whose state machine is serving
-     * clients.
-     */
+    /** Returns whether the group has a quorum and a reachable leader that is serving clients. */
     public boolean acceptsWrites() {
       return leader != null
           && leader.replica().getAppliedIndex() > 0
@@ -401,16 +376,10 @@ public record ClusterView(
       boolean leaving,
       @Nullable Long lag,
       @Nullable Long sinceContactMillis) {
-    /**
-     * The maximum age of a contact that counts as recent. It exceeds the time after which a leader
-     * without a quorum steps down.
-     */
+    /** The limit exceeds the time after which a leader without a quorum steps down. */
     private static final long RECENT_CONTACT_MILLIS = 2_000;
 
-    /**
-     * Returns whether the node is unreachable from this process but still responds to the group's
-     * leader.
-     */
+    /** Returns whether the node is unreachable from here but responds to the group's leader. */
     boolean isReachableByLeaderOnly() {
       return state == State.UNREACHABLE
           && lag != null
@@ -418,9 +387,7 @@ public record ClusterView(
           && sinceContactMillis < RECENT_CONTACT_MILLIS;
     }
 
-    /**
-     * Returns a short description of why the replica is not working, or an empty string if it is.
-     */
+    /** Returns why the replica is not working, or an empty string if it is. */
     public String problem() {
       return node.answers() ? replica.getFailure() : node.problem();
     }
@@ -436,10 +403,7 @@ public record ClusterView(
     FAILED,
     /** The replica is waiting to become a member. */
     JOINING,
-    /**
-     * The replica lost its data. It has a new random id, so the group no longer recognizes it as
-     * its member on that node.
-     */
+    /** The replica lost its data, so the group does not recognize its new incarnation. */
     REPLACED,
     REMOVED,
     /** The node did not respond to the last poll. */

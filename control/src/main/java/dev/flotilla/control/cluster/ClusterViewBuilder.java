@@ -28,9 +28,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds a {@link ClusterView} (the observed state of all nodes and groups) by merging the nodes'
- * responses to one status poll with the previous view. A {@link GroupView} is what was known about
- * a group before the poll, and supplies the members if no replica reports them.
+ * Builds a {@link ClusterView} by merging the nodes' responses to one status poll with the previous
+ * view. A {@link GroupView} supplies a group's members if no replica reports them.
  */
 final class ClusterViewBuilder {
   static final IntFunction<String> NAMES_BY_ID = node -> "n" + node;
@@ -121,12 +120,7 @@ final class ClusterViewBuilder {
     return view(_ -> true);
   }
 
-  /**
-   * Builds the view.
-   *
-   * @param hasAcceptedWrites tests whether the group with a given id accepted writes in any earlier
-   *     view
-   */
+  /** {@code hasAcceptedWrites} tests whether a group accepted writes in any earlier view. */
   ClusterView view(IntPredicate hasAcceptedWrites) {
     TreeSet<Integer> ids = new TreeSet<>(knownGroups.keySet());
     nodes.values().stream()
@@ -142,8 +136,7 @@ final class ClusterViewBuilder {
             .findFirst()
             .orElse(previous.cluster());
     List<ClusterEvent> events = events(groups, hasAcceptedWrites);
-    // The last four components, such as the storage quotas and the list of balancers, do not come
-    // from the status poll, and start empty.
+    // The last four components do not come from the status poll, and start empty.
     return new ClusterView(
         atMillis, cluster, groups, all, events, null, List.of(), List.of(), List.of(), List.of());
   }
@@ -264,11 +257,7 @@ final class ClusterViewBuilder {
         .toList();
   }
 
-  /**
-   * Describes a member.
-   *
-   * @param leaving whether the member is only in the outgoing half of a joint configuration
-   */
+  /** A member is {@code leaving} if it is only in the outgoing half of a joint configuration. */
   private static Member member(
       HostedReplica hosted,
       State state,
@@ -309,7 +298,6 @@ final class ClusterViewBuilder {
     }
     return switch (replica.getMembershipStatus()) {
       case MEMBERSHIP_STATUS_JOINING -> State.JOINING;
-      // The node lost its data, and the group has not yet admitted its new replica.
       case MEMBERSHIP_STATUS_REPLACED -> State.REPLACED;
       case MEMBERSHIP_STATUS_REMOVED -> State.REMOVED;
       case MEMBERSHIP_STATUS_MEMBER, MEMBERSHIP_STATUS_UNSPECIFIED, UNRECOGNIZED ->
@@ -323,10 +311,7 @@ final class ClusterViewBuilder {
     };
   }
 
-  /**
-   * Returns the events reported by nodes, and the changes of reachability and leadership since the
-   * previous view.
-   */
+  /** Returns the nodes' events, and the changes of reachability and leadership since last time. */
   private List<ClusterEvent> events(List<Group> groups, IntPredicate hasAcceptedWrites) {
     List<ClusterEvent> events = new ArrayList<>();
     Map<Integer, String> groupNames = new HashMap<>();
@@ -345,8 +330,7 @@ final class ClusterViewBuilder {
         node.status().getEventsList().stream()
             .map(event -> ClusterEvent.of(node.name(), event, formatter))
             .flatMap(Optional::stream)
-            // A client's deletion of a database, prefix or range is listed once, even if several
-            // nodes report it.
+            // A mass deletion is listed once, even if several nodes report it.
             .filter(event -> event.kind() != Kind.MASS_DELETION || !events.contains(event))
             .forEach(events::add);
       }

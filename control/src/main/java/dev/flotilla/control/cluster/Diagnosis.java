@@ -24,9 +24,7 @@ import java.util.stream.Stream;
 
 /**
  * A cluster's problems and their remedies, as shown by the command line, the readiness probe and
- * the dashboard. A diagnosis is a pure function of a {@link ClusterView}, the result of polling
- * every node's status. A {@link Finding} is one problem, and its subjects are the groups or nodes
- * that its cause refers to.
+ * the dashboard. A diagnosis is a pure function of a {@link ClusterView}.
  *
  * @param findings the problems, most severe first; empty if the cluster is healthy
  * @param lostShare the fraction of all keys whose group accepts no writes, or 0 if the groups'
@@ -48,18 +46,11 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
    */
   private static final long OUTAGE_MILLIS = 60_000;
 
-  /**
-   * A move (slot migration) that has been running or failing for this long is considered stuck. A
-   * move normally takes seconds.
-   */
+  /** A move, which normally takes seconds, is stuck after running or failing for this long. */
   static final long STUCK_MOVE_SECONDS = 60;
 
   private static final int MAX_LISTED_NAMES = 4;
 
-  /**
-   * A text fragment. In {@link Phrase#of}, braces enclose the singular and plural forms, whereas
-   * {@link Phrase#plain} has one form for both.
-   */
   private static final Phrase ITS_LEADER = Phrase.of("{its|their} leader ");
 
   private static final String FREE_SPACE_REMEDY = "free space outside the node's folder";
@@ -100,7 +91,6 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     private final ConnectionFindings connections;
     private final NodeDownFindings down;
 
-    /** Finds the nodes that are running, but slow or partly unreachable. */
     private final HealthFindings health;
 
     private final List<Finding> findings = new ArrayList<>();
@@ -124,7 +114,6 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       unavailable.forEach(this::examine);
       view.nodes().forEach(this::examine);
       view.groups().stream().filter(Group::acceptsWrites).forEach(this::examineMembers);
-      // The overview is the cluster's desired state and the progress towards it.
       Overview overview = view.overview();
       if (overview != null) {
         overview.progress().moves().forEach(this::examine);
@@ -136,9 +125,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
             .forEach(this::examineSpare);
       }
       GroupLocks.listFrom(view).forEach(this::examine);
-      // Problems that do not affect clients yet, such as overdue backups.
       findings.addAll(MaintenanceFindings.of(view));
-      // These cover data centers, storage quotas, and Redis commands that exceeded a limit.
       findings.addAll(SiteFindings.of(view));
       findings.addAll(QuotaFindings.of(view));
       findings.addAll(LimitFindings.of(view));
@@ -172,10 +159,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
           && !group.leader().node().status().getDiskFull();
     }
 
-    /**
-     * Returns whether clients depend on the group. They do not depend on the metadata group, or on
-     * a {@code KV} group (one that stores keys by slot) without slots.
-     */
+    /** Clients do not depend on the metadata group, or on a {@code KV} group without slots. */
     private boolean hasData(Group group) {
       boolean ownsNoSlots =
           group.kind() == GroupKind.KV
@@ -202,10 +186,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       }
     }
 
-    /**
-     * Reports stuck transaction locks. The text omits their age, so that it is stable and the
-     * findings of several groups can be merged.
-     */
+    /** Omits the locks' age, so that the text is stable and several groups' findings can merge. */
     private void examine(GroupLocks locks) {
       List<String> down =
           view.groups().stream()
@@ -274,11 +255,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       return findings.flatMap(finding -> finding.subjects().stream()).distinct().toList();
     }
 
-    /**
-     * Explains why a group accepts no writes. A {@link Runbook} constant names a section of the
-     * operators' runbook: {@code NO_LEADER_SEEN} applies if a quorum responds but none of it leads,
-     * and {@code NO_LEADER} if the quorum is lost or the leader cannot serve.
-     */
+    /** Explains why a group accepts no writes. */
     private void examine(Group group) {
       int shortfall = group.quorumShortfall();
       Member leader = group.leader();
@@ -339,8 +316,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
             installation.diskUsage(address),
             Runbook.DISK_FULL);
       } else {
-        // Why the state machine cannot serve clients, or empty if the leader has applied nothing
-        // yet.
+        // The reason is empty if the leader has applied nothing yet.
         String reason = leader.replica().getOutOfService();
         add(
             group,
@@ -404,10 +380,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
           Runbook.NO_LEADER);
     }
 
-    /**
-     * Returns whether some node responds, but no node has a committed entry that a recovery could
-     * start from.
-     */
+    /** Returns whether some node responds, but none has a committed entry to recover from. */
     private boolean hasNoCommittedData() {
       return view.nodes().stream().anyMatch(Node::answers)
           && view.nodes().stream()
@@ -415,10 +388,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               .allMatch(replica -> replica.getCommitIndex() == 0 && replica.getAppliedIndex() == 0);
     }
 
-    /**
-     * Returns a remedy such as {@code start n2 or n4}. The remedy for a failed replica is to
-     * restart its node.
-     */
+    /** Returns a remedy such as {@code start n2 or n4}. A failed replica's node must restart. */
     private String startRemedy(List<Member> stopped, int needed) {
       if (needed > 1 && needed < stopped.size()) {
         List<String> all = stopped.stream().map(member -> located(member.node())).toList();
@@ -546,9 +516,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               node.answers() ? 0 : node.sinceMillis()));
     }
 
-    /**
-     * Merges findings with the same cause and remedy. {@code ofSeveral} is their plural wording.
-     */
+    /** Merges findings with the same cause and remedy. */
     private List<Finding> merged() {
       Map<List<Object>, Finding> merged = new LinkedHashMap<>();
       for (Finding finding : findings) {

@@ -17,9 +17,7 @@ final class EventFormatter {
   private static final Pattern GROUP_OR_NODE_ID =
       Pattern.compile("\\b(group|node) ([0-9]{1,9})\\b");
 
-  /**
-   * Matches the events of the lease that gives one process the right to write to a backup location.
-   */
+  /** Matches the events of a backup target's lease. */
   private static final Pattern LEASE =
       Pattern.compile("(take|release) the lease for backups to (.*)");
 
@@ -51,8 +49,7 @@ final class EventFormatter {
             ? node + " has started with version " + started.group(1)
             : event.getText();
       }
-      // Restoring the data to just before the deletion needs the exact time, which the dashboard
-      // would otherwise round.
+      // A restore to just before the deletion needs the exact time, which the dashboard rounds.
       case EVENT_KIND_MASS_DELETION ->
           "At " + Instant.ofEpochMilli(event.getAtMillis()) + " " + event.getText();
       default -> event.getText();

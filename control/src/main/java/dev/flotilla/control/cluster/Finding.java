@@ -75,9 +75,7 @@ public record Finding(
         + (subjects.size() > 1 ? ofSeveral : cause + "; " + remedy);
   }
 
-  /**
-   * A section of {@code docs/operate/runbook.md}, which explains how to handle one kind of problem.
-   */
+  /** A section of {@code docs/operate/runbook.md}, which covers one kind of problem. */
   public enum Runbook {
     /** A group has lost its quorum, or its leader cannot serve. */
     NO_LEADER("FlotillaNoLeader"),

@@ -12,7 +12,6 @@ import java.util.stream.Stream;
 /**
  * A group's outstanding two-phase commit state, as reported by its leader.
  *
- * @param locks the number of locked keys
  * @param decisions the number of committed transactions that may still hold locks in other groups
  * @param oldestLockMillis the age of the oldest lock, or 0 if there is none
  */
@@ -26,10 +25,7 @@ public record GroupLocks(String group, long locks, long decisions, long oldestLo
   /** The same for a large transaction: twice the time for which it may read and compute. */
   private static final long LARGE_STUCK_MILLIS = 600_000;
 
-  /**
-   * Returns an entry for each group whose leader reports locks or decisions, ordered by lock age,
-   * oldest first.
-   */
+  /** Returns an entry for each group whose leader reports locks or decisions, oldest lock first. */
   public static List<GroupLocks> listFrom(ClusterView view) {
     List<GroupLocks> found = new ArrayList<>();
     for (Group group : view.groups()) {

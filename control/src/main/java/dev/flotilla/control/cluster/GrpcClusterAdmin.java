@@ -38,21 +38,14 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   private final ChannelCache channels;
   private final Network network;
 
-  /**
-   * Describes this process to the nodes: its version, the newest feature level (cluster-wide format
-   * version) that it supports, and whether it is a balancer.
-   */
+  /** Describes this process to the nodes. */
   private final Program caller;
 
   public GrpcClusterAdmin(Network network) {
     this(network, /* balancer= */ false);
   }
 
-  /**
-   * Creates a client.
-   *
-   * @param balancer whether nodes should list this process among the cluster's balancers
-   */
+  /** With {@code balancer}, nodes list this process among the cluster's balancers. */
   public GrpcClusterAdmin(Network network, boolean balancer) {
     String version = GrpcClusterAdmin.class.getPackage().getImplementationVersion();
     this.channels = new ChannelCache(network);
@@ -68,8 +61,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   @Override
   public CompletableFuture<NodeAnswer> status(
       String address, StatusRequest request, Deadline deadline) {
-    // A balancer attaches its background tasks that keep failing, so that operators see them in the
-    // status that the nodes report.
+    // A balancer attaches its failing background tasks, for the status that the nodes report.
     StatusRequest requestWithCaller =
         request.toBuilder()
             .setCaller(caller)
@@ -143,9 +135,8 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   }
 
   /**
-   * Bootstraps the groups of a node that has no data.
-   *
-   * @return the reason for failure, or empty if the node accepted or already has its groups
+   * Bootstraps an empty node's groups. Completes with the reason for a failure, or empty if the
+   * node accepted or already has its groups.
    */
   public CompletableFuture<Optional<String>> bootstrap(String address, Deadline deadline) {
     BootstrapRequest request = BootstrapRequest.getDefaultInstance();
@@ -159,9 +150,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
 
   /**
    * Raises the format version of a node's data directory, so that earlier releases refuse to open
-   * it.
-   *
-   * @return the reason for failure, or empty if the directory now has that format
+   * it. Completes with the reason for a failure, or empty if the directory now has that format.
    */
   public CompletableFuture<Optional<String>> raiseFormat(
       String address, int format, Deadline deadline) {

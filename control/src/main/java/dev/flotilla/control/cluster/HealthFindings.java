@@ -14,15 +14,11 @@ import java.util.Optional;
 
 /**
  * Finds gray failures (nodes that are running but slow or partly unreachable) for a {@link
- * Diagnosis}, the cluster's health report. A {@link Finding} is one problem in that report, with
- * its remedy. The cluster gives each node a health score by comparing its metrics with the other
- * nodes'. A node is {@code slow} while its score is low, and {@code degraded} once that has
- * persisted. Phrases list their singular and plural forms as {@code {it|they}}.
+ * Diagnosis}. A node is {@code slow} while its health score is low, and {@code degraded} once that
+ * has persisted.
  */
 final class HealthFindings {
-  /**
-   * The uptime below which slowness is not reported, because a process is slow while it warms up.
-   */
+  /** The uptime below which slowness is not reported, because a new process is slow. */
   private static final long WARM_UP_MILLIS = 30_000;
 
   /**
@@ -136,10 +132,7 @@ final class HealthFindings {
     return Phrase.of("wait; {it|they} may lead again once {it has|they have} stayed well");
   }
 
-  /**
-   * Returns the group's leader if it is unreachable from this process but still in contact with its
-   * followers.
-   */
+  /** Returns the leader if it is unreachable from here but in contact with its followers. */
   Optional<Node> unreachableLiveLeader(Group group) {
     return group.members().stream()
         .filter(member -> member.node().answers() && member.replica().getTerm() == group.term())
@@ -160,12 +153,7 @@ final class HealthFindings {
     return summary != null && summary.hasSymptom(Symptom.SYMPTOM_NO_BALANCER);
   }
 
-  /**
-   * Creates a warning about a node, without affected groups or suggested commands.
-   *
-   * @param runbook the section of the operators' runbook that covers the problem
-   * @param sinceMillis when the problem began, or 0 if unknown
-   */
+  /** Creates a warning about a node. {@code sinceMillis} is 0 if the start is unknown. */
   private static Finding finding(
       Node node, Phrase cause, Phrase remedy, Runbook runbook, long sinceMillis) {
     return new Finding(

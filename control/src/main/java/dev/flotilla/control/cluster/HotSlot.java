@@ -8,17 +8,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A slot that receives a large share of a busy group's requests. Migrating slots cannot spread that
- * load, so a hot slot is only reported. The HTTP API serializes this record directly.
- *
- * @param share the slot's fraction of the group's key requests, from 0 to 1
- * @param requestsPerSecond the rate of requests to the slot
+ * A slot that receives a large share, from 0 to 1, of a busy group's key requests. Migrating slots
+ * cannot spread that load, so a hot slot is only reported. The HTTP API serializes this record
+ * directly.
  */
 public record HotSlot(String group, int slot, double share, long requestsPerSecond) {
-  /**
-   * The request rate of a group below which no slot counts as hot, because the load is harmless and
-   * there are too few samples.
-   */
+  /** Below this group rate no slot is hot: the load is harmless, and there are too few samples. */
   private static final double MIN_REQUESTS_PER_SECOND = 100;
 
   private static final double MIN_SHARE = 0.2;

@@ -18,10 +18,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Polls the nodes in round-robin order for the cluster layout (the groups, their members and the
- * slot assignment), and passes it to a router, which sends each request to its group's leader.
- * Watching the metadata group is not enough, because that group may be down or may have moved to
- * nodes that the router does not know.
+ * Polls the nodes in round-robin order for the layout, and passes it to a router. Watching the
+ * metadata group is not enough, because that group may be down or may have moved to nodes that the
+ * router does not know.
  */
 public final class LayoutRefresh implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
@@ -34,34 +33,23 @@ public final class LayoutRefresh implements AutoCloseable {
   private final Network network;
   private final Consumer<ClusterLayout> listener;
 
-  /** Provides the timer. */
   private final RouterEnvironment environment;
 
   /** Catches and reports the failure of a poll, so that the next one still runs. */
   private final PeriodicTask pollTask;
 
-  // These fields need no lock: only one request is in flight at a time, and only its callback uses
-  // them.
+  // No lock is needed: one request is in flight at a time, and only its callback uses these.
   private int pollCount;
   private long pauseNanos = FIRST_PAUSE_NANOS;
   private volatile boolean closed;
 
-  /**
-   * Starts polling.
-   *
-   * @param seeds the gRPC addresses of nodes to poll in addition to the members that the router
-   *     knows
-   */
+  /** Starts polling the members that the router knows, and the gRPC addresses {@code seeds}. */
   public LayoutRefresh(
       Router router, Collection<String> seeds, Network network, RouterEnvironment environment) {
     this(router, seeds, network, environment, _ -> {});
   }
 
-  /**
-   * Starts polling with a listener.
-   *
-   * @param listener receives each layout that a node of this cluster returns
-   */
+  /** The listener receives each layout that a node of this cluster returns. */
   public LayoutRefresh(
       Router router,
       Collection<String> seeds,
@@ -74,8 +62,7 @@ public final class LayoutRefresh implements AutoCloseable {
     this.network = network;
     this.environment = environment;
     this.pollTask = environment.task("layout-refresh");
-    // The router usually gets the layout from its watch on the metadata group before this first
-    // poll.
+    // The router usually gets the layout from its watch before this first poll.
     environment.timer().after(pauseNanos, this::poll);
   }
 
@@ -99,8 +86,7 @@ public final class LayoutRefresh implements AutoCloseable {
             .distinct()
             .toList();
     String address = addresses.get(Math.floorMod(pollCount++, addresses.size()));
-    // An unreachable node does not count as a failure of this task, and the cluster status reports
-    // it anyway.
+    // An unreachable node is no failure of this task, and the cluster status reports it.
     return CompletableFuture.completedFuture(address)
         .thenCompose(node -> fetchLayout(node, network, TIMEOUT))
         .handle((answer, _) -> Optional.ofNullable(answer))
@@ -108,9 +94,8 @@ public final class LayoutRefresh implements AutoCloseable {
   }
 
   /**
-   * Returns the delay until the next poll. The delay is short while the metadata group has no known
-   * leader, because a disaster recovery may have moved that group to nodes that the router does not
-   * know.
+   * The delay is short while the metadata group has no known leader, because a disaster recovery
+   * may have moved that group to nodes that the router does not know.
    */
   private long nextPauseNanos() {
     boolean metaLeaderUnknown =
@@ -130,9 +115,8 @@ public final class LayoutRefresh implements AutoCloseable {
     if (answer.getClusterId().equals(router.layout().clusterId())) {
       updateRouter(router, answer);
       listener.accept(answer);
-      // Slow down once every seed has been polled, or the router has learned the cluster's feature
-      // level (its format version). Until it has, the router assumes the lowest level, which is
-      // below V0_2.
+      // Slow down once every seed has been polled, or the router has learned the feature level.
+      // Until it has, the router assumes the lowest level, which is below V0_2.
       boolean allSeedsPolled = pollCount >= seeds.size();
       if (allSeedsPolled || router.layout().level() >= Levels.V0_2) {
         pauseNanos = MAX_PAUSE_NANOS;
@@ -140,10 +124,7 @@ public final class LayoutRefresh implements AutoCloseable {
     }
   }
 
-  /**
-   * Passes a possibly stale layout to a router, which keeps any newer information that it has. A
-   * layout is newer if it has a higher epoch (slot table version) or feature level.
-   */
+  /** Passes a possibly stale layout to a router, which keeps a higher epoch or feature level. */
   public static void updateRouter(Router router, ClusterLayout layout) {
     Layout known = router.layout();
     if (layout.getEpoch() > known.slots().epoch() || layout.getLevel().getLevel() > known.level()) {

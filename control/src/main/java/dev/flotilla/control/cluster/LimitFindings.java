@@ -10,9 +10,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Reports Redis commands that were recently refused for exceeding a limit. Each becomes a finding
- * (a problem with its remedy) in the cluster's {@link Diagnosis}. These findings are only warnings,
- * because the cluster still serves all other commands.
+ * Creates a {@link Diagnosis}'s findings about Redis commands that were recently refused for
+ * exceeding a limit. These are only warnings, because the cluster still serves all other commands.
  */
 final class LimitFindings {
   private static final int MAX_SHOWN_KEY_BYTES = 200;
@@ -32,8 +31,6 @@ final class LimitFindings {
                 refusal.getBalancer(),
                 RecentRefusals.RETENTION_MINUTES,
                 refusal.getError().isEmpty() ? "" : " (" + refusal.getError() + ")");
-    // The finding has no affected groups, suggested commands or start time. A plain phrase has no
-    // separate plural form.
     return new Finding(
         Severity.WARN,
         List.of(),

@@ -22,30 +22,18 @@ import java.util.function.Function;
 
 /**
  * Finds the problems in a {@link Diagnosis} that do not affect clients yet: groups without fault
- * tolerance, group clocks that are ahead of the wall clock, overdue backups and failing background
- * tasks. A {@link Finding} is one such problem, with its remedy and its section of the operators'
- * runbook. A group's clock is the replicated time by which its keys expire. Phrases list their
- * singular and plural forms as {@code {it|they}}.
+ * tolerance, group clocks that are ahead of the wall clock, overdue backups and failing tasks.
  */
 final class MaintenanceFindings {
-  /**
-   * How far a group's clock must be ahead to be reported. The value exceeds normal clock skew and
-   * message delay.
-   */
+  /** How far ahead a group's clock is reported: more than normal clock skew and message delay. */
   private static final long TIME_AHEAD_MILLIS = 60_000;
 
-  /**
-   * A group clock that is ahead runs one eighth slower, so correcting an offset takes eight times
-   * that offset.
-   */
+  /** A clock that is ahead runs one eighth slower, so a correction takes eight times the offset. */
   private static final int CATCH_UP_FACTOR = 8;
 
   private static final int MIN_FAULT_TOLERANT_VOTERS = 3;
 
-  /**
-   * The time without leader contact after which a learner counts as stuck. A leader normally
-   * contacts a learner many times per second.
-   */
+  /** The silence after which a learner counts as stuck. Leaders contact it many times a second. */
   private static final long STUCK_LEARNER_MILLIS = 10_000;
 
   private static final Phrase CATCHING_UP =
@@ -71,9 +59,7 @@ final class MaintenanceFindings {
     return all.findings;
   }
 
-  /**
-   * Returns whether the finding only reports nodes that are catching up and need no intervention.
-   */
+  /** Returns whether the finding only reports nodes that are catching up by themselves. */
   static boolean isCatchUp(Finding finding) {
     return finding.cause().equals(CATCHING_UP.singular());
   }
@@ -168,11 +154,7 @@ final class MaintenanceFindings {
         || (sinceContact != null && sinceContact >= STUCK_LEARNER_MILLIS);
   }
 
-  /**
-   * Reports groups whose voters are all in one failure domain.
-   *
-   * @param domainOf returns a node's failure domain, or an empty string if it is unknown
-   */
+  /** Reports groups whose voters are all in one failure domain. An empty domain is unknown. */
   private void examineFailureDomains(
       List<Group> groups, String where, String plural, Function<Node, String> domainOf) {
     Function<Group, List<String>> domains =
@@ -230,10 +212,7 @@ final class MaintenanceFindings {
     }
   }
 
-  /**
-   * Reports the overdue backups of a target (backup storage location), and the failing tasks of the
-   * process that writes to it. A continuous target also receives an archive of the Raft logs.
-   */
+  /** Reports a target's overdue backups, and the failing tasks of its writer. */
   private void examineBackupTarget(BackupTargetStatus target) {
     String name = target.getName();
     examineTasks("the service for " + name, target.getFailingTasksList());
@@ -309,7 +288,6 @@ final class MaintenanceFindings {
 
   private void add(Group group, Phrase cause, Phrase remedy, Runbook runbook) {
     List<String> name = List.of(group.name());
-    // The group is both affected and the text's subject. No commands or start time (0) are given.
     findings.add(new Finding(Severity.WARN, name, name, cause, remedy, List.of(), runbook, 0));
   }
 

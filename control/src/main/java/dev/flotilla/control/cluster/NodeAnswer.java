@@ -11,10 +11,6 @@ public sealed interface NodeAnswer {
 
   record Answered(NodeStatus status) implements NodeAnswer {}
 
-  /**
-   * The node did not respond in time.
-   *
-   * @param reason a short description, such as {@code does not answer}
-   */
+  /** The node did not respond in time. The reason is a text such as {@code does not answer}. */
   record Unreachable(String reason) implements NodeAnswer {}
 }

@@ -2,25 +2,17 @@ package dev.flotilla.control.cluster;
 
 import java.util.regex.Pattern;
 
-/**
- * A fragment of the text of a {@link Finding} (a diagnosed problem of the cluster), in its singular
- * and plural forms.
- */
+/** A fragment of the text of a {@link Finding}, in its singular and plural forms. */
 record Phrase(String singular, String plural) {
   private static final Pattern CHOICE = Pattern.compile("\\{([^|]*)\\|([^}]*)}");
 
-  /**
-   * Parses a pattern with singular and plural alternatives, such as {@code "{its disk is|their
-   * disks are} full"}.
-   */
+  /** Parses a pattern such as {@code "{its disk is|their disks are} full"}. */
   static Phrase of(String pattern) {
     return new Phrase(
         CHOICE.matcher(pattern).replaceAll("$1"), CHOICE.matcher(pattern).replaceAll("$2"));
   }
 
-  /**
-   * Returns a phrase whose two forms are the same. The text is not parsed, so it may be untrusted.
-   */
+  /** Returns a phrase with one form. The text is not parsed, so it may be untrusted. */
   static Phrase plain(String text) {
     return new Phrase(text, text);
   }

@@ -7,9 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Creates the findings (problems with their remedies) about storage quotas for a cluster's {@link
- * Diagnosis}. A quota limits the bytes under a key prefix. A full quota is only a warning, because
- * the quota is working as intended and the cluster still serves all other keys.
+ * Creates a {@link Diagnosis}'s findings about storage quotas. A full quota is only a warning,
+ * because the quota is working as intended and the cluster still serves all other keys.
  */
 final class QuotaFindings {
   /**
@@ -61,9 +60,6 @@ final class QuotaFindings {
     return findings;
   }
 
-  /**
-   * Creates a warning. In the cause and the remedy, braces enclose a singular and a plural form.
-   */
   private static Finding warning(String subject, String cause, String remedy, Runbook runbook) {
     return new Finding(
         Severity.WARN,

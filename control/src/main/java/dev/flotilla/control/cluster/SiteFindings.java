@@ -8,23 +8,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Finds the problems with sites (data centres) for a {@link Diagnosis}. A group that would become
- * unavailable if a site failed is not reported for that reason alone. With two sites this risk is
- * expected, and with more it results from nodes being down, which are reported separately. Phrases
- * list their singular and plural forms as {@code {it|they}}.
+ * Finds the problems with sites for a {@link Diagnosis}. A group that would become unavailable if a
+ * site failed is not reported for that reason alone. With two sites this risk is expected, and with
+ * more it results from nodes being down, which are reported separately.
  */
 final class SiteFindings {
   private SiteFindings() {}
 
-  /**
-   * Returns one finding per problem. Each has a severity, the affected groups, the groups or nodes
-   * that its text is about, a cause, a remedy, suggested commands, a runbook section, and a start
-   * time (0 if unknown).
-   */
   static List<Finding> of(ClusterView view) {
     List<Finding> findings = new ArrayList<>();
     for (Site site : view.sites()) {
-      // majorityOf() names the groups that have a majority of their voters in this site.
       if (!site.majorityOf().isEmpty()) {
         findings.add(
             new Finding(
@@ -40,8 +33,7 @@ final class SiteFindings {
                 Runbook.SITE_HOLDS_MAJORITY,
                 0));
       }
-      // The planner (automatic replica placement) uses only the zones listed in the "sites"
-      // setting.
+      // The planner uses only the zones listed in the "sites" setting.
       if (!site.listed()) {
         boolean hasName = !site.name().isEmpty();
         findings.add(

@@ -31,24 +31,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The driver: the reconciliation loop that runs on the metadata group's leader for as long as that
- * node leads. It monitors node health, places replicas and leaders, runs moves (slot migrations)
- * and maintains quotas, as far as the feature level (the cluster-wide version) allows. The driver
- * keeps no state that a successor needs and writes only by compare-and-set, so two concurrent
- * drivers are harmless.
+ * node leads. It monitors node health, places replicas and leaders, runs moves and maintains
+ * quotas, as far as the feature level allows. The driver keeps no state that a successor needs and
+ * writes only by compare-and-set, so two concurrent drivers are harmless.
  */
 public final class ClusterDriver implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterDriver.class);
 
-  /**
-   * The delay between a state update and the next reconciliation round, which lets one round handle
-   * many updates.
-   */
+  /** The delay between a state update and the next round, so that one round handles many. */
   private static final long ROUND_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /**
-   * Wraps the dependencies so that all their callbacks run on the serial executor, and the driver
-   * needs no locks.
-   */
+  /** Runs all callbacks on the serial executor, so that the driver needs no locks. */
   private final SerialCallbacks callbacks;
 
   private final StateStore store;
@@ -56,12 +49,8 @@ public final class ClusterDriver implements AutoCloseable {
   private final LongSupplier wallMillis;
   private final PlacementOptions placement;
 
-  /** Activates new groups, and removes those that have been drained of their slots. */
   private final GroupLifecycle groups;
 
-  /**
-   * Tracks leadership transfers, whereas {@link #replicaMoves} relocates replicas between nodes.
-   */
   private final LeaderMoves leaderMoves = new LeaderMoves();
 
   private final ReplicaMoves replicaMoves;
@@ -69,7 +58,6 @@ public final class ClusterDriver implements AutoCloseable {
   private final SlotMover slotMover;
   private final QuotaEnforcer quotas;
 
-  /** Propagates a requested increase of the maximum value size to all groups. */
   private final LimitRaiser valueLimitRaiser;
 
   private @Nullable ClusterState state;
@@ -77,12 +65,7 @@ public final class ClusterDriver implements AutoCloseable {
   private boolean roundScheduled;
   private boolean writeInFlight;
 
-  /**
-   * Creates a driver.
-   *
-   * @param environment the clock, timer and random generator
-   * @param serial an executor that runs one task at a time, in order
-   */
+  /** The executor {@code serial} must run one task at a time, in order. */
   public ClusterDriver(
       StateStore store,
       GroupCalls groups,
@@ -159,8 +142,7 @@ public final class ClusterDriver implements AutoCloseable {
         .dueChanges(baseState, reports, nowNanos)
         .forEach(change -> writes.add(store.commit(change)));
     valueLimitRaiser.next(baseState).ifPresent(change -> writes.add(store.commit(change)));
-    // Automatic placement, which release 0.3 introduced, first needs the configuration file's
-    // settings.
+    // Automatic placement, introduced in release 0.3, first needs the cluster file's settings.
     if (baseState.featureLevel() >= Levels.V0_3 && !baseState.placement().getHasFileSettings()) {
       writes.add(store.commit(withFileSettings(baseState)));
     } else {
@@ -199,24 +181,16 @@ public final class ClusterDriver implements AutoCloseable {
             PlacementSettings.of(stored).withFallback(fileSettings).storeIn(stored));
   }
 
-  /**
-   * Plans and advances the placement of replicas and leaders. Returns the resulting write to the
-   * metadata group, if any.
-   */
+  /** Advances the placement of replicas and leaders. Returns the resulting write, if any. */
   private Optional<CompletableFuture<?>> reconcilePlacement(
       ClusterState baseState, NodeReports reports, long nowNanos) {
     long nowMillis = wallMillis.getAsLong();
     Plan plan = Planner.plan(baseState, reports, health.view(), nowMillis);
     placement.listener().onPlan(plan, baseState);
-    // The round collects into one write the replica moves and leadership transfers that start or
-    // end now.
     PlacementRound round = new PlacementRound(baseState, reports, nowMillis);
     round.start(plan);
     leaderMoves.advance(baseState, reports, nowNanos, round);
     replicaMoves.advance(baseState, reports, nowNanos, round);
-    // Record the time at which a group's membership changed outside any plan, or its data size
-    // moved far from its fair share. The planner waits for a cooldown after either before it
-    // rebalances the group.
     round.recordTimestamps(plan);
     StateChange change = round.change();
     return change.isEmpty()

@@ -16,9 +16,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Advances groups through their lifecycle. A bootstrapping ({@code FOUNDING}) group is activated
  * once it serves requests, which adds it to the consistent-hash ring that assigns the slots. A
- * draining group is removed once all its slots have migrated away. A "move" is a pending transfer
- * of slots, of a replica or of a leadership. A group's spec is its desired state in the cluster's
- * metadata, and {@link NodeReports} hold the status that each node last reported.
+ * draining group is removed once all its slots have migrated away.
  */
 final class GroupLifecycle {
   /** How long a drained group is kept, so that watches can read its last changes. */
@@ -46,8 +44,6 @@ final class GroupLifecycle {
       if (spec.getState() != GroupState.GROUP_STATE_DRAINING || !isDrained(state, id)) {
         drainedSince.remove(id);
       } else if (nowNanos - drainedSince.computeIfAbsent(id, _ -> nowNanos) >= LINGER_NANOS) {
-        // The removal commits only if the slot table is unchanged, and no slot move was added or
-        // changed.
         StateChange removal =
             new StateChange(state)
                 .requireUnchanged(StateKeys.SLOTS)
@@ -59,8 +55,7 @@ final class GroupLifecycle {
                         .clearLeaderMove()
                         .build())
                 .delete(StateKeys.GROUPS + id);
-        // Storage quotas count evictions and rejected writes across all groups. Keep this group's
-        // contribution to those counts.
+        // Quotas count evictions and rejected writes across all groups, so keep this group's share.
         quotas.keepCountersOfRemovedGroup(state, id, removal);
         changes.add(removal);
       }

@@ -25,13 +25,7 @@ final class LeaderMoves {
   /** The transfers in progress, by group id. */
   private final SortedMap<Integer, PendingTransfer> pending = new TreeMap<>();
 
-  /**
-   * Ends each transfer that has completed or timed out, noting whether it succeeded. A transfer is
-   * one kind of {@link PlanStep}, an action of automatic replica and leader placement.
-   *
-   * @param reports the nodes' latest status
-   * @param round collects the metadata writes of one control loop iteration
-   */
+  /** Ends each transfer that has completed or timed out, noting whether it succeeded. */
   void advance(ClusterState state, NodeReports reports, long nowNanos, PlacementRound round) {
     for (GroupSpec spec : state.groupSpecs().values()) {
       if (!spec.hasLeaderMove()) {

@@ -68,10 +68,7 @@ final class LimitRaiser {
             .delete(StateKeys.PENDING_VALUE_LIMIT));
   }
 
-  /**
-   * Sends the request unless one is in flight. After a failure, a later call of {@link #next}
-   * retries.
-   */
+  /** Sends the request unless one is in flight. A later {@link #next} retries a failure. */
   private void send(int group, RaiseValueLimit request) {
     if (inFlight.add(group)) {
       ByteString command = Command.newBuilder().setRaiseValueLimit(request).build().toByteString();

@@ -33,16 +33,11 @@ import org.slf4j.LoggerFactory;
  * The reconciliation loop that runs on every node. The agent opens and deletes replicas according
  * to the {@link ReplicaPlan}. For the groups that the node leads, it publishes their membership to
  * the metadata group and performs the leadership transfers recorded there. On the metadata group's
- * leader, it also writes the initial cluster state and runs the driver (the cluster-wide control
- * loop).
+ * leader, it also writes the initial cluster state and runs the {@link ClusterDriver}.
  *
  * <p>The agent runs one round at a time, and each round compares the node's status with the newest
  * cluster state. A round follows every state update, every {@link #wake}, and every round that had
  * work to do or failed. All methods and callbacks run on one serial executor.
- *
- * <p>In the cluster state, a {@link GroupSpec} is a group's desired state, including any requested
- * leadership transfer ({@link LeaderMove}), and a {@link GroupLayout} holds its published
- * membership.
  */
 public final class NodeAgent implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(NodeAgent.class);
@@ -67,10 +62,7 @@ public final class NodeAgent implements AutoCloseable {
     /** Transfers the leadership of a group that the node leads. */
     CompletableFuture<?> transfer(TransferLeadershipRequest request);
 
-    /**
-     * Writes the initial cluster state to the metadata group, unless a state exists; see {@link
-     * InitialClusterState#bootstrapTransaction}.
-     */
+    /** Commits {@link InitialClusterState#bootstrapTransaction}, unless a state exists. */
     CompletableFuture<?> bootstrapClusterState();
 
     /** Creates the driver when the node becomes the metadata group's leader. */
@@ -84,7 +76,6 @@ public final class NodeAgent implements AutoCloseable {
   private final Set<Integer> groupsToJoin;
   private final StateStore store;
 
-  /** The timer and the source of randomness, which a simulation can replace. */
   private final RouterEnvironment environment;
 
   /** Wraps each round in order to report its failure. The agent schedules the rounds itself. */
@@ -102,13 +93,7 @@ public final class NodeAgent implements AutoCloseable {
   private boolean publishing;
   private boolean closed;
 
-  /**
-   * Creates an agent.
-   *
-   * @param metaGroup the id of the metadata group
-   * @param groupsToJoin the groups that an operator has told the node to host, even if it is not a
-   *     member
-   */
+  /** An operator has told the node to host the {@code groupsToJoin}, even as a non-member. */
   public NodeAgent(
       Node node,
       int metaGroup,
@@ -126,10 +111,7 @@ public final class NodeAgent implements AutoCloseable {
     this.backoff = new Backoff(FIRST_PAUSE_NANOS, MAX_PAUSE_NANOS, environment.random());
   }
 
-  /**
-   * Receives a cluster state read from the metadata group, which must not be older than the
-   * previous one.
-   */
+  /** Receives a cluster state, which must not be older than the previous one. */
   public void update(ClusterState newest) {
     state = newest;
     if (driver != null) {
@@ -138,10 +120,7 @@ public final class NodeAgent implements AutoCloseable {
     wake();
   }
 
-  /**
-   * Returns whether the event calls for a {@link #wake}, because a replica's role or membership has
-   * changed.
-   */
+  /** Returns whether a replica's role or membership changed, which calls for a {@link #wake}. */
   public static boolean shouldWakeOn(NodeEvent event) {
     return switch (event.getKind()) {
       case EVENT_KIND_LEADER,
@@ -168,11 +147,7 @@ public final class NodeAgent implements AutoCloseable {
     }
   }
 
-  /**
-   * Runs one round.
-   *
-   * @param status the node's status, or null if the status request failed
-   */
+  /** Runs one round. The node's status is null if the status request failed. */
   private void runRound(@Nullable NodeStatus status) {
     if (closed) {
       return;
@@ -265,7 +240,6 @@ public final class NodeAgent implements AutoCloseable {
         continue;
       }
       retryLater();
-      // A settled membership is committed and is not a joint configuration.
       if (replica.getMembershipSettled() && ++groups <= MAX_GROUPS_PER_WRITE) {
         change.put(stored.toBuilder().setMembers(members).build());
       }

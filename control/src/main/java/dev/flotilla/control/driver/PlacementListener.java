@@ -5,9 +5,8 @@ import dev.flotilla.control.planner.PlanStep;
 import dev.flotilla.control.state.ClusterState;
 
 /**
- * Observes the replica and leader placement performed by the driver (the control loop on the
- * metadata group's leader). A plan consists of steps, such as a replica move or a leadership
- * transfer. Methods are called on the driver's thread and must not block.
+ * Observes the replica and leader placement performed by the {@link ClusterDriver}. Methods are
+ * called on the driver's thread and must not block.
  */
 public interface PlacementListener {
   PlacementListener NONE = new PlacementListener() {};
@@ -18,11 +17,7 @@ public interface PlacementListener {
   /** Called when the start of a step has been committed to the metadata group. */
   default void onStepStarted(PlanStep step, ClusterState state) {}
 
-  /**
-   * Called when a step has ended, even if a previous driver started it.
-   *
-   * @param done true if the step completed, or false if it was abandoned
-   */
+  /** Called when a step has completed or was abandoned, even if a previous driver started it. */
   default void onStepEnded(PlanStep step, boolean done, ClusterState state) {}
 
   /** Called when the driver has stopped, which makes its last plan obsolete. */

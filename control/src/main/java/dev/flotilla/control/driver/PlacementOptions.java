@@ -4,15 +4,12 @@ import dev.flotilla.control.health.HealthSettings;
 import dev.flotilla.control.planner.PlacementSettings;
 
 /**
- * The options for automatic replica and leader placement, which runs on the metadata group's
- * leader.
+ * The options for automatic replica and leader placement.
  *
- * @param initialSettings the settings from the cluster's configuration file, which are copied into
- *     the metadata group once, as soon as the cluster's feature level (cluster-wide version)
- *     supports automatic placement
+ * @param initialSettings the settings from the cluster file, which are copied into the metadata
+ *     group once, as soon as the feature level supports automatic placement
  * @param health the failure detection settings; the placement settings in the metadata group
- *     override the delays after which a node counts as degraded (persistently slow), recovered or
- *     dead
+ *     override the delays after which a node counts as degraded, recovered or dead
  */
 public record PlacementOptions(
     PlacementSettings initialSettings, HealthSettings health, PlacementListener listener) {

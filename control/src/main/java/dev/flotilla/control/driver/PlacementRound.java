@@ -30,20 +30,13 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the single placement write of one round of the driver (the control loop on the metadata
- * group's leader). The write records the steps that start and end, such as replica moves and
- * leadership transfers, and the timestamps from which the cooldowns between steps are measured. It
- * commits only if no step or setting has changed concurrently, so the limits on concurrent steps
- * hold even if a deposed leader's driver is still running.
- *
- * <p>A {@link GroupSpec} is a group's desired state, and a {@link GroupLayout} holds its actual
- * members.
+ * Builds the single placement write of one round of the {@link ClusterDriver}. The write records
+ * the steps that start and end, and the timestamps from which the cooldowns between steps are
+ * measured. It commits only if no step or setting has changed concurrently, so the limits on
+ * concurrent steps hold even if a deposed leader's driver is still running.
  */
 final class PlacementRound {
-  /**
-   * Keeps the write within the transaction size limits. The next round handles the remaining
-   * groups.
-   */
+  /** Keeps the write within the transaction size limits. The next round handles the rest. */
   private static final int MAX_GROUPS = 50;
 
   private final ClusterState state;
@@ -59,10 +52,8 @@ final class PlacementRound {
     this.state = state;
     this.reports = reports;
     this.nowMillis = Math.max(1, nowMillis);
-    // The timestamps and a step's cause (the planning rule that produced it, and why) are stored
-    // only from release 0.3's feature level (cluster-wide version) on.
+    // The timestamps and a step's cause are stored only from release 0.3's feature level on.
     this.storesCausesAndTimestamps = state.featureLevel() >= Levels.V0_3;
-    // The restart permit is the lease that lets one node at a time restart.
     this.change =
         new StateChange(state)
             .requireNoWrites(StateKeys.GROUP_SPECS)
@@ -72,9 +63,7 @@ final class PlacementRound {
             .requireUnchanged(StateKeys.PLACEMENT);
   }
 
-  /**
-   * Returns the builder for the group's spec, or null if the write cannot include another group.
-   */
+  /** Returns the builder for the group's spec, or null if the write has no room for it. */
   private GroupSpec.@Nullable Builder edit(int group) {
     if (specs.size() < MAX_GROUPS) {
       specs.computeIfAbsent(
@@ -97,10 +86,7 @@ final class PlacementRound {
     notifications.add(listener -> listener.onStepEnded(step, done, state));
   }
 
-  /**
-   * Starts the steps that are due, and completes the removal of one drained node: a node that is
-   * being removed and has no replica left.
-   */
+  /** Starts the steps that are due, and completes the removal of one drained node. */
   void start(Plan plan) {
     plan.startableSteps().forEach(this::start);
     if (!plan.drained().isEmpty()) {
@@ -141,9 +127,8 @@ final class PlacementRound {
   }
 
   /**
-   * Changes the group's share of the slots, which is its number of points (virtual nodes) on the
-   * consistent-hash ring. The step completes with this write, and slots are then migrated to match
-   * the ring.
+   * Changes the group's number of points on the consistent-hash ring. The step completes with this
+   * write, and slots are then migrated to match the ring.
    */
   private void changeRingPoints(GroupSpec.Builder spec, PlanStep step) {
     long totalBytes =
@@ -154,8 +139,7 @@ final class PlacementRound {
                 .setPoints(step.to())
                 .setGrew(step.to() > step.from())
                 .setTotalBytes(totalBytes));
-    // Slot migrations ("moves") are off until first needed, because they lock out clients of
-    // release 0.1. The flag is stored with the feature level.
+    // Moves are off until first needed, because they lock out clients of release 0.1.
     if (!state.slotMigrationEnabled()) {
       change.put(
           ClusterLevel.newBuilder().setLevel(state.featureLevel()).setMovesAllowed(true).build());
@@ -179,8 +163,6 @@ final class PlacementRound {
       }
       boolean changed =
           !stored.hasReplicaMove() && group.getMembers().getIndex() != stored.getMembersIndex();
-      // A group is uneven if its data size, divided by its configured weight on the ring, is far
-      // from the mean.
       boolean uneven = plan.uneven().contains(group.getId());
       boolean balanceChanged = uneven != (stored.getUnevenSinceMillis() != 0);
       GroupSpec.Builder spec = changed || balanceChanged ? edit(group.getId()) : null;
@@ -216,9 +198,7 @@ final class PlacementRound {
     return change;
   }
 
-  /**
-   * Reports the started and ended steps to the listener. Call this after the change has committed.
-   */
+  /** Reports the started and ended steps. Call this after the change has committed. */
   void notifyListener(PlacementListener listener) {
     notifications.forEach(each -> each.accept(listener));
   }

@@ -47,8 +47,7 @@ final class ReplicaMoves {
   /** Groups with a call in flight. */
   private final SortedSet<Integer> changing = new TreeSet<>();
 
-  // By group id: when the last change was requested, and since when the move's destination node
-  // (the target) has been unable to take the replica.
+  // By group id: when the last change was requested, and since when the target is unusable.
   private final SortedMap<Integer, Long> lastRequestNanos = new TreeMap<>();
   private final SortedMap<Integer, Long> targetStuckSince = new TreeMap<>();
 
@@ -57,9 +56,8 @@ final class ReplicaMoves {
   }
 
   /**
-   * Requests the outstanding membership changes from the leaders. Moves that have completed or been
-   * abandoned are recorded as ended placement steps, successful or not, in {@code round}, which
-   * collects the metadata writes of one control loop iteration.
+   * Requests the outstanding membership changes from the leaders. Records the moves that have
+   * completed or been abandoned in {@code round}.
    */
   void advance(ClusterState state, NodeReports reports, long nowNanos, PlacementRound round) {
     for (GroupSpec spec : state.groupSpecs().values()) {
@@ -88,7 +86,6 @@ final class ReplicaMoves {
     int from = spec.getReplicaMove().getFrom();
     int to = spec.getReplicaMove().getTo();
     ReplicaStatus leader = reports.leaderOf(group).orElse(null);
-    // A settled membership is committed and is not a joint configuration.
     if (leader == null || !leader.getMembershipSettled()) {
       return false;
     }
@@ -99,9 +96,8 @@ final class ReplicaMoves {
       return false; // The group's leader will publish the new membership to the metadata group.
     }
     ChangeMembersRequest.Builder request = ChangeMembersRequest.newBuilder().setGroup(group);
-    // The target is unusable if, for example, it does not respond or its disk is full. The move
-    // must then time out: while it lasts, no other replica of the group can be replaced, and its
-    // nodes cannot be restarted.
+    // A move to an unusable target must time out: while it lasts, no other replica of the group can
+    // be replaced, and its nodes cannot be restarted.
     boolean targetUsable = reports.replicaRejectionReason(to, group).isEmpty();
     if (targetUsable) {
       targetStuckSince.remove(group);
@@ -137,10 +133,7 @@ final class ReplicaMoves {
             MAX_CATCH_UP_MILLIS);
   }
 
-  /**
-   * Returns whether the node has opened a replica of the group. A move's destination does so when
-   * it sees the move in the cluster state.
-   */
+  /** Returns whether the node has opened a replica, as a destination does on seeing its move. */
   private static boolean hosts(NodeReports reports, int node, int group) {
     return reports.of(node).stream()
         .flatMap(status -> status.getReplicasList().stream())

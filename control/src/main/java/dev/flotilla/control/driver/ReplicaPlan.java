@@ -20,15 +20,12 @@ import org.jspecify.annotations.Nullable;
  * The replicas that a node must open and delete to match the cluster state in the metadata group.
  * Nodes act on that state alone; there is no RPC that creates a group.
  *
- * <p>A node hosts a group if it is a member, a founder (one of the initial voters that bootstrap
- * the group), or the destination of a replica move. It deletes a replica when the group is removed,
- * or when the cluster state has a committed membership that excludes the node. That membership must
- * be at least as new as the replica's own, or a stale state from before the node joined would
- * delete a voter.
+ * <p>A node hosts a group if it is a member, a founder, or the destination of a replica move. It
+ * deletes a replica when the group is removed, or when the cluster state has a committed membership
+ * that excludes the node. That membership must be at least as new as the replica's own, or a stale
+ * state from before the node joined would delete a voter.
  *
- * <p>A {@link GroupSpec} is a group's desired state, and a {@link GroupLayout} holds its recorded
- * membership. A cluster that still uses release 0.1's formats stores no {@code GroupSpec}, so its
- * plans are empty.
+ * <p>A cluster at release 0.1's formats stores no {@link GroupSpec}, so its plans are empty.
  */
 public record ReplicaPlan(List<Open> open, List<Delete> delete) {
   /**
@@ -42,21 +39,14 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
   public record Open(
       int group, String name, GroupKind kind, List<Integer> founders, boolean isNew) {}
 
-  /**
-   * A replica to delete.
-   *
-   * @param incarnation the random id of the replica instance to delete, or 0 for any instance
-   */
+  /** A replica to delete. An incarnation of 0 matches any instance. */
   public record Delete(int group, long incarnation) {}
 
   /**
    * Computes the plan for a node.
    *
-   * @param node the node's status, which supplies its id, the id of its data directory and all its
-   *     open replicas
    * @param stored the groups that have data on the node, whether open or not
-   * @param groupsToJoin the groups that an operator has told the node to host, even if it is not a
-   *     member
+   * @param groupsToJoin the groups that an operator has told the node to host, even as a non-member
    */
   public static ReplicaPlan of(
       ClusterState state, NodeStatus node, Set<Integer> stored, Set<Integer> groupsToJoin) {
@@ -73,8 +63,7 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
           delete.add(new Delete(group, 0));
         }
       } else if (replica == null) {
-        // An unwanted replica is opened too, because only its own log shows whether it may be
-        // deleted.
+        // An unwanted replica is opened too, because only its log shows whether it may be deleted.
         if (wanted || stored.contains(group)) {
           open.add(planOpen(spec, node.getNode(), node.getIncarnation()));
         }
@@ -93,10 +82,8 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
   }
 
   /**
-   * Returns the parameters with which a node opens its replica of a group.
-   *
-   * @param incarnation the random id of the node's data directory. A wiped disk gets a new id, so
-   *     it cannot bootstrap the group a second time (H50 in docs/internals/hazards.md)
+   * Returns the parameters with which a node opens its replica of a group. A wiped disk gets a new
+   * incarnation, so it cannot bootstrap the group a second time (H50).
    */
   public static Open planOpen(GroupSpec spec, int node, long incarnation) {
     boolean founder =

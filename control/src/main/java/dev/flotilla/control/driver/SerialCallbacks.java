@@ -18,9 +18,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Wraps the asynchronous dependencies of the cluster's control loop so that all their callbacks and
- * timers run on one serial executor, and the control logic needs no locks. No callback runs after
- * {@link #close}.
+ * Wraps the driver's asynchronous dependencies so that all their callbacks and timers run on one
+ * serial executor, and the control logic needs no locks. No callback runs after {@link #close}.
  */
 final class SerialCallbacks {
   private final Executor serial;
@@ -30,10 +29,7 @@ final class SerialCallbacks {
     this.serial = serial;
   }
 
-  /**
-   * Runs the task on the executor unless this object has been closed. May be called from any
-   * thread.
-   */
+  /** Runs the task on the executor unless this object has been closed. Thread-safe. */
   void execute(Runnable task) {
     serial.execute(() -> {
       if (!closed) {
@@ -110,18 +106,14 @@ final class SerialCallbacks {
     };
   }
 
-  /**
-   * Wraps the timer. The clock, the randomness and the registry of periodic tasks' failures ({@link
-   * Tasks}) are passed through.
-   */
+  /** Wraps the timer. The clock, the randomness and the {@link Tasks} are passed through. */
   RouterEnvironment wrap(RouterEnvironment environment) {
     return new RouterEnvironment(
         environment.ticker(),
         new RouterEnvironment.Timer() {
           @Override
           public RouterEnvironment.Cancellable after(long delayNanos, Runnable task) {
-            // A timer may be cancelled after it has fired, while its task is still queued on the
-            // executor.
+            // A timer may be cancelled after it has fired, while its task is still queued.
             AtomicBoolean cancelled = new AtomicBoolean();
             Runnable unlessCancelled =
                 () -> {

@@ -1,7 +1,6 @@
 /**
  * Reconciliation loops that bring the cluster to the desired state stored in the metadata group.
- * The driver (the cluster-wide control loop) runs on the metadata group's leader. Each node watches
- * the same state, and opens and deletes its own replicas accordingly.
+ * The driver runs on its leader. Each node watches that state, and opens and deletes its replicas.
  */
 @NullMarked
 package dev.flotilla.control.driver;

@@ -45,10 +45,7 @@ public final class BalancerHeartbeats {
     environment.timer().after(settings.intervalNanos(), this::tick);
   }
 
-  /**
-   * Returns whether a majority of at least one group's members has responded recently. May be
-   * called from any thread.
-   */
+  /** Returns whether a majority of some group's members has responded recently. Thread-safe. */
   public boolean reachesMajority() {
     List<Integer> unresponsive = unresponsiveNodes;
     return layout.get().groups().stream()
@@ -58,10 +55,7 @@ public final class BalancerHeartbeats {
                 > members.size());
   }
 
-  /**
-   * Returns whether the address's host runs nodes and none of them has responded recently. May be
-   * called from any thread.
-   */
+  /** Returns whether the host runs nodes and none has responded recently. Thread-safe. */
   public boolean isHostUnresponsive(String address) {
     List<Integer> unresponsive = unresponsiveNodes;
     if (unresponsive.isEmpty()) {
@@ -82,8 +76,6 @@ public final class BalancerHeartbeats {
   }
 
   private void send() {
-    // There is one report on this balancer's link to each node. A "silent" link has had no recent
-    // response.
     sender.collectResponses(targets(layout.get()), settings.intervalNanos());
     unresponsiveNodes =
         sender.reports().stream().filter(LinkReport::getSilent).map(LinkReport::getNode).toList();
@@ -95,9 +87,8 @@ public final class BalancerHeartbeats {
   }
 
   /**
-   * Returns the addresses to send heartbeats to, by node id, from the layout (the cluster's groups
-   * and their members). The map is empty below the feature level (cluster-wide version) of release
-   * 0.3, because older nodes do not support heartbeats.
+   * Returns the addresses to send heartbeats to, by node id. The map is empty below the feature
+   * level of release 0.3, because older nodes do not support heartbeats.
    */
   private static Map<Integer, String> targets(Layout layout) {
     Map<Integer, String> targets = new TreeMap<>();

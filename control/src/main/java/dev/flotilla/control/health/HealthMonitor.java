@@ -21,9 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Polls every node's status once per interval, and keeps the health marks (the stored records of
- * which nodes are suspect, dead or degraded, that is, persistently slow) up to date in the metadata
- * group. The monitor runs on that group's leader. Nodes are polled independently, so a slow node
- * delays no other.
+ * which nodes are suspect, dead or degraded) up to date in the metadata group. The monitor runs on
+ * that group's leader. Nodes are polled independently, so a slow node delays no other.
  *
  * <p>All methods, and all callbacks of the constructor's arguments, must run on one serial
  * executor. The monitor stops when its timer stops firing.
@@ -34,7 +33,6 @@ public final class HealthMonitor {
   private final StateStore store;
   private final NodeCalls nodes;
 
-  /** The clock and timer. */
   private final RouterEnvironment environment;
 
   private final PeriodicTask assessments;
@@ -43,10 +41,6 @@ public final class HealthMonitor {
   private final Function<ClusterState, HealthSettings> settings;
   private final Runnable onAssessed;
 
-  /**
-   * Derives each node's liveness and performance score from its responses. An assessment is one
-   * update of both.
-   */
   private final HealthTracker tracker;
 
   private final Set<Integer> pollsInFlight = new TreeSet<>();
@@ -54,12 +48,7 @@ public final class HealthMonitor {
   private @Nullable ClusterState state;
   private boolean writing;
 
-  /**
-   * Creates a monitor.
-   *
-   * @param onAssessed called once per interval, after {@link #view} and {@link #reports} have been
-   *     refreshed
-   */
+  /** {@code onAssessed} runs once per interval, after the view and the reports are refreshed. */
   public HealthMonitor(
       StateStore store,
       NodeCalls nodes,
@@ -103,8 +92,7 @@ public final class HealthMonitor {
   private void tick() {
     HealthSettings current = settings.apply(state());
     environment.timer().after(current.intervalNanos(), this::tick);
-    // Most responses arrive within a fifth of the interval. Later ones count in the next
-    // assessment.
+    // Most responses arrive within a fifth of the interval. Later ones count next time.
     environment.timer().after(current.intervalNanos() / 5, () -> assessments.run(this::assess));
     polls.run(() -> pollAll(current));
   }
@@ -163,10 +151,7 @@ public final class HealthMonitor {
     }
   }
 
-  /**
-   * Returns the node's mark without the time at which the node became reachable again, whose
-   * changes are not logged.
-   */
+  /** Returns the node's mark without its rejoin time, whose changes are not logged. */
   private static HealthMark comparableMark(ClusterState state, int node) {
     HealthMark mark = state.healthMarks().getOrDefault(node, HealthMark.getDefaultInstance());
     return mark.toBuilder().clearBackSinceMillis().build();

@@ -38,10 +38,7 @@ public final class HealthReporter {
   /** An idle node sends heartbeats only once per this many ticks. */
   private static final int IDLE_TICKS_PER_HEARTBEAT = 3;
 
-  /**
-   * The minimum number of slowest fsyncs that the reported 99th percentile excludes, because so few
-   * samples are not significant.
-   */
+  /** The fewest slowest fsyncs that the 99th percentile excludes, as they are not significant. */
   private static final int FSYNC_OUTLIERS = 3;
 
   // Indexes into the totals array. TIMERS counts ticks, and the fsync histogram starts at FSYNCS.
@@ -58,7 +55,6 @@ public final class HealthReporter {
   private final Supplier<Optional<ClusterState>> state;
   private final NodeCounters counters;
 
-  /** The clock, timer and random generator. */
   private final RouterEnvironment environment;
 
   // Both tasks catch and report exceptions, so that a failure does not stop the ticks.
@@ -80,10 +76,7 @@ public final class HealthReporter {
   /** How long the process has been running, excluding pauses. */
   private long runNanos;
 
-  /**
-   * The value of {@code runNanos} after which the node reports that it receives no balancer
-   * heartbeats.
-   */
+  /** The {@code runNanos} after which the node reports that it gets no balancer heartbeats. */
   private long balancerDueRunNanos;
 
   private long ticks;
@@ -162,10 +155,7 @@ public final class HealthReporter {
     return totals;
   }
 
-  /**
-   * Selects the nodes to send heartbeats to. There are none below the feature level (cluster-wide
-   * version) of release 0.3, because older nodes do not support heartbeats.
-   */
+  /** There are no neighbours below release 0.3's level, as older nodes lack heartbeats. */
   private void findNeighbours(ClusterState clusterState) {
     if (clusterState.revision() != neighboursRevision
         && clusterState.featureLevel() >= Levels.V0_3) {
@@ -180,11 +170,7 @@ public final class HealthReporter {
     }
   }
 
-  /**
-   * Records the report carried by a balancer's heartbeat.
-   *
-   * @param connectionId an id that is the same for all heartbeats on one connection
-   */
+  /** Records a balancer's report. All heartbeats on one connection have the same id. */
   public synchronized void onBalancerHeartbeat(long connectionId, BalancerReport report) {
     balancerDueRunNanos = runNanos + settings.heartbeatTimeoutNanos();
     if (balancers.size() < MAX_BALANCERS || balancers.containsKey(connectionId)) {
@@ -215,10 +201,7 @@ public final class HealthReporter {
         .build();
   }
 
-  /**
-   * Returns the 99th percentile of a histogram with power-of-two buckets, interpolated within the
-   * bucket, or 0 if there are too few samples.
-   */
+  /** Returns the interpolated 99th percentile, or 0 if there are too few samples. */
   private static long p99Nanos(long[] counts) {
     long total = Arrays.stream(counts).sum();
     double rank = Math.min(0.99 * total, (double) (total - FSYNC_OUTLIERS));

@@ -3,19 +3,15 @@ package dev.flotilla.control.health;
 import java.time.Duration;
 
 /**
- * The timing parameters of phi accrual failure detection and of node health scores, which range
- * from 0 to 100. A degraded node is persistently slow, and should lead no group.
+ * The timing parameters of phi accrual failure detection and of node health scores.
  *
  * @param interval the time between two polls of a node's health report, and between two heartbeats
  *     from a balancer to a node
  * @param window the period that a report covers
- * @param allowedPause the delay that the failure detector tolerates in addition to the usual
- *     interval
- * @param minDeviation the minimum standard deviation that the failure detector assumes for the
- *     intervals
+ * @param allowedPause the delay that the failure detector tolerates beyond the usual interval
+ * @param minDeviation the minimum standard deviation that it assumes for the intervals
  * @param degradedAfter how long a node's score must be below 50 before the node is degraded
- * @param recoveredAfter how long a degraded node's score must be above 80 before the node has
- *     recovered
+ * @param recoveredAfter how long a degraded node's score must be above 80 before it has recovered
  * @param deadAfter how long a node must be suspect before it is declared dead
  * @param rejoinRetention how long the cluster remembers when an unreachable node came back, in
  *     order to delay giving it leaderships
@@ -71,10 +67,7 @@ public record HealthSettings(
     return interval.toNanos();
   }
 
-  /**
-   * Returns the time allowed for a first connection, which can be slow for a process that starts on
-   * a busy machine.
-   */
+  /** Returns the time allowed for a first connection, which can be slow on a busy machine. */
   long connectTimeoutNanos() {
     return 3 * window.toNanos();
   }

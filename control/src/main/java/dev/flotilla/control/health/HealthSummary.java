@@ -18,7 +18,6 @@ public record HealthSummary(
     int score, String state, String symptom, String reason, long sinceMillis) {
 
   public static HealthSummary of(NodeHealth health) {
-    // The node's health record in the metadata group. "Silent" means unresponsive.
     HealthMark storedHealth = health.storedHealth();
     return new HealthSummary(
         health.score().value(),
@@ -31,9 +30,8 @@ public record HealthSummary(
   }
 
   /**
-   * Returns a summary that shows an otherwise healthy node as {@code troubled} by a finding: a
-   * problem that was diagnosed independently of the score. The score only compares nodes with each
-   * other, so it misses a full disk and problems that affect most nodes.
+   * Returns a summary that shows an otherwise healthy node as {@code troubled} by a finding. The
+   * score only compares nodes, so it misses a full disk and problems that affect most nodes.
    */
   public HealthSummary withFinding(String cause) {
     return "healthy".equals(state)
@@ -41,10 +39,7 @@ public record HealthSummary(
         : this;
   }
 
-  /**
-   * Returns whether the node currently shows the symptom. A recovering node, which scores well
-   * again but is still marked as degraded, lists its earlier symptom without showing it.
-   */
+  /** A recovering node lists its earlier symptom, but no longer shows it. */
   public boolean hasSymptom(Symptom other) {
     return symptom.equals(name(other)) && !new Score(score, other, reason).isGood();
   }

@@ -23,9 +23,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Classifies nodes as suspect, dead or degraded (persistently slow) from their status responses
- * over time. The tracker is part of the driver (the control loop on the metadata group's leader),
- * which stores each classification in the metadata group as a {@link HealthMark}. A node's {@link
- * Score} rates its performance against the other nodes.
+ * over time. The driver stores each classification in the metadata group as a {@link HealthMark}.
  */
 final class HealthTracker {
   /** Keeps one write to the metadata group within the transaction size limits. */
@@ -71,8 +69,6 @@ final class HealthTracker {
     SortedMap<Integer, NodeStatus> alive = new TreeMap<>();
     for (int node : known) {
       NodeHistory history = history(node, settings);
-      // A phi accrual failure detector decides whether the node is suspect. A suspect node has no
-      // report (latest status).
       history.updateSuspicion(runNanos, settings);
       history.report().ifPresent(status -> alive.put(node, status));
     }
@@ -81,7 +77,6 @@ final class HealthTracker {
     Set<Integer> reachedByLeaders = reachedByLeaders(settings);
     nodes.forEach((node, history) -> {
       boolean reachable = reachedByLeaders.contains(node) || scores.isReachableByPeers(node);
-      // Accumulate how long the node has been unreachable, unhealthy or healthy.
       history.advance(runNanos - assessedNanos, scores.of(node), reachable, settings);
     });
     assessedNanos = runNanos;
@@ -107,10 +102,7 @@ final class HealthTracker {
     return reports;
   }
 
-  /**
-   * Returns the health of all nodes. A node counts as degraded only after the metadata group has
-   * stored that classification.
-   */
+  /** A node counts as degraded only after the metadata group has stored that classification. */
   HealthView view(ClusterState state, HealthSettings settings) {
     SortedMap<Integer, NodeHealth> view = new TreeMap<>();
     nodes.forEach((node, history) -> {
@@ -128,8 +120,7 @@ final class HealthTracker {
   /**
    * Classifies a node that does not respond to the driver. It is suspect until other nodes, too,
    * have been unable to reach it for the configured time, and then dead. A dead node becomes
-   * suspect again once it is confirmed reachable: other nodes have reported contact with it for
-   * several heartbeat timeouts.
+   * suspect again once it is confirmed reachable.
    */
   private Liveness livenessOfUnresponsive(
       NodeHistory history, HealthMark mark, HealthSettings settings) {
@@ -142,10 +133,7 @@ final class HealthTracker {
         : Liveness.LIVENESS_SUSPECT;
   }
 
-  /**
-   * Returns the change that brings the stored health marks up to date, which may be empty. Marks
-   * are stored from the feature level (cluster-wide version) of release 0.3 on.
-   */
+  /** Returns the update of the health marks, which are stored from release 0.3's level on. */
   StateChange healthMarkChange(ClusterState state, long wallMillis, HealthSettings settings) {
     StateChange change = new StateChange(state);
     if (state.featureLevel() < Levels.V0_3) {
@@ -210,10 +198,7 @@ final class HealthTracker {
     mark.clearLiveness().clearSilentSinceMillis();
   }
 
-  /**
-   * Returns the nodes that should be degraded, choosing the most urgent ones up to a minority of
-   * each group's voters.
-   */
+  /** Returns the most urgent nodes to degrade, up to a minority of each group's voters. */
   private Set<Integer> selectDegraded(ClusterState state, HealthSettings settings) {
     List<Integer> candidates = new ArrayList<>();
     nodes.forEach((node, history) -> {

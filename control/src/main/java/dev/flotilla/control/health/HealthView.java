@@ -11,11 +11,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/**
- * The health of all nodes at one point in time.
- *
- * @param nodes each node's health, by node id
- */
+/** The health of all nodes at one point in time, by node id. */
 public record HealthView(SortedMap<Integer, NodeHealth> nodes) {
 
   public HealthView {
@@ -28,19 +24,14 @@ public record HealthView(SortedMap<Integer, NodeHealth> nodes) {
   }
 
   /**
-   * Computes a view from a single status poll and the health marks (the stored records of suspect,
-   * dead and degraded nodes). This method serves processes that do not run the failure detector
-   * themselves. {@link Scores} rates each node against the others, and reports one that did not
-   * respond as "silent".
+   * Computes a view from a single status poll and the stored health marks, for processes that do
+   * not run the failure detector themselves.
    */
   public static HealthView fromPoll(ClusterState state, NodeReports reports) {
     return fromPoll(state.addresses().keySet(), state.healthMarks(), reports);
   }
 
-  /**
-   * Computes a view of the given nodes from a single poll alone, for use while the cluster state
-   * cannot be read.
-   */
+  /** Computes a view from a single poll alone, for when the cluster state cannot be read. */
   public static HealthView fromPoll(Collection<Integer> nodes, NodeReports reports) {
     return fromPoll(nodes, Map.of(), reports);
   }

@@ -3,9 +3,7 @@ package dev.flotilla.control.health;
 import dev.flotilla.proto.health.v1.LinkHeartbeat;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * The transport for health-monitoring heartbeats, which uses a dedicated connection to each node.
- */
+/** The transport for health-monitoring heartbeats, with a dedicated connection to each node. */
 public interface HeartbeatCalls {
   /**
    * Sends a heartbeat, connecting first if necessary. At most one heartbeat per address may be in

@@ -60,8 +60,7 @@ final class HeartbeatLink {
 
   /**
    * Records the pending heartbeat's response if it has arrived, or disconnects after a timeout.
-   *
-   * @param activeNanos how long the process has run since the last call, excluding pauses
+   * {@code activeNanos} is how long the process has run since the last call, excluding pauses.
    */
   void collectResponse(long activeNanos) {
     sinceResponseNanos += activeNanos;

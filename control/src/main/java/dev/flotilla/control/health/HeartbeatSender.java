@@ -9,10 +9,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/**
- * Sends health-monitoring heartbeats from this process to a set of nodes, over one {@link
- * HeartbeatLink} per node. Not thread-safe.
- */
+/** Sends this process's heartbeats, over one {@link HeartbeatLink} per node. Not thread-safe. */
 final class HeartbeatSender {
   private final HeartbeatCalls calls;
   private final Ticker ticker;
@@ -45,12 +42,7 @@ final class HeartbeatSender {
             node, _ -> new HeartbeatLink(node, address, calls, ticker, settings)));
   }
 
-  /**
-   * Sends a heartbeat on each link that has none in flight.
-   *
-   * @param heartbeat builds the message from the link's report: its statistics of recently
-   *     answered, late and lost heartbeats
-   */
+  /** Sends a heartbeat, built from the link's report, on each link that has none in flight. */
   void send(Function<LinkReport, LinkHeartbeat> heartbeat) {
     links.values().forEach(link -> link.send(heartbeat.apply(link.report())));
   }

@@ -14,10 +14,8 @@ import java.util.TreeSet;
 import java.util.function.ToIntFunction;
 
 /**
- * The heartbeat statistics of each node's network links, combined from the reports of both ends in
- * one poll of all nodes. Nodes receive heartbeats from other nodes and from balancers. A node's
- * report includes a {@link BalancerReport} from each balancer that reaches it, which lists the
- * nodes that this balancer cannot reach. A silent link has had no recent response.
+ * The heartbeat statistics of each node's links to other nodes and to balancers, combined from the
+ * reports of both ends in one poll of all nodes. A silent link has had no recent response.
  */
 final class LinkStatistics {
   /** The minimum number of heartbeats for a link's statistics to be significant. */
@@ -75,9 +73,7 @@ final class LinkStatistics {
     return reachableByPeers.contains(node);
   }
 
-  /**
-   * Returns whether the node is running, but unreachable for all balancers that reach other nodes.
-   */
+  /** Returns whether the node runs, but is unreachable for all balancers that reach others. */
   boolean isIsolatedFromBalancers(int node) {
     boolean confirmed =
         reports
@@ -90,12 +86,9 @@ final class LinkStatistics {
   }
 
   /**
-   * Returns the median fraction of affected heartbeats over the node's links to other nodes or over
-   * its links to balancers, whichever is higher.
-   *
-   * @param affected returns a link's number of affected heartbeats, such as late or lost ones
-   * @return the fraction, or empty with fewer than two links, because either end of a single link
-   *     may be at fault
+   * Returns the median fraction of affected heartbeats, such as late or lost ones, over the node's
+   * links to other nodes or over its links to balancers, whichever is higher. The result is empty
+   * with fewer than two links, because either end of a single link may be at fault.
    */
   Optional<Double> affectedFraction(int node, ToIntFunction<LinkReport> affected) {
     HealthReport own =

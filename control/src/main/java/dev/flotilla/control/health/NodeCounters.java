@@ -12,9 +12,6 @@ public interface NodeCounters {
 
   long requests();
 
-  /**
-   * Returns the number of fsyncs that took at least {@code 2^power} and less than {@code
-   * 2^(power+1)} nanoseconds.
-   */
+  /** Returns the number of fsyncs whose nanoseconds were in {@code [2^power, 2^(power+1))}. */
   long fsyncs(int power);
 }

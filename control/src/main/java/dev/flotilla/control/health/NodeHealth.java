@@ -5,10 +5,7 @@ import dev.flotilla.proto.health.v1.Liveness;
 
 /**
  * The health of one node, which combines the failure detector's result with a performance score.
- *
- * @param score the node's current score
- * @param storedHealth the node's health record in the metadata group; all fields are 0 or empty for
- *     a healthy node
+ * All fields of {@code storedHealth}, its record in the metadata group, are 0 or empty if healthy.
  */
 public record NodeHealth(Liveness liveness, Score score, HealthMark storedHealth) {
   public static final NodeHealth HEALTHY =
@@ -24,10 +21,7 @@ public record NodeHealth(Liveness liveness, Score score, HealthMark storedHealth
     return liveness == Liveness.LIVENESS_ALIVE;
   }
 
-  /**
-   * Returns whether the node has been unreachable for so long that its voting replicas should be
-   * replaced.
-   */
+  /** Returns whether the node has been unreachable so long that its voters should be replaced. */
   public boolean isDead() {
     return liveness == Liveness.LIVENESS_DEAD;
   }
@@ -37,10 +31,7 @@ public record NodeHealth(Liveness liveness, Score score, HealthMark storedHealth
     return storedHealth.getDegradedSinceMillis() != 0;
   }
 
-  /**
-   * Returns whether the node is degraded and scores well again, but not yet for long enough to lose
-   * that status. A middling score is neither good nor bad.
-   */
+  /** Returns whether the node is degraded and scores well again, but not yet for long enough. */
   public boolean isRecovering() {
     return isDegraded() && score.isGood();
   }
@@ -58,10 +49,7 @@ public record NodeHealth(Liveness liveness, Score score, HealthMark storedHealth
     return isDegraded() ? "degraded" : score.isBad() ? "slow" : "healthy";
   }
 
-  /**
-   * Returns a human-readable explanation of the state or score, or an empty string if nothing is
-   * wrong.
-   */
+  /** Returns an explanation of the state or score, or an empty string if nothing is wrong. */
   public String reason() {
     return isRecovering()
         ? "it is recovering; earlier " + storedHealth.getReason()

@@ -7,9 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks how long the health monitor has seen one node as unreachable, unhealthy or healthy. These
- * durations decide when the node is declared dead, degraded (persistently slow, so that it should
- * lead no group) or recovered. The monitor polls each node's status and rates it with a {@link
- * Score}, which is bad (unhealthy), good (healthy) or in between.
+ * durations decide when the node is declared dead, degraded or recovered.
  */
 final class NodeHistory {
   private final PhiAccrual detector;
@@ -42,10 +40,7 @@ final class NodeHistory {
     }
   }
 
-  /**
-   * Returns the node's latest status, or empty if the node is suspect or has not responded to this
-   * monitor yet.
-   */
+  /** Returns the node's latest status, or empty if it is suspect or has not responded yet. */
   Optional<NodeStatus> report() {
     return Optional.ofNullable(lastStatus);
   }
@@ -54,11 +49,7 @@ final class NodeHistory {
     return suspect;
   }
 
-  /**
-   * Adds the elapsed time to the durations that match the node's current condition.
-   *
-   * @param reachableByPeers whether other nodes can reach the node
-   */
+  /** Adds the elapsed time to the durations that match the node's current condition. */
   void advance(long nanos, Score score, boolean reachableByPeers, HealthSettings settings) {
     reachableNanos = reachableByPeers ? reachableNanos + nanos : 0;
     if (!suspect || isConfirmedReachable(settings)) {
@@ -80,8 +71,7 @@ final class NodeHistory {
 
   /**
    * Returns whether the node has had no recent process pause or outage. Balancers also lose contact
-   * with a node that pauses, and need some time to reconnect. The paused share is the fraction of
-   * the node's recent timers that fired late.
+   * with a node that pauses, and need some time to reconnect.
    */
   private boolean isStable() {
     return lastStatus != null
@@ -92,8 +82,7 @@ final class NodeHistory {
   /**
    * Returns whether other nodes have reported contact with this node for long enough to be trusted.
    * A short period proves nothing: after an election or a process pause, a Raft leader resets its
-   * followers' contact times, and so briefly reports contact even with a dead one (H28 in
-   * docs/internals/hazards.md).
+   * followers' contact times, and so briefly reports contact even with a dead one (H28).
    */
   boolean isConfirmedReachable(HealthSettings settings) {
     return reachableNanos > 3 * settings.heartbeatTimeoutNanos();

@@ -13,10 +13,7 @@ final class PhiAccrual {
   private long sampleCount;
   private long lastNanos;
 
-  /**
-   * Creates a detector that assumes the node has just responded, at exactly the configured
-   * interval.
-   */
+  /** Creates a detector that assumes a response just now, at exactly the configured interval. */
   PhiAccrual(long nowNanos, HealthSettings settings) {
     lastNanos = nowNanos;
     intervals[0] = settings.intervalNanos();

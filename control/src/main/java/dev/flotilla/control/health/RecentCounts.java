@@ -39,10 +39,7 @@ final class RecentCounts {
     return deltas;
   }
 
-  /**
-   * Returns the time that the samples span, but at least half a window, so that atypical activity
-   * at startup does not inflate rates.
-   */
+  /** Returns the samples' span, but at least half a window, so that startup inflates no rates. */
   long nanos() {
     return Math.max(windowNanos / 2, samples.getLast().nanos() - samples.getFirst().nanos());
   }

@@ -41,10 +41,6 @@ public final class Scores {
 
   private final NodeReports reports;
 
-  /**
-   * The results of the heartbeats that probe the network links. Its {@code affectedFraction} is the
-   * median fraction of lost or late heartbeats over a node's links.
-   */
   private final LinkStatistics links;
 
   /** The metrics, in the order of {@link Symptom}. */

@@ -18,25 +18,18 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Aggregates the load statistics, slow log entries and refusals (Redis commands rejected for
- * exceeding a limit) that the balancers post to one node. The aggregator is passive and runs no
- * background work. Thread-safe.
+ * Aggregates the load statistics, slow log entries and {@linkplain RecentRefusals refusals} that
+ * the balancers post to one node. The aggregator runs no background work. Thread-safe.
  */
 public final class LoadAggregator {
   static final int MAX_BALANCERS = 256;
 
-  /**
-   * The time without a post after which a balancer is reported as missing and its statistics are
-   * ignored.
-   */
+  /** The time without a post after which a balancer is missing, and its statistics ignored. */
   public static final long MISSING_AFTER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   static final long RETENTION_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  /**
-   * How long the computed hot slots are cached. They are part of the node status, which is
-   * requested often.
-   */
+  /** How long the hot slots are cached, because the node status is requested often. */
   private static final long HOT_SLOTS_CACHE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
@@ -66,11 +59,9 @@ public final class LoadAggregator {
 
   public synchronized LoadPostReply post(LoadPost post) {
     ReceivedPost before = posts.remove(post.getBalancer());
-    // The incarnation is a random id of one run of the balancer.
     boolean sameProcess = before != null && before.post.getIncarnation() == post.getIncarnation();
     long newestSlowId = before != null && sameProcess ? before.newestSlowId : 0;
-    // Each reset of the slow log increments the generation number in its settings. Entries that are
-    // posted with an earlier generation are dropped.
+    // Entries that are posted with a generation from before the last reset are dropped.
     boolean isCurrent = slowLog.applySettings(post.getSettings());
     // The post carries the slow log entries after slowAfter, the id that an earlier reply
     // confirmed. If this node has since restarted and lost the entries up to that id, newestSlowId
@@ -115,10 +106,7 @@ public final class LoadAggregator {
         .build();
   }
 
-  /**
-   * Returns the slots that receive a large share of their group's requests, summed over all
-   * balancers.
-   */
+  /** Returns the hot slots, summed over all balancers. */
   public synchronized List<HotSlotReport> hotSlots() {
     long now = nanoTime.getAsLong();
     if (hotSlots == null || now - hotSlotsNanos >= HOT_SLOTS_CACHE_NANOS) {

@@ -7,10 +7,7 @@ import dev.flotilla.proto.load.v1.LoadQuery;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * The RPCs to the nodes' load aggregators, which sum the load statistics that the balancers post.
- * Each future completes within two seconds, on any thread.
- */
+/** The RPCs to the {@link LoadAggregator}s. Each completes within two seconds, on any thread. */
 public interface LoadAggregatorCalls {
   CompletableFuture<LoadPostReply> post(String address, LoadPost post);
 

@@ -44,9 +44,8 @@ public final class LoadTable {
   }
 
   /**
-   * The key of a row. The row's {@link LoadKind} defines the meaning of the scope, such as a group
-   * id, and of the name. Subjects are comparable so that hash collisions cannot slow down a {@link
-   * HashMap}.
+   * The key of a row, whose {@link LoadKind} defines the meaning of the scope and the name.
+   * Subjects are comparable so that hash collisions cannot slow down a {@link HashMap}.
    */
   public record Subject(int scope, ByteString name) implements Comparable<Subject> {
     private static final Comparator<Subject> ORDER =
@@ -71,10 +70,7 @@ public final class LoadTable {
     }
   }
 
-  /**
-   * The counters of one subject. Failed calls ended in a server-side error, and rejected calls in a
-   * client error.
-   */
+  /** The counters of one subject. Server errors count as failed, client errors as rejected. */
   public static final class Sums {
     public double calls;
     public double writes;
@@ -98,10 +94,7 @@ public final class LoadTable {
   /** The number of operations in each bucket of the latency histogram. */
   private double[] latencies = {};
 
-  /**
-   * Returns a copy of the name, truncated if it is too long, that does not retain the original
-   * buffer.
-   */
+  /** Returns a copy of the name, truncated if too long, that does not retain the buffer. */
   public static ByteString truncateName(ByteString name) {
     return UnsafeByteOperations.unsafeWrap(
         name.substring(0, Math.min(name.size(), MAX_NAME_BYTES + 1)).toByteArray());
@@ -116,9 +109,7 @@ public final class LoadTable {
     return kinds.computeIfAbsent(kind, _ -> new HashMap<>());
   }
 
-  /**
-   * Returns the totals over all operations. Each operation counts in exactly one protocol's row.
-   */
+  /** Returns the overall totals. Each operation counts in exactly one protocol's row. */
   public Sums total() {
     Sums total = new Sums();
     rows(LoadKind.LOAD_KIND_PROTOCOL).values().forEach(sums -> total.add(sums, 1));
@@ -160,9 +151,7 @@ public final class LoadTable {
     }
   }
 
-  /**
-   * Returns the top rows by the measure, in descending order. Rows whose value is zero are omitted.
-   */
+  /** Returns the top rows by the measure, in descending order, omitting those with zero. */
   public List<Map.Entry<Subject, Sums>> busiest(LoadKind kind, Measure measure, int limit) {
     Comparator<Map.Entry<Subject, Sums>> ascending =
         Comparator.comparingDouble(row -> measure.of(row.getValue()));
@@ -179,10 +168,7 @@ public final class LoadTable {
     return best.stream().sorted(ascending.reversed().thenComparing(Map.Entry::getKey)).toList();
   }
 
-  /**
-   * Retains only the rows that are among the top {@code limit} by at least one measure, and
-   * truncates long names.
-   */
+  /** Retains only the top {@code limit} rows of each measure, and truncates long names. */
   public void keepBusiest(LoadKind kind, int limit) {
     Map<Subject, Sums> busiest = new HashMap<>();
     for (Measure measure : Measure.values()) {
@@ -220,10 +206,7 @@ public final class LoadTable {
     return toProto(kinds.keySet().toArray(LoadKind[]::new));
   }
 
-  /**
-   * Returns at most one hot slot (one with a large share of its group's requests) per group. The
-   * table's counters must be rates per second.
-   */
+  /** Returns at most one hot slot per group. The table's counters must be rates per second. */
   public List<HotSlotReport> hotSlots() {
     Map<Integer, HotSlotReport> byGroup = new TreeMap<>();
     for (var slot : busiest(LoadKind.LOAD_KIND_SLOT, Measure.CALLS, Slots.COUNT)) {

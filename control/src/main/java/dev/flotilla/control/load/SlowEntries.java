@@ -23,9 +23,8 @@ public final class SlowEntries {
   private int maxEntries = MAX_ENTRIES;
 
   /**
-   * Applies the cluster-wide slow log settings. A reset arrives as settings with a newer
-   * generation, and clears the log. Returns false, and does nothing, if they predate the last
-   * reset.
+   * Applies the cluster-wide settings. A reset arrives as settings with a newer generation, and
+   * clears the log. Returns false, and does nothing, if they predate the last reset.
    */
   public boolean applySettings(SlowSettings settings) {
     if (settings.getGeneration() < generation) {

@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  * @param kept the number of entries in the log, which may exceed the number returned
  * @param causes all logged entries grouped by cause, in descending order of total time
  * @param entries the entries, newest first
- * @param sources the balancers that the report covers, and those that are missing
  */
 public record SlowReport(
     long slowerThanMicros,
@@ -22,12 +21,7 @@ public record SlowReport(
     List<Entry> entries,
     LoadSources sources) {
 
-  /**
-   * A summary of the entries that spent most of their time in the same phase, such as committing or
-   * waiting for a leader.
-   *
-   * @param micros the total duration of those entries
-   */
+  /** The number and total duration of the entries whose longest phase is the same. */
   public record Cause(String cause, int entries, long micros) {}
 
   /**

@@ -9,7 +9,6 @@ import java.util.List;
  * @param findings notable observations, one sentence each
  * @param directPerSecond the request rate of clients that connect directly to the nodes, which no
  *     other figure includes
- * @param sources the balancers that the report covers, and those that are missing
  */
 public record TopReport(
     List<String> findings,

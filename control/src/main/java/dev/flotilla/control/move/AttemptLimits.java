@@ -4,10 +4,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The limits for a group's next attempt to migrate slots away, adapted to the outcomes of its
- * previous attempts.
- *
- * @param freezeNanos the maximum duration of the freeze, which blocks requests for the slots while
- *     they are handed over to the new group
+ * previous attempts. {@code freezeNanos} is the maximum duration of the freeze.
  */
 record AttemptLimits(int maxSlots, long freezeNanos) {
   static final long MAX_FREEZE_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -17,9 +14,8 @@ record AttemptLimits(int maxSlots, long freezeNanos) {
   }
 
   /**
-   * Returns the limits after an attempt that could not keep up with writes or timed out in the
-   * handover. Besides halving the slots, this extends the freeze, because fewer slots do not help
-   * on a slow machine.
+   * Returns the limits after an attempt that could not keep up with writes or timed out. Besides
+   * halving the slots, this extends the freeze, because fewer slots do not help on a slow machine.
    */
   AttemptLimits afterTooBusy(int slots) {
     long longer = Math.max(freezeNanos, Math.min(2 * freezeNanos, MAX_FREEZE_NANOS));

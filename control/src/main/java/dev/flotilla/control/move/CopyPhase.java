@@ -33,22 +33,13 @@ final class CopyPhase {
   /** The maximum number of imports that may be in flight while the next page is exported. */
   private static final int MAX_PENDING_IMPORTS = 2;
 
-  /**
-   * A page above this size is fully imported before the next export starts, because its in-memory
-   * copies could fill a small heap.
-   */
+  /** A larger page is fully imported before the next export, or its copies could fill the heap. */
   private static final int MAX_PIPELINED_PAGE_BYTES = 1 << 20;
 
-  /**
-   * The number of consecutive pages without a smaller backlog after which the copy is considered
-   * not to converge.
-   */
+  /** After this many consecutive pages without a smaller backlog, the copy does not converge. */
   private static final int MAX_STALLS = 8;
 
-  /**
-   * The number of pages by which the slots may exceed their estimated size before they count as
-   * growing.
-   */
+  /** The pages by which the slots may exceed their estimate before they count as growing. */
   private static final int SLACK_PAGES = 16;
 
   /**
@@ -83,13 +74,7 @@ final class CopyPhase {
   private int stalls;
   private OptionalLong frozenAtNanos = OptionalLong.empty();
 
-  /**
-   * Creates the copy phase of a move.
-   *
-   * @param limits how long this attempt may freeze the slots
-   * @param slotsAvailable completes when the move has been committed or aborted and a group serves
-   *     the slots again
-   */
+  /** {@code slotsAvailable} completes when the move is decided and its slots are served again. */
   CopyPhase(
       MoveContext context, Move move, AttemptLimits limits, CompletableFuture<?> slotsAvailable) {
     this.context = context;
@@ -183,8 +168,7 @@ final class CopyPhase {
       freezePermitRequested = true;
       CompletableFuture<@Nullable Void> permit = context.freezePermit().acquire(slotsAvailable);
       if (!permit.isDone()) {
-        // Only one move may freeze at a time. The backlog grows during the wait, so another page is
-        // copied afterwards.
+        // Only one move may freeze at a time. The backlog grows meanwhile, so another page follows.
         return permit;
       }
     }
@@ -207,8 +191,7 @@ final class CopyPhase {
     long limitNanos = workNanos + SEAL_ROUND_TRIPS * calls.wanRttNanos();
     return imported
         // Only a commit or abort in the metadata group ends the freeze, so first check that the
-        // group is up and has recorded neither. This code runs on that group's leader (the
-        // "driver"), and a newer leader may have taken over the move.
+        // group is up and has recorded neither. A newer driver may have taken over the move.
         .thenCompose(_ -> context.moveRecords().confirmUndecided(move))
         .thenCompose(undecided -> {
           if (!undecided || sealed.isDone()) {

@@ -20,11 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Completes a move (a migration of slots from a source group to a target group) whose commit or
- * abort has been recorded in the metadata group, like the second phase of a two-phase commit. Both
- * groups are notified, and the group that does not own the slots trims (deletes) its copy. The
- * decision is irreversible, so every step is retried until it succeeds. This class runs on the
- * metadata group's leader, and also stops if another leader has finished the move.
+ * Completes a move whose commit or abort has been recorded in the metadata group, like the second
+ * phase of a two-phase commit. Both groups are notified, and the group that does not own the slots
+ * trims (deletes) its copy. The decision is irreversible, so every step is retried until it
+ * succeeds, or until another leader of the metadata group has finished the move.
  */
 final class DecidedMove {
   private static final Logger LOG = LoggerFactory.getLogger(DecidedMove.class);
@@ -59,10 +58,8 @@ final class DecidedMove {
   }
 
   /**
-   * Runs the remaining steps. The future completes when only the move's metadata record is left to
-   * clean up.
-   *
-   * @param onSlotsAvailable called when a group serves the slots again
+   * Runs the remaining steps, calling {@code onSlotsAvailable} when a group serves the slots again.
+   * The future completes when only the move's metadata record is left to clean up.
    */
   CompletableFuture<?> run(Runnable onSlotsAvailable) {
     int source = move.getSource();
@@ -74,10 +71,8 @@ final class DecidedMove {
           sendUntilApplied(target, newCommand().setAbort(Abort.newBuilder().setIncoming(true)))
               .thenCompose(_ -> trim(target)));
     }
-    // Activate makes the target serve the slots, and Release makes the source give them up, as of
-    // the new epoch (slot table version). The source then checks its data against the digest of the
-    // copied records, unless that digest is unknown because the move's record was rebuilt after the
-    // metadata group lost its data.
+    // The source checks its data against the digest of the copied records, unless that digest is
+    // unknown because the move's record was rebuilt after the metadata group lost its data.
     Activate.Builder activate = Activate.newBuilder().setEpoch(move.getEpoch()).setSource(source);
     return CompletableFuture.allOf(
             sendUntilApplied(target, newCommand().setActivate(activate)).thenRun(onSlotsAvailable),
@@ -118,8 +113,7 @@ final class DecidedMove {
 
   /**
    * Runs one step of checking that the data which the source is about to delete has the digest that
-   * the target accepted. {@code measureSlots} returns the digest of the next batch of records.
-   * Completes with true once the digests match.
+   * the target accepted. Completes with true once the digests match.
    */
   private CompletableFuture<Boolean> verify() {
     int source = move.getSource();

@@ -7,16 +7,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A FIFO permit that lets only one move (slot migration) at a time freeze its slots, which blocks
- * their requests for the handover. A gap follows each freeze, so that key listings and new watches,
- * which need all slots, find a moment in which none is frozen. Correctness does not depend on this
- * class.
+ * A FIFO permit that lets only one move at a time freeze its slots. A gap follows each freeze, so
+ * that key listings and new watches, which need all slots, find a moment in which none is frozen.
+ * Correctness does not depend on this class.
  */
 final class FreezePermit {
-  /**
-   * The time after which the permit passes to the next waiter anyway, so that a stuck move does not
-   * block the others.
-   */
+  /** After this time the permit passes on anyway, so that a stuck move does not block others. */
   private static final long MAX_HOLD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long MAX_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -34,11 +30,7 @@ final class FreezePermit {
     this.timers = timers;
   }
 
-  /**
-   * Returns a future that completes when the caller holds the permit.
-   *
-   * @param released completes when the caller releases the permit
-   */
+  /** Completes when the caller holds the permit. Completing {@code released} gives it up. */
   CompletableFuture<@Nullable Void> acquire(CompletableFuture<?> released) {
     Waiter waiter = new Waiter(new CompletableFuture<>(), released);
     waiting.add(waiter);

@@ -13,10 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one attempt at a move (a migration of slots from a source group to a target group): copies
- * the data, records the decision to commit or abort, and cleans up. The attempt either starts a new
- * move, or resumes one from the phase that another driver (the control loop on the metadata group's
- * leader) has recorded.
+ * Runs one attempt at a move: copies the data, records the decision to commit or abort, and cleans
+ * up. The attempt either starts a new move, or resumes one that another driver has recorded.
  */
 final class MoveAttempt {
   private static final Logger LOG = LoggerFactory.getLogger(MoveAttempt.class);
@@ -29,7 +27,6 @@ final class MoveAttempt {
 
   private final MoveContext context;
 
-  /** Stores each move's phase in the metadata group. */
   private final MoveRecords records;
 
   private final MoveListener listener;
@@ -52,10 +49,7 @@ final class MoveAttempt {
     this.limits = limits;
   }
 
-  /**
-   * Returns the limits for the source group's next attempt. The result is final once this attempt
-   * has ended.
-   */
+  /** Returns the limits for the source's next attempt, which are final once this one has ended. */
   AttemptLimits nextLimits() {
     return limits;
   }
@@ -68,9 +62,7 @@ final class MoveAttempt {
     return move.getTarget() == target && !targetServesSlots;
   }
 
-  /**
-   * Returns a future that completes when the move is decided and a group serves its slots again.
-   */
+  /** Completes when the move is decided and a group serves its slots again. */
   CompletableFuture<?> slotsAvailable() {
     return slotsAvailable;
   }
@@ -81,7 +73,6 @@ final class MoveAttempt {
    */
   CompletableFuture<?> begin() {
     startNanos = OptionalLong.of(context.timers().nanoTime());
-    // Check the clock skew between the two groups, and keep as many slots as fit into one move.
     return MovePreparation.prepare(context, move)
         .thenCompose(records::begin)
         .exceptionallyCompose(failure ->
@@ -95,8 +86,6 @@ final class MoveAttempt {
     move = begun;
     CopyPhase copy = new CopyPhase(context, begun, limits, slotsAvailable);
     var _ = slotsAvailable.thenRun(() -> copy.frozenAtNanos().ifPresent(this::recordPause));
-    // A finished copy yields the seal: the digest of the data, and the source's log index at the
-    // freeze.
     return copy.run()
         .thenCompose(seal -> {
           limits = limits.afterSuccess(context.settings());
@@ -114,9 +103,7 @@ final class MoveAttempt {
 
   /**
    * Finishes a move that another driver started. The copy phase cannot be resumed, so an undecided
-   * move is aborted.
-   *
-   * @param abandoned whether the move started before this driver did
+   * move is aborted. A move is {@code abandoned} if it started before this driver did.
    */
   CompletableFuture<?> resume(boolean abandoned) {
     if (move.getPhase() != MovePhase.MOVE_PHASE_COPYING) {
@@ -140,15 +127,12 @@ final class MoveAttempt {
       return completedFuture(false);
     }
     boolean committed = decided.getPhase() == MovePhase.MOVE_PHASE_COMMITTED;
-    // Send the decision to both groups, and delete the copy in the group that does not own the
-    // slots. The callback runs as soon as a group serves the slots again.
     return new DecidedMove(context, decided)
         .run(() -> {
           targetServesSlots = committed;
           slotsAvailable.complete(null);
         })
         .thenCompose(_ -> {
-          // Update the measured throughput of moves, from which the remaining time is estimated.
           if (committed && startNanos.isPresent()) {
             context
                 .rateEstimator()
@@ -177,7 +161,6 @@ final class MoveAttempt {
   }
 
   private Move recordFailure(MoveFailure failure) {
-    // "Too busy" means that the slots changed faster than they could be copied.
     if (failure.isTooBusy()) {
       limits = limits.afterTooBusy(move.getSlotsCount());
     }

@@ -75,24 +75,18 @@ final class MoveCalls {
     });
   }
 
-  /**
-   * Returns the result if the step succeeded.
-   *
-   * @throws MoveFailure if the group rejected the step
-   */
+  /** Returns the result, or throws {@link MoveFailure} if the group rejected the step. */
   MoveResult requireOk(int group, MoveResult result) {
     if (result.getStatus() == MoveStatus.MOVE_STATUS_OK) {
       return result;
     }
     String reason = name(group) + " refused: " + result.getMessage();
-    // Clients keep writing during the copy. OVERRUN means that the source group gave up, because
-    // too many keys changed after they had been copied.
+    // OVERRUN means that the source gave up, because too many copied keys changed again.
     throw result.getStatus() == MoveStatus.MOVE_STATUS_OVERRUN
         ? MoveFailure.tooBusy(reason)
         : new MoveFailure(reason);
   }
 
-  /** Returns the round-trip time to the farthest node, or 0 within a data centre. */
   long wanRttNanos() {
     return calls.wanRttNanos();
   }

@@ -12,9 +12,6 @@ public interface MoveListener {
   /** Called when an attempt was aborted or could not start. */
   default void onFailed(Move move) {}
 
-  /**
-   * Called when the source or target group serves the slots again, with the time for which their
-   * requests were blocked to copy the last changes.
-   */
+  /** Called when a group serves the slots again, with the time for which they were frozen. */
   default void onPauseEnded(long nanos) {}
 }

@@ -3,10 +3,7 @@ package dev.flotilla.control.move;
 import java.util.function.LongSupplier;
 
 /**
- * The options of a {@link SlotMover}, which migrates slots between groups.
- *
- * @param wallMillis supplies the milliseconds since the Unix epoch, which are only displayed to
- *     operators and affect no decision
+ * The options of a {@link SlotMover}. The wall clock is only displayed, and affects no decision.
  */
 public record MoveOptions(LongSupplier wallMillis, MoveSettings settings, MoveListener listener) {
   public MoveOptions(LongSupplier wallMillis) {

@@ -19,8 +19,7 @@ import java.util.concurrent.TimeUnit;
 final class MovePreparation {
   /**
    * The maximum clock skew. If the target's clock is ahead, keys expire early there. If it is
-   * behind, expired keys would reappear, so the target takes over the slots only once its clock has
-   * caught up.
+   * behind, the target takes over the slots only once its clock has caught up.
    */
   private static final long MAX_SKEW_MILLIS = 200;
 
@@ -35,7 +34,6 @@ final class MovePreparation {
 
   private final MoveContext context;
 
-  /** Sends the move's requests to the groups. */
   private final MoveCalls calls;
 
   private final Move proposed;
@@ -96,9 +94,7 @@ final class MovePreparation {
             });
   }
 
-  /**
-   * Reads a group's wall clock with a survey of no slots. The move has no id yet, so 0 is passed.
-   */
+  /** Reads a group's wall clock with a survey of no slots. The move has no id yet (0). */
   private CompletableFuture<Long> clockOf(int group) {
     return calls
         .query(group, 0, MoveQuery.newBuilder().setSurvey(Survey.getDefaultInstance()))
@@ -118,7 +114,6 @@ final class MovePreparation {
   }
 
   private CompletableFuture<Boolean> onSurveyResult(MoveResult result) {
-    // The size limit of this move, which may be lower under client load.
     long maxBytes = context.rateEstimator().maxBytes(context.load().affects(proposed));
     for (SlotSize size : calls.requireOk(proposed.getSource(), result).getSizesList()) {
       if (size.getSlot() != currentSlot.getSlot()) {

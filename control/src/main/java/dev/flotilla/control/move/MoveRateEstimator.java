@@ -9,9 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Estimates the throughput of moves (slot migrations) from their end-to-end durations, including
- * throttling and cleanup. Under client load, the estimator also sizes each move to take a few
- * seconds, so that an estimate of the remaining time is available early.
+ * Estimates the throughput of moves from their end-to-end durations. Under client load, it also
+ * sizes each move to take a few seconds, so that the remaining time can be estimated early.
  */
 final class MoveRateEstimator {
   private static final long TARGET_DURATION_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -22,10 +21,7 @@ final class MoveRateEstimator {
    */
   private static final int MOVE_ROUND_TRIPS = 80;
 
-  /**
-   * The minimum time that the samples must span. The first moves are small, so their fixed costs
-   * would distort an earlier estimate.
-   */
+  /** The samples' minimum span. The first moves are small, so their fixed costs would distort. */
   private static final long MIN_SPAN_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /** The sliding window of the estimate, which lets it follow changes in load and throttling. */

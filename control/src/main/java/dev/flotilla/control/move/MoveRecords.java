@@ -27,12 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads and writes the records of moves (slot migrations) in the metadata group, whose leader
- * coordinates the moves. A move copies slots from a source group to a target group, and is then
- * committed or aborted. Writes run one at a time, each based on the result of the previous one, so
- * that parallel moves do not conflict on the slot table. A failed write is recomputed and retried
- * indefinitely, because the move cannot proceed without it. A move in the phase {@code WAITING} has
- * failed and awaits its next attempt.
+ * Reads and writes the records of moves in the metadata group. Writes run one at a time, each based
+ * on the result of the previous one, so that parallel moves do not conflict on the slot table. A
+ * failed write is recomputed and retried indefinitely, because the move cannot proceed without it.
+ * A move in the phase {@code WAITING} has failed and awaits its next attempt.
  */
 final class MoveRecords {
   private static final Logger LOG = LoggerFactory.getLogger(MoveRecords.class);
@@ -59,9 +57,7 @@ final class MoveRecords {
     }
   }
 
-  /**
-   * Returns the group's outgoing move, with its id (the revision at which copying began) filled in.
-   */
+  /** Returns the group's outgoing move, with its id (the revision at which copying began). */
   Optional<Move> outgoingMove(int source) {
     return Optional.ofNullable(state().slotMoves().get(source))
         .map(move ->
@@ -81,10 +77,7 @@ final class MoveRecords {
     return current(move).filter(now -> now.getPhase() == phase).isPresent();
   }
 
-  /**
-   * Checks that the metadata group is available, and completes with whether the move is neither
-   * committed nor aborted yet.
-   */
+  /** Checks that the metadata group is available. Completes with whether the move is undecided. */
   CompletableFuture<Boolean> confirmUndecided(Move move) {
     return store
         .read()
@@ -92,10 +85,7 @@ final class MoveRecords {
         .thenApply(_ -> isInPhase(move, MovePhase.MOVE_PHASE_COPYING));
   }
 
-  /**
-   * Records the start of a move. Completes with the move and its new id, or empty if a change to
-   * the cluster has invalidated the move.
-   */
+  /** Records the start. Completes with the move and its id, or empty if it has become invalid. */
   CompletableFuture<Optional<Move>> begin(Move move) {
     Move copying = move.toBuilder().setPhase(MovePhase.MOVE_PHASE_COPYING).build();
     return write(
@@ -136,13 +126,7 @@ final class MoveRecords {
         .requireUnchanged(StateKeys.GROUP_SPECS + move.getTarget());
   }
 
-  /**
-   * Commits the move by assigning its slots to the target group, unless it is already committed or
-   * aborted.
-   *
-   * @param seal the digest of the copied data, and the source's log index at which writes to the
-   *     slots stopped
-   */
+  /** Commits the move by assigning its slots to the target group, unless it is already decided. */
   CompletableFuture<?> commit(Move move, Seal seal) {
     return writeIf(
         move,
@@ -162,9 +146,8 @@ final class MoveRecords {
   }
 
   /**
-   * Returns the slot table of the next epoch (table version), in which the target owns the slots.
-   * The table also records the epoch of each group's last move, and {@code frozenIndex}, the log
-   * index at which the source stopped serving the slots.
+   * Returns the slot table of the next epoch, in which the target owns the slots. The source
+   * stopped serving them at {@code frozenIndex}.
    */
   private static ClusterLayout tableAfterMove(ClusterState state, Move move, long frozenIndex) {
     long epoch = state.slotTableRecord().getEpoch() + 1;
@@ -185,10 +168,7 @@ final class MoveRecords {
     return table.clearGroupEpochs().addAllGroupEpochs(epochs.values()).build();
   }
 
-  /**
-   * Aborts the move, leaving its slots with the source group, unless it is already committed or
-   * aborted.
-   */
+  /** Aborts the move, leaving its slots with the source group, unless it is already decided. */
   CompletableFuture<?> abort(Move move) {
     return writeIf(
         move,
@@ -203,9 +183,8 @@ final class MoveRecords {
   }
 
   /**
-   * Ends a committed or aborted move, and records how long it blocked requests and the measured
-   * migration rate in the statistics of the whole resharding. Completes with false if another
-   * leader of the metadata group has already ended the move.
+   * Ends a decided move, and records its pause and the measured rate in the resharding's
+   * statistics. Completes with false if another driver has already ended the move.
    */
   CompletableFuture<Boolean> end(Move move, long pauseNanos, Optional<Pace> rate) {
     long pauseMicros = TimeUnit.NANOSECONDS.toMicros(pauseNanos);

@@ -3,8 +3,7 @@ package dev.flotilla.control.move;
 import java.time.Duration;
 
 /**
- * The sizes and limits of moves (slot migrations). A move copies records in pages, freezes the
- * slots (blocks their requests) to copy the last changes, and finally deletes the source's copy.
+ * The sizes and limits of moves.
  *
  * @param maxSlots the maximum number of slots per move; a quarter of this applies under client load
  * @param maxBytes the maximum size of a move, unless it has only one slot

@@ -25,20 +25,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Schedules and runs the moves (slot migrations) that bring the slot table to {@link
- * ClusterState#desiredSlots()}. The mover runs on the metadata group's leader. Each move is chosen
- * from the newest cluster state, so the desired state may change at any time. The mover runs only
- * in the callbacks of the dependencies passed to its constructor, and is stopped by suppressing
- * those callbacks.
+ * Schedules and runs the moves that bring the slot table to {@link ClusterState#desiredSlots()}, on
+ * the metadata group's leader. Each move is chosen from the newest cluster state, so the desired
+ * state may change at any time. The mover runs only in the callbacks of its constructor's
+ * arguments, and is stopped by suppressing those callbacks.
  */
 public final class SlotMover {
   private static final Logger LOG = LoggerFactory.getLogger(SlotMover.class);
   private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /**
-   * The offset added to a move's failure count, so that retries of a whole move back off longer
-   * than retries of a single step.
-   */
+  /** Makes the retries of a whole move back off longer than those of a single step. */
   private static final int BACKOFF_EXPONENT_OFFSET = 3;
 
   private final MoveOptions options;
@@ -78,7 +74,6 @@ public final class SlotMover {
     Timers timers = new Timers(environment);
     ClientLoad load = new ClientLoad(timers);
     records = new MoveRecords(store, timers);
-    // The freeze permit lets only one move at a time block requests for its slots.
     context =
         new MoveContext(
             options.settings(),
@@ -104,10 +99,7 @@ public final class SlotMover {
     schedulePlan();
   }
 
-  /**
-   * Schedules {@link #plan} asynchronously, because the caller may be a move's callback that is
-   * already running inside that method.
-   */
+  /** Planning is deferred, because the caller may be a callback inside {@link #plan}. */
   private void schedulePlan() {
     if (!scheduled) {
       scheduled = true;
@@ -125,7 +117,6 @@ public final class SlotMover {
 
   private void plan() {
     ClusterState state = records.state();
-    // Moves need the feature level (the cluster-wide format version) of release 0.2.
     if (state.featureLevel() < Levels.V0_2 || !state.slotMigrationEnabled()) {
       return;
     }
@@ -169,9 +160,8 @@ public final class SlotMover {
     int source = move.getSource();
     if (move.getPhase() != MovePhase.MOVE_PHASE_WAITING) {
       MoveAttempt attempt = newAttempt(move);
-      // A move that is still copying cannot be resumed, and is aborted. If it began after this
-      // mover did, another leader's mover may still be running it, and first gets a grace period.
-      // Any other move is completed.
+      // A copying move that began after this mover did may still be run by another leader's mover,
+      // which first gets a grace period.
       track(source, attempt, attempt.resume(move.getId() <= firstRevision));
     } else if (!misplaced.outgoingSlots(source).containsKey(move.getTarget())
         && !suspended.contains(source)) {
@@ -180,10 +170,8 @@ public final class SlotMover {
   }
 
   /**
-   * Starts a move from the source to a target group that is not already receiving slots, if there
-   * is one.
-   *
-   * @param last the record of the source's failed attempts, or null if there were none
+   * Starts a move from the source to a target that is not already receiving slots, if there is one.
+   * {@code last} is the record of the source's failed attempts, or null if there were none.
    */
   private void start(
       int source, @Nullable Move last, SortedMap<Integer, List<Integer>> slotsByTarget) {
@@ -214,10 +202,7 @@ public final class SlotMover {
     return new MoveAttempt(context, options.listener(), move, limitsOf(move.getSource()));
   }
 
-  /**
-   * Returns the limits for the source's next move, such as its number of slots, which adapt to the
-   * outcomes of earlier attempts.
-   */
+  /** Returns the limits for the source's next move. */
   private AttemptLimits limitsOf(int source) {
     return limits.getOrDefault(source, AttemptLimits.initial(options.settings()));
   }

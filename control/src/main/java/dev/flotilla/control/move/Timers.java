@@ -6,14 +6,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Future-based helpers for sleeping, backoff and asynchronous loops, built on an injected clock and
- * timer.
- */
+/** Future-based helpers for sleeping, backoff and asynchronous loops, on an injected timer. */
 final class Timers {
   private static final long FIRST_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** Supplies the clock, the timer and the random generator. */
   private final RouterEnvironment environment;
 
   Timers(RouterEnvironment environment) {
@@ -47,10 +43,7 @@ final class Timers {
     return nanos / 2 + environment.random().nextLong(nanos / 2 + 1);
   }
 
-  /**
-   * Repeats the step until it yields true or fails. Memory use does not grow with the number of
-   * iterations.
-   */
+  /** Repeats the step until it yields true or fails, in constant memory. */
   static CompletableFuture<@Nullable Void> repeatUntilDone(
       Supplier<CompletableFuture<Boolean>> step) {
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();

@@ -25,10 +25,7 @@ import java.util.function.LongSupplier;
  * with {@link MetaException} if the metadata group is unavailable. Thread-safe.
  */
 public final class ClusterOperations {
-  /**
-   * The maximum number of attempts at a change that conflicts with concurrent changes. The limit is
-   * high because many nodes may register at the same time.
-   */
+  /** The limit on conflicting attempts is high, because many nodes may register at once. */
   private static final int MAX_ATTEMPTS = 32;
 
   private final StateStore store;
@@ -55,10 +52,8 @@ public final class ClusterOperations {
   }
 
   /**
-   * Removes a group after migrating its slots to the other groups.
-   *
-   * @param deleteData whether to allow removing an {@code mvcc} (etcd-compatible) group, whose keys
-   *     cannot be migrated and are deleted
+   * Removes a group after migrating its slots. {@code deleteData} allows removing an {@code mvcc}
+   * group, whose keys cannot be migrated and are deleted.
    */
   public CompletableFuture<ChangeResult> removeGroup(
       String name, boolean deleteData, ChangeOptions options) {
@@ -88,10 +83,7 @@ public final class ClusterOperations {
     return change(options, (state, _) -> new NodeChanges(state).resume(name));
   }
 
-  /**
-   * Returns the planner's running and waiting steps (such as relocating a replica), and its
-   * settings.
-   */
+  /** Returns the planner's running and waiting steps, and its settings. */
   public CompletableFuture<PlacementReport> placement() {
     return store
         .read()
@@ -115,19 +107,13 @@ public final class ClusterOperations {
     return changePlacement(dryRun, changes -> changes.pause(paused));
   }
 
-  /**
-   * Changes the planner's settings.
-   *
-   * @param settings the values by setting name, in the text form that operators enter
-   */
+  /** Changes the planner's settings, given by name and in the text form that operators enter. */
   public CompletableFuture<PlacementReport> setPlacement(
       Map<String, String> settings, boolean dryRun) {
     return changePlacement(dryRun, changes -> changes.set(settings));
   }
 
-  /**
-   * Pins or unpins a group. The replicas of a pinned group move only off dead or draining nodes.
-   */
+  /** Pins or unpins a group. A pinned group's replicas move only off dead or draining nodes. */
   public CompletableFuture<PlacementReport> pinGroup(String name, boolean pinned, boolean dryRun) {
     return changePlacement(dryRun, changes -> changes.pin(name, pinned));
   }
@@ -192,10 +178,7 @@ public final class ClusterOperations {
                 requireFeatureLevel(state), "", /* dryRun= */ false, /* changed= */ false));
   }
 
-  /**
-   * Requests a higher maximum value size. The new limit is in effect once {@link #limits} reports
-   * it.
-   */
+  /** Requests a higher maximum value size, which is in effect once {@link #limits} reports it. */
   public CompletableFuture<LimitsReport> raiseValueLimit(long bytes, boolean dryRun) {
     return commitWithRetries(
             1, dryRun, state -> CompletableFuture.completedFuture(LimitChanges.raise(state, bytes)))
@@ -239,8 +222,7 @@ public final class ClusterOperations {
 
   /**
    * Computes a change from the current state and commits it, retrying on conflict. A dry run skips
-   * the commit. A {@link PreparedChange} holds the metadata writes, and a summary of their effect
-   * for the operator. Its {@code change().result()} is the cluster state after those writes.
+   * the commit.
    */
   private CompletableFuture<PreparedChange> commitWithRetries(
       int attempt,
@@ -277,10 +259,7 @@ public final class ClusterOperations {
     return state;
   }
 
-  /**
-   * Rejects the operation unless the feature level (the cluster-wide version) is at least that of
-   * release 0.2.
-   */
+  /** Rejects the operation unless the feature level is at least that of release 0.2. */
   private static ClusterState requireFeatureLevel(ClusterState state) {
     if (state.featureLevel() < Levels.V0_2) {
       throw RefusedChange.conflict(

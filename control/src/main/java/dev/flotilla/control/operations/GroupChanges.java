@@ -38,9 +38,7 @@ import java.util.stream.IntStream;
 
 /**
  * Validates and prepares the changes that add a group, remove one, or set its weight on the
- * consistent-hash ring. A {@code kv} group owns slots of the sharded keys, while an {@code mvcc}
- * group stores a separate, etcd-compatible keyspace. A new group is {@code FOUNDING} until its
- * founders (initial voters) have bootstrapped it. This class performs no I/O.
+ * consistent-hash ring. This class performs no I/O.
  */
 final class GroupChanges {
   private static final int MAX_ID = 65_535;
@@ -49,7 +47,6 @@ final class GroupChanges {
 
   private final ClusterState state;
 
-  /** The status that each node reported in one poll. */
   private final NodeReports reports;
 
   private final ChangeOptions options;
@@ -103,11 +100,9 @@ final class GroupChanges {
             .setName(request.name())
             .setKind(kind)
             .setWeight(kind == GroupKind.GROUP_KIND_KV ? Math.max(1, request.weight()) : 0)
-            // Pinning keeps automatic rebalancing, which release 0.3 introduced, from moving
-            // replicas off the nodes that the operator chose.
+            // Pinning (release 0.3) keeps rebalancing from moving replicas off the chosen nodes.
             .setPinned(!request.nodes().isEmpty() && state.featureLevel() >= Levels.V0_3)
             .setState(GroupState.GROUP_STATE_FOUNDING);
-    // The spec is the group's desired state, and the layout lists its current members for routing.
     Members.Builder members = Members.newBuilder();
     for (NodeSpec node : nodes) {
       spec.addFounders(
@@ -226,7 +221,6 @@ final class GroupChanges {
 
   private PreparedChange prepare(String summary, List<String> nodes) {
     ClusterState after = change.result();
-    // The eventual slots are the ring's assignment once all new groups have bootstrapped.
     PendingSlots transfers = PendingSlots.between(state.slots(), after.eventualSlots(), reports);
     if (!change.isEmpty() && transfers.slots() > 0) {
       checkLeaders(transfers);
@@ -283,10 +277,7 @@ final class GroupChanges {
     });
   }
 
-  /**
-   * Enables slot migration, which locks out clients of release 0.1. The flag is stored with the
-   * feature level (the cluster-wide version).
-   */
+  /** Enables slot migration, which locks out clients of release 0.1. */
   private void enableSlotMigration() {
     if (state.slotMigrationEnabled()) {
       return;
@@ -370,10 +361,7 @@ final class GroupChanges {
     return List.copyOf(nodes.values());
   }
 
-  /**
-   * Returns whether the node responds and still has the incarnation (the random id of its data
-   * directory) that it registered.
-   */
+  /** Returns whether the node responds and still has the incarnation that it registered. */
   private boolean isUp(NodeSpec node) {
     return reports
         .of(node.getId())
@@ -388,10 +376,7 @@ final class GroupChanges {
         .isPresent();
   }
 
-  /**
-   * Chooses the id of a new group. As for groups in the configuration file, the id is the number at
-   * the end of the name, unless that id has ever been used.
-   */
+  /** As in the cluster file, the id is the number that ends the name, unless it was ever used. */
   private int freeId(String name, GroupKind kind) {
     // Clients default to the keyspace with the lowest id, so a new keyspace must get a higher one.
     int lowest = kind == GroupKind.GROUP_KIND_MVCC ? defaultKeyspace() + 1 : 1;

@@ -9,10 +9,7 @@ import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.text.Sizes;
 import java.util.List;
 
-/**
- * Validates and prepares an operator's request to raise the maximum value size. Raising it requires
- * the feature level (cluster-wide version) of release 0.5.
- */
+/** Validates and prepares a request to raise the maximum value size, which needs release 0.5. */
 final class LimitChanges {
   private LimitChanges() {}
 

@@ -17,12 +17,7 @@ final class MoveEstimate {
 
   private MoveEstimate() {}
 
-  /**
-   * Returns the remaining seconds at the recently recorded migration rate ({@link Pace}), or 0 if
-   * unknown.
-   *
-   * @param level the feature level (the cluster-wide version)
-   */
+  /** Returns the remaining seconds at the recently recorded {@link Pace}, or 0 if unknown. */
   static long remainingSeconds(Resharding change, int level, int slotsLeft, long nowMillis) {
     Pace rate = change.getPace();
     if (rate.getSlots() > 0 && nowMillis - rate.getMeasuredAtMillis() < STALE_MILLIS) {

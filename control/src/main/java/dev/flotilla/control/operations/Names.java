@@ -35,28 +35,21 @@ final class Names {
     return node == null ? "n" + id : node.getName();
   }
 
-  /**
-   * Returns a group's name from its desired state (spec), or else from its routing record (layout).
-   */
+  /** Returns a group's name from its spec, or else from its layout. */
   static String ofGroup(ClusterState state, int id) {
     GroupSpec spec = state.groupSpecs().get(id);
     GroupLayout group = state.groups().get(id);
     return spec != null ? spec.getName() : group != null ? group.getName() : "g" + id;
   }
 
-  /**
-   * Returns a node's lifecycle state, or "paused" if an operator has put it in maintenance mode.
-   */
+  /** Returns a node's lifecycle state, or "paused" if it is in maintenance mode. */
   static String stateOf(NodeSpec node) {
     return node.getPaused() && node.getState() == NodeState.NODE_STATE_ACTIVE
         ? "paused"
         : of(node.getState());
   }
 
-  /**
-   * Returns the display name of a protobuf enum constant, such as {@code active} for {@code
-   * GROUP_STATE_ACTIVE}.
-   */
+  /** Returns a display name, such as {@code active} for {@code GROUP_STATE_ACTIVE}. */
   static String of(Enum<?> value) {
     return value.name().substring(value.name().lastIndexOf('_') + 1).toLowerCase(Locale.ROOT);
   }

@@ -5,8 +5,7 @@ import java.util.List;
 /**
  * A request to add a Raft group. Naming a group that is being removed cancels its removal.
  *
- * @param kind {@code kv} for a group that owns a share of the slots, or {@code mvcc} for a group
- *     that owns no slots and stores a separate, etcd-compatible set of keys
+ * @param kind {@code kv} or {@code mvcc}
  * @param weight the group's relative share of the slots, or 0 for the default, which is 1 for a new
  *     group and the previous weight for a group that is being removed
  * @param nodes the names of the initial members, or empty to choose the least loaded nodes

@@ -16,9 +16,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Validates and prepares the changes that register, remove, pause or resume a node. Each {@link
- * PreparedChange} has a summary, the numbers of slots and bytes to migrate, and the nodes that
- * receive replicas. This class performs no I/O.
+ * Validates and prepares the changes that register, remove, pause or resume a node. Does no I/O.
  */
 final class NodeChanges {
   private final ClusterState state;
@@ -26,14 +24,10 @@ final class NodeChanges {
 
   NodeChanges(ClusterState state) {
     this.state = state;
-    // The change commits only if no node's record has been written since the state was read.
     this.change = new StateChange(state).requireNoWrites(StateKeys.NODES);
   }
 
-  /**
-   * Registers a node. A known node may return with a different address, zone or incarnation (the
-   * random id of its data directory), but not with a different id or name.
-   */
+  /** A known node may return with another address, zone or incarnation, but not id or name. */
   StateChange register(NodeSpec node) {
     Names.check(node.getName());
     NodeSpec known = state.nodes().get(node.getId());
@@ -70,8 +64,6 @@ final class NodeChanges {
     record
         .setAddress(node.getAddress())
         .setHttpAddress(node.getHttpAddress())
-        // A node's "set" names its configured pool of nodes; automatic replica moves stay within a
-        // pool.
         .setSet(node.getSet())
         .setIncarnation(node.getIncarnation());
     if (!node.getZone().isEmpty()) {
@@ -125,8 +117,6 @@ final class NodeChanges {
 
   private static RefusedChange noDestinationError(
       NodeSelector selector, String group, NodeSpec node, SortedSet<Integer> others) {
-    // A site conflict means that every candidate would give its data centre a majority of the
-    // voters.
     String reason =
         selector
             .explainSiteConflict(group, node.getId(), others)
@@ -138,10 +128,7 @@ final class NodeChanges {
         "The replica of %s on %s has nowhere to go: %s".formatted(group, node.getName(), reason));
   }
 
-  /**
-   * Marks the node as paused for maintenance, so that its leaderships move away and its replicas
-   * are not replaced.
-   */
+  /** Pauses the node, so that its leaderships move away and its replicas are not replaced. */
   PreparedChange pause(String name) {
     NodeSpec node = find(name);
     if (node.getState() == NodeState.NODE_STATE_DRAINING) {
@@ -157,10 +144,7 @@ final class NodeChanges {
     return new PreparedChange(change, summary, 0, 0, List.of());
   }
 
-  /**
-   * Ends a node's pause or cancels its draining. Replicas that have already moved away do not
-   * return immediately.
-   */
+  /** Ends a node's pause or draining. Replicas that have moved away do not return at once. */
   PreparedChange resume(String name) {
     NodeSpec node = find(name);
     boolean draining = node.getState() == NodeState.NODE_STATE_DRAINING;

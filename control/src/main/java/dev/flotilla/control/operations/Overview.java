@@ -37,10 +37,7 @@ public record Overview(
     List<Site> sites,
     List<SiteRoundTrip> roundTrips) {
 
-  /**
-   * Defaults the site lists to empty, because responses from balancers of earlier releases omit
-   * them.
-   */
+  /** Defaults the site lists to empty, because balancers of earlier releases omit them. */
   public Overview {
     sites = Objects.requireNonNullElse(sites, List.of());
     roundTrips = Objects.requireNonNullElse(roundTrips, List.of());
@@ -139,7 +136,6 @@ public record Overview(
             .map(node -> node(state, reports, health, node))
             .toList(),
         progress(state, reports, health, nowMillis),
-        // Each site, with the groups that its failure would affect.
         SiteLossAnalysis.of(state, reports),
         SiteRoundTrip.of(state, reports));
   }
@@ -149,10 +145,7 @@ public record Overview(
     return nodes.stream().filter(node -> node.groups().isEmpty()).map(Node::name).toList();
   }
 
-  /**
-   * Describes a group from its routing record (layout), its desired state (spec) and its replicas'
-   * reports.
-   */
+  /** Describes a group from its layout, its spec and its replicas' reports. */
   private static Group group(ClusterState state, NodeReports reports, GroupLayout group) {
     int id = group.getId();
     GroupSpec spec = state.groupSpecs().get(id);

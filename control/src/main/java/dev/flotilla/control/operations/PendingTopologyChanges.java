@@ -18,9 +18,7 @@ import java.util.stream.Collectors;
 
 /**
  * Describes for operators the topology changes in progress, and what blocks them: groups that are
- * bootstrapping ({@code FOUNDING}) or being removed, replica moves, and node removals. Slot
- * migrations are reported separately. A group's or node's spec is its desired state, and the {@link
- * NodeReports} hold the status that each node reported in one poll.
+ * bootstrapping or being removed, replica moves, and node removals, but not slot migrations.
  */
 final class PendingTopologyChanges {
   private PendingTopologyChanges() {}
@@ -50,10 +48,7 @@ final class PendingTopologyChanges {
     return steps;
   }
 
-  /**
-   * Describes a bootstrapping group, and lists the founders (initial voters) that are unreachable
-   * or whose incarnation (data directory id) has changed.
-   */
+  /** Describes a bootstrapping group, with the founders that are unreachable or lost their disk. */
   private static String describeBootstrap(ClusterState state, NodeReports reports, GroupSpec spec) {
     String missingNodes =
         spec.getFoundersList().stream()

@@ -13,10 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/**
- * Validates and prepares changes to the settings of the planner, the component that places replicas
- * and leaders. This class performs no I/O.
- */
+/** Validates and prepares changes to the planner's settings. This class performs no I/O. */
 final class PlacementChanges {
   private static final int MAX_SHOWN_CHARS = 40;
 
@@ -78,12 +75,10 @@ final class PlacementChanges {
   }
 
   /**
-   * Checks that each listed site (a zone that is a data centre) has a node, and that each active
-   * node is in a listed site. Nodes that are being removed are exempt, so that their site can be
-   * decommissioned.
+   * Checks that each listed site has a node, and that each active node is in a listed site. Nodes
+   * that are being removed are exempt, so that their site can be decommissioned.
    */
   private void checkSites(List<String> sites) {
-    // Sites need the feature level (the cluster-wide format version) of release 0.5.
     if (state.featureLevel() < Levels.V0_5) {
       throw RefusedChange.conflict(
           "The cluster can still go back to 0.4, which knows no sites. Once all processes are"

@@ -16,12 +16,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The steps and settings of the planner, the component that places replicas and leaders. The HTTP
- * API serializes these records directly, so their component names are part of the API.
+ * The planner's steps and settings. The HTTP API serializes these records directly, so their
+ * component names are part of the API.
  *
  * @param summary a one-sentence description of the requested change, or empty if none was requested
  * @param changed whether the change was stored; false for a dry run, or if nothing needed to change
- * @param paused whether an operator has paused the planner
  * @param pinned the groups whose replicas move only off dead or draining nodes
  * @param steps the plan after the change: the running steps, followed by the starting and waiting
  *     ones in order of urgency
@@ -45,8 +44,6 @@ public record PlacementReport(
    * @param state {@code running}, {@code starting} or {@code waiting}
    * @param from the source node, or null if the step changes a group's share of the slots
    * @param to the destination node, or null if the step has none or none has been chosen yet
-   * @param action a description of the step
-   * @param reason why the step is needed
    * @param waitsFor why the step cannot start, or empty if it is not waiting
    * @param seconds how long the step has been running
    */

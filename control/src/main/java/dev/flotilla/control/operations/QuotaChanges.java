@@ -14,11 +14,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/**
- * Validates and prepares an operator's changes to the quotas, each of which limits the bytes stored
- * under a key prefix. The feature level (the cluster-wide version) determines which options are
- * available.
- */
+/** Validates and prepares changes to the quotas, as far as the feature level allows. */
 final class QuotaChanges {
   /** The prefix under which Redis keys are stored, followed by the database number. */
   private static final String REDIS = "redis/";

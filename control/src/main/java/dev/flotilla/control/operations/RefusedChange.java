@@ -1,9 +1,6 @@
 package dev.flotilla.control.operations;
 
-/**
- * Thrown if an administrative operation is rejected, in which case nothing has changed. The message
- * is one or two sentences for the operator.
- */
+/** Thrown if an administrative operation is rejected unapplied. The message is for the operator. */
 public final class RefusedChange extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -20,10 +20,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Determines which groups would lose their quorum if a site (data centre) failed, and which could
- * lose acknowledged writes because that site holds a majority of their voters. Each node has a zone
- * (failure domain), and the {@code sites} setting lists the zones that are data centres. This class
- * performs no I/O.
+ * Determines which groups would lose their quorum if a site failed, and which could lose
+ * acknowledged writes because that site holds a majority of their voters. Performs no I/O.
  */
 final class SiteLossAnalysis {
   /**
@@ -97,11 +95,9 @@ final class SiteLossAnalysis {
         });
     for (int group : state.groups().keySet()) {
       GroupSpec spec = state.groupSpecs().getOrDefault(group, GroupSpec.getDefaultInstance());
-      // Skip the groups that are still bootstrapping.
       if (spec.getState() != GroupState.GROUP_STATE_FOUNDING) {
         ReplicaStatus leader = leaders.getOrDefault(group, ReplicaStatus.getDefaultInstance());
-        // Prefer the leader's membership if it is settled (committed and not joint), because the
-        // leader learns of a change before the metadata group does.
+        // Prefer the leader's settled membership, because it learns of a change before meta does.
         List<Integer> all =
             leader.getMembershipSettled()
                 ? leader.getVotersList()

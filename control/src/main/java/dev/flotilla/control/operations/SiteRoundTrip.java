@@ -11,18 +11,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The shortest recent round-trip time of heartbeats between the nodes of two zones. The HTTP API
- * serializes this record directly.
- *
- * @param from the zone whose name sorts first
- * @param millis the round-trip time, rounded to one decimal place
+ * The shortest recent round-trip time of heartbeats between two zones, rounded to one decimal
+ * place. The name {@code from} sorts first. The HTTP API serializes this record directly.
  */
 public record SiteRoundTrip(String from, String to, double millis) {
 
-  /**
-   * Returns the round-trip time for each pair of zones, ignoring silent links (those whose latest
-   * heartbeats were not answered).
-   */
+  /** Returns the round-trip time for each pair of zones, ignoring silent links. */
   static List<SiteRoundTrip> of(ClusterState state, NodeReports reports) {
     SortedMap<String, SortedMap<String, Integer>> micros = new TreeMap<>();
     reports

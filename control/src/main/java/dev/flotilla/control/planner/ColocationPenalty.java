@@ -13,20 +13,14 @@ import org.jspecify.annotations.Nullable;
  * voter adds a penalty between that of a zone and that of a machine.
  */
 final class ColocationPenalty {
-  /**
-   * The ratio between successive weights. It exceeds the number of voters in any group, so
-   * penalties compare lexicographically.
-   */
+  /** The ratio exceeds any group's number of voters, so penalties compare lexicographically. */
   private static final int WEIGHT_RATIO = 1 << 7;
 
   private static final int PER_EMPTY_SITE = WEIGHT_RATIO;
   private static final int PER_ZONE = WEIGHT_RATIO * PER_EMPTY_SITE;
   private static final int PER_MAJORITY = WEIGHT_RATIO * PER_ZONE;
 
-  /**
-   * The number of sites that should have a voter. Leaders run in the first site, or in the second
-   * while the first is down.
-   */
+  /** The sites that should have a voter: leaders run in the first, or else in the second. */
   private static final int LEADING_SITES = 2;
 
   private final boolean hasSites;
@@ -35,11 +29,7 @@ final class ColocationPenalty {
     hasSites = sites.isEnabled();
   }
 
-  /**
-   * Returns the penalty of a group's voters. A {@link DraftNode} is the placement planner's model
-   * of a node. Its {@code zone} is 0 if it has none, and its {@code siteRank} is 0 in the most
-   * preferred site.
-   */
+  /** Returns the penalty of a group's voters. */
   int of(List<DraftNode> voters) {
     return afterMove(voters, null, null);
   }

@@ -12,10 +12,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Balances the groups' data size per unit of weight, by small changes to their numbers of points
- * (virtual nodes) on the consistent-hash ring. Changes are added to the {@link Draft}, the
- * placement plan under construction. Each {@code check} method returns why a change must wait, or
- * empty if it may start.
+ * Balances the groups' data size per unit of weight, by small changes to their numbers of points on
+ * the consistent-hash ring, which are added to the {@link Draft}. Each {@code check} method returns
+ * why a change must wait, or empty if it may start.
  */
 final class DataSizeBalance {
   private static final double TOLERANCE = 0.2;
@@ -45,10 +44,7 @@ final class DataSizeBalance {
         (double) totalBytes / ringGroups.stream().mapToLong(group -> group.spec.getWeight()).sum();
   }
 
-  /**
-   * Plans at most one step, because each step changes the sizes of all groups. Returns the ids of
-   * the unbalanced groups.
-   */
+  /** Plans at most one step, as each changes all sizes. Returns the unbalanced groups' ids. */
   SortedSet<Integer> plan() {
     SortedSet<Integer> unbalanced = new TreeSet<>();
     if (settings.balanceBytes().equals("false")
@@ -87,10 +83,7 @@ final class DataSizeBalance {
     return group.bytes - fairBytes(group);
   }
 
-  /**
-   * Returns the group's current points. A {@link Share} records the result of the last adjustment,
-   * if there was one.
-   */
+  /** Returns the group's current points, from its {@link Share} if it has been adjusted. */
   private static int points(DraftGroup group) {
     return group.spec.hasShare() ? group.spec.getShare().getPoints() : defaultPoints(group);
   }
@@ -129,10 +122,8 @@ final class DataSizeBalance {
                 group.name,
                 Math.round(100 * Math.abs(excess(group)) / fairBytes(group)),
                 excess(group) < 0 ? "fewer" : "more");
-    // The step is not urgent, so it waits while placement is paused, many nodes are unreachable or
-    // one is being restarted. Urgent steps move replicas off dead or draining nodes, and take
-    // precedence. Migrating slots adds writes, so the step also waits while an unhealthy node may
-    // be slowing commits.
+    // The step is not urgent. Migrating slots adds writes, so the step also waits while an
+    // unhealthy node may be slowing commits.
     Optional<String> blockReason =
         limits
             .checkNonUrgentStepsAllowed()
@@ -158,9 +149,8 @@ final class DataSizeBalance {
     if (state.slotMigrationEnabled()) {
       return Optional.empty();
     }
-    // A new cluster writes its feature level (cluster-wide version) and its slot table at the same
-    // revision. No slot has moved since, so different revisions mean that an upgrade has raised the
-    // level.
+    // A new cluster writes its feature level and its slot table at the same revision. No slot has
+    // moved since, so different revisions mean that an upgrade has raised the level.
     boolean upgraded =
         state.revisionOf(StateKeys.FEATURE_LEVEL) != state.revisionOf(StateKeys.SLOTS);
     if (upgraded && !settings.balanceBytes().equals("true")) {
@@ -193,10 +183,7 @@ final class DataSizeBalance {
         .findFirst();
   }
 
-  /**
-   * Blocks the step while slots are migrating. This check computes the ring, which is expensive, so
-   * it runs last.
-   */
+  /** Blocks the step while slots migrate. This runs last, because computing the ring is slow. */
   private Optional<String> checkNoSlotsMoving() {
     ClusterState state = draft.state;
     return state.slotMoves().isEmpty()

@@ -6,17 +6,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the destination node for a new or moving replica in a {@link Draft}, a model of the
- * cluster in which planned moves count as done. The selection considers failure domains, capacity
- * limits, node sets (configured pools within which replicas move), and the rule that no site (data
- * centre) may hold a majority of a group's voters.
+ * Selects the destination node for a new or moving replica in a {@link Draft}. The selection
+ * considers failure domains, capacity limits, node sets (configured pools within which replicas
+ * move), and the {@link SiteRule}.
  */
 final class DestinationSelector {
   private final List<DraftNode> candidates;
   private final SafetyLimits limits;
   private final SiteRule sites;
 
-  /** Scores how much a group's voters share zones or machines; 0 is the best spread. */
   private final ColocationPenalty colocationPenalty;
 
   DestinationSelector(Draft draft, SafetyLimits limits) {
@@ -68,10 +66,8 @@ final class DestinationSelector {
   }
 
   /**
-   * Selects the destination for a change that an operator requested. If necessary, the node may be
-   * outside the node set or over a capacity limit, but the site rule always applies.
-   *
-   * @param from the source node, or null for a new group
+   * Selects the destination for a change that an operator requested. The node may be outside the
+   * node set or over a capacity limit, but the site rule applies. A new group has no {@code from}.
    */
   Optional<DraftNode> selectForOperatorRequest(
       List<DraftNode> voters, List<DraftNode> learners, @Nullable DraftNode from, long bytes) {

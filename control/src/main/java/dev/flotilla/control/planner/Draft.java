@@ -25,8 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The working model from which replica and leader placement is planned. Placement rules add steps
  * (replica moves and leadership transfers), and the draft shows the cluster as it will be once the
- * running steps, and those planned so far, are done. A spec is the stored desired state of a node
- * or group; a group's spec includes its running steps.
+ * running steps, and those planned so far, are done.
  */
 final class Draft {
   /** The maximum number of steps that a rule plans ahead if it only optimizes the placement. */
@@ -34,26 +33,19 @@ final class Draft {
 
   final ClusterState state;
 
-  /** The sites (data centres) in order of preference, and the limit on the voters in each. */
   final SiteRule sites;
 
-  /** Scores how much a group's voters share zones and machines. */
   final ColocationPenalty colocationPenalty;
 
   final List<PlanStep> running = new ArrayList<>();
   final List<PlanStep> steps = new ArrayList<>();
 
-  /**
-   * The groups, with the metadata group first, because the steps of all other groups depend on it.
-   */
+  /** The groups, with the metadata group first, because all other groups' steps depend on it. */
   final List<DraftGroup> groups = new ArrayList<>();
 
   private final SortedMap<Integer, DraftNode> nodes = new TreeMap<>();
 
-  /**
-   * The number of running or starting replica moves that are urgent, because they leave a dead or
-   * draining node.
-   */
+  /** The number of running or starting replica moves that leave a dead or draining node. */
   int urgentMoves;
 
   int nonUrgentMoves;
@@ -160,10 +152,7 @@ final class Draft {
     return nodes.values();
   }
 
-  /**
-   * Returns the voters that the group's leader currently reports, ignoring running and planned
-   * steps.
-   */
+  /** Returns the voters that the leader currently reports, ignoring running and planned steps. */
   List<DraftNode> currentVoters(DraftGroup group) {
     return group.leaderStatus == null
         ? List.of()
@@ -172,10 +161,7 @@ final class Draft {
             .toList();
   }
 
-  /**
-   * Plans a step, which starts unless {@code blockReason} is present. Later steps treat it as done
-   * either way.
-   */
+  /** Plans a step, which starts unless it is blocked. Later steps treat it as done either way. */
   void add(
       PlacementRule rule,
       DraftGroup group,
@@ -186,8 +172,7 @@ final class Draft {
     PlanStep step = PlanStep.of(rule, group.id, from.id, to.id, reason, blockReason);
     steps.add(step);
     // Leader balancing waits for the queued moves, so do not count a move that may be blocked
-    // indefinitely, for example by a missing voter. checkGroupStable returns such an obstacle, if
-    // there is one.
+    // indefinitely, for example by a missing voter.
     if (step.isWaiting() && rule.movesReplica() && SafetyLimits.checkGroupStable(group).isEmpty()) {
       queuedMoves++;
     }

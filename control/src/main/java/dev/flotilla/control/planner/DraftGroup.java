@@ -9,11 +9,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A Raft group in a {@link Draft}, the model of the cluster from which placement steps (replica
- * moves and leadership transfers) are planned. A step is already running, starts with this plan, or
- * waits until it is safe, for example until the group's previous membership change has finished.
- */
+/** A Raft group in a {@link Draft}. */
 final class DraftGroup {
   final int id;
   final String name;

@@ -8,11 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A node in a {@link Draft}, the model of the cluster from which placement steps (replica moves and
- * leadership transfers) are planned. A step is already running, starts with this plan, or waits for
- * a safety check to pass.
- */
+/** A node in a {@link Draft}. */
 final class DraftNode {
   final int id;
   final String name;
@@ -30,10 +26,7 @@ final class DraftNode {
   /** A number that is equal for nodes whose addresses have the same host. */
   final int machine;
 
-  /**
-   * The position of the node's site (a zone that is a data centre) in the order of preference,
-   * starting at 0. All nodes have rank 0 if no sites are configured.
-   */
+  /** The site's position in the order of preference, from 0. Without sites, all nodes have 0. */
   final int siteRank;
 
   /** The groups that have a replica on the node after all steps planned so far. */
@@ -45,19 +38,13 @@ final class DraftNode {
   /** The number of replicas after the running and starting steps, ignoring waiting steps. */
   int replicaCount;
 
-  /**
-   * The total size of the replicas that steps move to the node, which disk checks count as already
-   * used.
-   */
+  /** The size of the replicas that steps move to the node, which disk checks count as used. */
   long incomingBytes;
 
   /** Whether a rolling restart is currently restarting the node. */
   boolean restarting;
 
-  /**
-   * The group whose snapshot the node receives in a running or starting step, or null if there is
-   * none.
-   */
+  /** The group whose snapshot the node receives in a running or starting step, or null. */
   @Nullable DraftGroup incomingSnapshotGroup;
 
   DraftNode(
@@ -86,10 +73,7 @@ final class DraftNode {
     return spec.getState() != NodeState.NODE_STATE_ACTIVE;
   }
 
-  /**
-   * Returns whether the node is active, is not in maintenance, and still has the incarnation (the
-   * random id of its data directory) that it registered.
-   */
+  /** Returns whether the node is active, not in maintenance, and has its registered incarnation. */
   boolean acceptsReplicas() {
     return !isLeaving()
         && !SafetyLimits.isInMaintenance(this)

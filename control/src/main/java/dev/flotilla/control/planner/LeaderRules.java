@@ -15,17 +15,12 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Plans leadership transfers: off degraded (persistently slow) nodes and nodes paused for
- * maintenance, into the preferred site (data centre), and between the nodes of a site to balance
- * their leader counts. Transfers are added to a {@link Draft}, a model of the cluster in which
- * planned steps count as done. Each {@code check} method returns why a transfer must wait, or empty
- * if it may start.
+ * Plans leadership transfers in a {@link Draft}: off degraded and paused nodes, into the preferred
+ * site, and between the nodes of a site to balance their leader counts. Each {@code check} method
+ * returns why a transfer must wait, or empty if it may start.
  */
 final class LeaderRules {
-  /**
-   * The limit on concurrent transfers, which is low because a group serves no requests during its
-   * transfer.
-   */
+  /** The limit on concurrent transfers is low, because a group serves no requests during one. */
   private static final int MAX_TRANSFERS = 32;
 
   private final Draft draft;
@@ -43,14 +38,12 @@ final class LeaderRules {
 
   /**
    * Moves leaders off degraded and paused nodes. Clients are affected until this is done, so it
-   * waits neither for replica moves, nor for the cooldown that follows a group's last transfer, nor
-   * for a restarted node to warm up.
+   * waits neither for replica moves, nor for the cooldown, nor for a restarted node to warm up.
    */
   void moveOffDegradedOrPaused() {
     for (DraftNode node : draft.nodes()) {
       if (node.health.isDegraded() || node.spec.getPaused()) {
-        // The metadata group goes last, because its leader runs the control loop that executes this
-        // plan.
+        // The metadata group goes last, because its leader runs the driver.
         for (DraftGroup group : List.copyOf(node.ledGroups).reversed()) {
           if (!group.movesLeader) {
             moveOffDegradedOrPaused(group, node);
@@ -99,8 +92,7 @@ final class LeaderRules {
   void moveToPreferredSite() {
     long transfers = draft.groups.stream().filter(group -> group.spec.hasLeaderMove()).count();
     int limit = draft.steps.size() + Draft.MAX_STEPS_PER_RULE;
-    // The metadata group goes last, because its transfer stops the control loop that executes this
-    // plan.
+    // The metadata group goes last, because its transfer stops the driver.
     for (DraftGroup group : draft.groups.reversed()) {
       DraftNode from = group.leader;
       if (from != null && from.siteRank > 0 && !group.movesLeader && draft.steps.size() < limit) {
@@ -162,10 +154,7 @@ final class LeaderRules {
     balance(_ -> true, globalBlockReason);
   }
 
-  /**
-   * Returns the sets of groups that have the same voters. The metadata group is left out, because
-   * it has few writes and its leader runs the control loop.
-   */
+  /** Omits the metadata group, because it has few writes and its leader runs the driver. */
   private List<List<DraftGroup>> groupsWithSameVoters() {
     Map<List<Integer>, List<DraftGroup>> byVoters = new LinkedHashMap<>();
     for (DraftGroup group : draft.groups) {
@@ -223,7 +212,6 @@ final class LeaderRules {
 
   private void balance(Predicate<Hop> allowed, Optional<String> globalBlockReason) {
     List<DraftNode> sources = new ArrayList<>(draft.nodes());
-    // A balancing target is a reachable, healthy node that may receive replicas and leaderships.
     sources.removeIf(node -> !node.isBalancingTarget());
     int fewest = sources.stream().mapToInt(node -> node.ledGroups.size()).min().orElse(0);
     Comparator<DraftNode> busiestLast =
@@ -246,10 +234,7 @@ final class LeaderRules {
     }
   }
 
-  /**
-   * Finds the shortest chain to a node that leads at least two fewer groups, by breadth-first
-   * search. Returns an empty list if there is none.
-   */
+  /** Finds the shortest chain, if any, to a node that leads at least two fewer groups. */
   private List<Hop> shortestChain(
       DraftNode source, Predicate<Hop> allowed, Set<Integer> exhausted) {
     Map<Integer, Hop> reachedBy = new TreeMap<>();
@@ -257,8 +242,7 @@ final class LeaderRules {
     while (!queue.isEmpty()) {
       DraftNode from = queue.remove();
       Hop best = null;
-      // Reversing tries the metadata group last, because its transfer restarts the control loop on
-      // another node.
+      // Reversing tries the metadata group last, because its transfer restarts the driver.
       for (DraftGroup group : from.ledGroups.reversed()) {
         for (DraftNode to : group.voters) {
           Hop hop = new Hop(group, from, to);
@@ -298,11 +282,7 @@ final class LeaderRules {
         && SafetyLimits.canLead(hop.group, hop.to);
   }
 
-  /**
-   * Returns why a transfer must wait. A node is stable once it has been up for a minimum time. The
-   * metadata group's leader stays while it waits to declare a node dead, because a successor would
-   * restart that timeout.
-   */
+  /** Returns why a transfer must wait. */
   private Optional<String> checkHop(Hop hop) {
     return limits
         .checkLeaderCooldown(hop.group)
@@ -313,10 +293,7 @@ final class LeaderRules {
         .or(() -> limits.checkMetaLeaderMayMove(hop.group));
   }
 
-  /**
-   * Plans a chain's transfers so that they start or wait together, because a partial chain does not
-   * improve the balance.
-   */
+  /** A chain's transfers start or wait together, because a partial chain does not help. */
   private void add(List<Hop> chain, Optional<String> globalBlockReason) {
     DraftNode first = chain.getFirst().from;
     DraftNode last = chain.getLast().to;

@@ -10,10 +10,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Selects nodes for new replicas on behalf of administrative commands, using the same rules as
- * automatic placement.
- */
+/** Selects nodes for new replicas for administrative commands, by the planner's rules. */
 public final class NodeSelector {
   /** The disk space that must remain free after a replica is placed. */
   public static final long DISK_MARGIN_BYTES = SafetyLimits.DISK_MARGIN_BYTES;
@@ -23,10 +20,6 @@ public final class NodeSelector {
 
   private final DestinationSelector targets;
 
-  /**
-   * Creates a selector from the cluster's stored metadata and the status that each node reported in
-   * one poll.
-   */
   public NodeSelector(ClusterState state, NodeReports reports) {
     draft = new Draft(state, reports, HealthView.fromPoll(state, reports));
     targets =
@@ -38,10 +31,7 @@ public final class NodeSelector {
     return !node.getDiskFull() && node.getDiskUsableBytes() - bytes >= DISK_MARGIN_BYTES;
   }
 
-  /**
-   * Returns the ids of the nodes that can currently accept a replica. If the cluster is configured
-   * with a list of sites (data centres), a node must be in one of them.
-   */
+  /** Returns the ids of the nodes, in the listed sites if any, that can accept a replica now. */
   public List<Integer> available() {
     return draft.nodes().stream()
         .filter(
@@ -51,11 +41,9 @@ public final class NodeSelector {
   }
 
   /**
-   * Selects the best node for an additional replica of a group, and counts that replica in later
-   * selections. The caller must check with {@link SiteRule} that no site (data centre) holds a
-   * majority of the complete group.
-   *
-   * @param others the nodes of the group's other replicas
+   * Selects the best node for an additional replica of a group with replicas on {@code others}, and
+   * counts that replica in later selections. The caller must check the complete group with {@link
+   * SiteRule}.
    */
   public Optional<NodeSpec> selectNext(Collection<Integer> others, long bytes) {
     return selectReplacement(0, others, bytes);
@@ -63,8 +51,7 @@ public final class NodeSelector {
 
   /**
    * Selects the best node for a replica that leaves the node {@code from} (0 for an additional
-   * replica), without giving any site a majority of the voters. The replica is counted in later
-   * selections.
+   * replica), without giving any site a majority. The replica is counted in later selections.
    */
   public Optional<NodeSpec> selectReplacement(int from, Collection<Integer> others, long bytes) {
     // The empty list means that the group has no learners.
@@ -79,10 +66,7 @@ public final class NodeSelector {
     return best.map(node -> node.spec);
   }
 
-  /**
-   * Explains why {@link #selectReplacement} finds no node, if the reason is that every candidate
-   * would give its site a majority.
-   */
+  /** Explains why {@link #selectReplacement} finds no node, if the site rule is the reason. */
   public Optional<String> explainSiteConflict(String group, int from, Collection<Integer> others) {
     return node(from)
         .flatMap(node -> targets.explainSiteConflict(group, members(from, others), node));

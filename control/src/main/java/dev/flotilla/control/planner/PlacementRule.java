@@ -8,15 +8,9 @@ import java.util.stream.Stream;
  * persisted and are used as metric labels.
  */
 public enum PlacementRule {
-  /**
-   * Transfers leadership away from a node that is degraded (persistently slow) or paused for
-   * maintenance.
-   */
+  /** Transfers leadership away from a node that is degraded or paused. */
   EVACUATE,
-  /**
-   * Transfers leadership to a site (data centre) that is listed earlier in the {@code sites}
-   * setting.
-   */
+  /** Transfers leadership to a site that is listed earlier in the {@code sites} setting. */
   PREFER,
   /** Replaces a replica on a dead node. */
   REPAIR,
@@ -24,9 +18,7 @@ public enum PlacementRule {
   DRAIN,
   /** Moves a voter out of a zone or machine that has too many of the group's voters. */
   SPREAD,
-  /**
-   * Changes a group's number of virtual nodes on the consistent-hash ring, to balance data sizes.
-   */
+  /** Changes a group's number of virtual nodes on the ring, to balance data sizes. */
   SHARE,
   /** Moves a replica to a node that has fewer replicas. */
   REPLICAS,

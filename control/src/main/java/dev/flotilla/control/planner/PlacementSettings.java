@@ -153,10 +153,8 @@ public final class PlacementSettings {
   }
 
   /**
-   * Returns a copy with one setting changed.
-   *
-   * @throws IllegalArgumentException if the key is unknown or the value is invalid; the message
-   *     says what is expected
+   * Returns a copy with one setting changed. For an unknown key or an invalid value, throws an
+   * {@code IllegalArgumentException} that says what is expected.
    */
   public PlacementSettings with(String key, String value) {
     Key known =
@@ -204,10 +202,8 @@ public final class PlacementSettings {
   }
 
   /**
-   * Returns the failure detector's settings with the delays after which a node counts as degraded
-   * (persistently slow), recovered or dead. The rejoin retention is how long a node that was
-   * unreachable is remembered as having just returned, which delays giving it leaderships. It
-   * applies only with multiple data centres.
+   * Returns the failure detector's settings with the delays after which a node counts as degraded,
+   * recovered or dead. The rejoin retention applies only with multiple data centres.
    */
   public HealthSettings applyTo(HealthSettings health) {
     return health
@@ -215,10 +211,7 @@ public final class PlacementSettings {
         .withRejoinRetention(sites().isEmpty() ? Duration.ZERO : minUptime());
   }
 
-  /**
-   * Returns the zones that are declared as sites (data centres), in order of preference, or an
-   * empty list if there are none.
-   */
+  /** Returns the zones that are declared as sites, if any, in order of preference. */
   public List<String> sites() {
     return namesIn(value(Key.SITES));
   }
@@ -232,10 +225,7 @@ public final class PlacementSettings {
     return duration(Key.DEAD_AFTER);
   }
 
-  /**
-   * Returns how long rebalancing leaves a group alone after its members changed or its leadership
-   * was transferred.
-   */
+  /** Returns how long rebalancing leaves a group alone after a membership change or a transfer. */
   Duration cooldown() {
     return duration(Key.COOLDOWN);
   }
@@ -245,18 +235,12 @@ public final class PlacementSettings {
     return duration(Key.MIN_UPTIME);
   }
 
-  /**
-   * Returns how long the destination of a replica move may be unreachable, full or failed before
-   * the move is abandoned.
-   */
+  /** Returns how long a replica move waits for an unreachable, full or failed destination. */
   public Duration destinationTimeout() {
     return duration(Key.TARGET_TIMEOUT);
   }
 
-  /**
-   * Returns the maximum number of concurrent replica moves, not counting moves off nodes that are
-   * dead or being removed.
-   */
+  /** Returns the limit on concurrent replica moves, except those off dead or draining nodes. */
   int maxMoves() {
     return Integer.parseInt(value(Key.MAX_MOVES));
   }
@@ -266,10 +250,7 @@ public final class PlacementSettings {
     return Integer.parseInt(value(Key.MAX_DISK_PERCENT));
   }
 
-  /**
-   * Returns the maximum number of replicas per node, or 0 to derive the limit from the node's heap
-   * size.
-   */
+  /** Returns the maximum replicas per node, or 0 to derive the limit from the node's heap size. */
   int maxReplicas() {
     return Integer.parseInt(value(Key.MAX_REPLICAS));
   }
@@ -283,10 +264,7 @@ public final class PlacementSettings {
     return value(Key.BALANCE_BYTES);
   }
 
-  /**
-   * Returns the percentage of time that slot migrations, snapshots and backups get regardless of
-   * client load.
-   */
+  /** Returns the percentage of time that moves, snapshots and backups get despite client load. */
   public int backgroundPercent() {
     return Integer.parseInt(value(Key.BACKGROUND_PERCENT));
   }

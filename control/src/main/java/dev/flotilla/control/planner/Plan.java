@@ -4,15 +4,13 @@ import java.util.List;
 import java.util.SortedSet;
 
 /**
- * The replica moves, leadership transfers and other placement steps that the {@link Planner} has
- * computed.
+ * The placement steps that the {@link Planner} has computed.
  *
  * @param running the steps that the metadata group records as in progress
- * @param steps the steps that start now or wait for a safety condition, such as enough free disk
- *     space, most urgent first. Steps that only rebalance are limited to the next few hundred
+ * @param steps the steps that start now or wait for a safety condition, most urgent first. Steps
+ *     that only rebalance are limited to the next few hundred
  * @param drained the nodes that are being removed and have no replica left
- * @param uneven the groups whose data size, relative to their configured weight (share of the
- *     slots), is far from the mean
+ * @param uneven the groups whose data size, relative to their weight, is far from the mean
  */
 public record Plan(
     List<PlanStep> running,

@@ -8,13 +8,12 @@ import java.util.Optional;
 
 /**
  * One step of a placement plan for one group: a replica move, a leadership transfer, or a change of
- * the group's points (virtual nodes) on the consistent-hash ring.
+ * the group's points on the consistent-hash ring.
  *
  * @param rule the planning rule that produced the step, which also determines its kind
  * @param from the source node; for {@link PlacementRule#SHARE}, the current number of points
  * @param to the destination node, or 0 if none has been chosen; for {@link PlacementRule#SHARE},
  *     the new number of points
- * @param reason why the step is needed
  * @param waitsFor why the step cannot start, or empty if it can start or is running
  * @param startedAtMillis the start time on the wall clock of the metadata group's leader, or 0 if
  *     the step is not running or was started by release 0.2

@@ -11,43 +11,30 @@ import java.util.TreeSet;
 
 /**
  * Plans all replica moves, leadership transfers and changes to the groups' shares of the slots. The
- * rules run in order of urgency against a {@link Draft}, a model of the cluster in which earlier
- * steps count as done. Planning is a pure function.
+ * rules run in order of urgency against a {@link Draft}. Planning is a pure function.
  */
 public final class Planner {
   private Planner() {}
 
-  /**
-   * Computes the plan.
-   *
-   * @param state the cluster state, which includes the settings and the running steps
-   * @param nowMillis the wall-clock time
-   */
+  /** Computes the plan at the given wall-clock time. */
   public static Plan plan(
       ClusterState state, NodeReports reports, HealthView health, long nowMillis) {
     PlacementSettings settings = PlacementSettings.of(state.placement());
     Draft draft = new Draft(state, reports, health);
-    // The node that a rolling restart is currently restarting, or 0 if there is none.
     int restarting = state.restart(nowMillis).map(Restart::getNode).orElse(0);
     draft.nodes().forEach(node -> node.restarting = node.id == restarting);
     SortedSet<Integer> drained = drainedNodes(draft);
-    // The checks that make a step wait until it is safe to start.
     SafetyLimits limits = new SafetyLimits(draft, settings, nowMillis);
     VoterRules voters = new VoterRules(draft, limits, settings);
     LeaderRules leaders = new LeaderRules(draft, limits);
 
-    // A degraded node is persistently slow, and a paused one is in maintenance. A site is a data
-    // centre.
     leaders.moveOffDegradedOrPaused();
     leaders.moveToPreferredSite();
     voters.replaceDeadReplicas();
     voters.drainLeavingNodes();
     voters.spreadOverFailureDomains();
-    // Even out the groups' data sizes by changing their shares of the slots, and then the number of
-    // replicas per node.
     SortedSet<Integer> unbalancedGroups = new DataSizeBalance(draft, limits, settings).plan();
     new ReplicaBalance(draft, limits).plan();
-    // With colocation, groups that have the same voters are led by the same node.
     leaders.balance(settings.colocatesLeaders());
     return new Plan(
         List.copyOf(draft.running), List.copyOf(draft.steps), drained, unbalancedGroups);

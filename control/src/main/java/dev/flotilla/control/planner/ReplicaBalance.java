@@ -7,20 +7,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Balances the number of replicas per node, by adding moves to a {@link Draft} (a model of the
- * cluster in which planned steps count as done). Each move goes from the fullest node that can give
- * up a replica to the emptiest node that can accept it, so a replica rarely moves twice. Each
- * {@code check} method of {@link SafetyLimits} returns why a move must wait, or empty if it may
- * start.
+ * Balances the number of replicas per node, by adding moves to a {@link Draft}. Each move goes from
+ * the fullest node that can give up a replica to the emptiest node that can accept it, so a replica
+ * rarely moves twice.
  */
 final class ReplicaBalance {
   private final Draft draft;
   private final SafetyLimits limits;
 
-  /**
-   * The healthy nodes that accept replicas, within the configured sites (data centres) if there are
-   * any.
-   */
+  /** The healthy nodes that accept replicas, within the configured sites if there are any. */
   private final List<DraftNode> targets;
 
   ReplicaBalance(Draft draft, SafetyLimits limits) {
@@ -92,10 +87,8 @@ final class ReplicaBalance {
   }
 
   /**
-   * Returns whether the move is allowed. The group must be active, which means neither
-   * bootstrapping nor being removed, and an operator must not have pinned it to its nodes. Both
-   * nodes must be in the same pool, a configured set of nodes within which replicas move. The move
-   * must neither concentrate the voters in fewer zones or machines nor give one site a majority.
+   * Returns whether the move is allowed. The group must be active and not pinned, and both nodes in
+   * the same pool. The move must neither concentrate the voters nor give one site a majority.
    */
   private boolean mayMove(DraftGroup group, DraftNode from, DraftNode to) {
     return group.isActive()
@@ -127,9 +120,8 @@ final class ReplicaBalance {
   }
 
   /**
-   * Plans the move, which waits for urgent moves: those off nodes that are dead or being removed.
-   * The draft's replica counts include planned moves that have not started, so the move also waits
-   * if it would not improve the balance without them.
+   * Plans the move, which waits for urgent moves. The draft's replica counts include planned moves
+   * that have not started, so the move also waits if it would not improve the balance without them.
    */
   private void move(DraftGroup group, DraftNode from, DraftNode to) {
     Optional<String> blockReason =

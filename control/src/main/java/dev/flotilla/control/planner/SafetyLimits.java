@@ -11,21 +11,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The safety checks that can delay a placement step, such as a replica move or a leadership
- * transfer. Each {@code check} method returns the reason why the step must wait, or empty if it may
- * start. The checks read a {@link Draft}, a model of the cluster in which planned steps count as
- * done. Some apply only if the cluster is configured with sites (data centres in order of
- * preference). A step is urgent if it moves work off a node that is failing, paused for maintenance
+ * The safety checks that can delay a placement step in a {@link Draft}. Each {@code check} method
+ * returns the reason why the step must wait, or empty if it may start. Some apply only if sites are
+ * configured. A step is urgent if it moves work off a node that is failing, paused for maintenance
  * or being removed.
  */
 final class SafetyLimits {
   /** The disk space that must remain free, even for a step that an operator requested. */
   static final long DISK_MARGIN_BYTES = 128L << 20;
 
-  /**
-   * The heap size per replica from which a node's replica limit is derived if {@code max-replicas}
-   * is unset.
-   */
+  /** The heap per replica that gives a node's limit if {@code max-replicas} is unset. */
   private static final long HEAP_BYTES_PER_REPLICA = 2L << 20;
 
   private static final long SLOW_FSYNC_MICROS = 100_000;
@@ -96,8 +91,7 @@ final class SafetyLimits {
 
   /**
    * Blocks steps while more than a third of the nodes are unreachable, which more likely indicates
-   * a network failure. Nodes that are expected to be down, or that have been replaced, do not
-   * count.
+   * a network failure. Nodes that are expected to be down, or were replaced, do not count.
    */
   private Optional<String> checkMassFailure() {
     List<DraftNode> expected =
@@ -125,10 +119,7 @@ final class SafetyLimits {
         .map(node -> node.name + " is being restarted");
   }
 
-  /**
-   * Gives priority to repairs and drains, which move replicas off dead nodes and nodes being
-   * removed. Otherwise rebalancing could keep a new node busy while a drain needs it.
-   */
+  /** Gives priority to repairs and drains, for which rebalancing could keep a new node busy. */
   Optional<String> checkNoUrgentMoves() {
     return draft.urgentMoves > 0 ? blocked("repairs and drains go first") : ALLOWED;
   }
@@ -139,27 +130,19 @@ final class SafetyLimits {
         : ALLOWED;
   }
 
-  /**
-   * Blocks leader balancing while replicas are moving or waiting to move, because moving a replica
-   * may also move a leadership.
-   */
+  /** Blocks leader balancing during replica moves, which may also move a leadership. */
   Optional<String> checkNoReplicaMoves() {
     return draft.urgentMoves + draft.nonUrgentMoves + draft.queuedMoves > 0
         ? blocked("replicas move first")
         : ALLOWED;
   }
 
-  /**
-   * Blocks leader balancing while a group is changing its leader, because the leader counts are
-   * then unreliable.
-   */
+  /** Blocks leader balancing while a leader changes, as the leader counts are then unreliable. */
   Optional<String> checkLeadersKnown() {
     for (DraftGroup group : draft.groups) {
       boolean hasMajority =
           2 * group.voters.stream().filter(voter -> voter.reachable).count() > group.voters.size();
       boolean isKnown = group.leader != null && group.voters.contains(group.leader);
-      // The spec is the group's desired state. An active group is neither being bootstrapped nor
-      // being removed.
       if (group.spec.hasLeaderMove() || (!isKnown && group.isActive() && hasMajority)) {
         return blocked("%s is changing its leader", group.name);
       }
@@ -180,10 +163,7 @@ final class SafetyLimits {
             .map(node -> "the leader of meta is waiting for " + node.name);
   }
 
-  /**
-   * Blocks slot migration while a node is unhealthy or slow, because migration adds writes to every
-   * node's log.
-   */
+  /** Blocks slot migration, which adds writes to every log, while a node is unhealthy or slow. */
   Optional<String> checkCommitLatency() {
     return draft.nodes().stream()
         .filter(node -> !node.groups.isEmpty())
@@ -210,18 +190,12 @@ final class SafetyLimits {
     return !node.health.isHealthy();
   }
 
-  /**
-   * Returns whether the destination is reachable, so that a live voter is never replaced by an
-   * unreachable one.
-   */
+  /** A live voter must never be replaced by an unreachable one. */
   static boolean isReachableTarget(DraftNode target) {
     return target.reachable;
   }
 
-  /**
-   * Returns whether both nodes are in the same node set, a configured pool within which replicas
-   * are moved.
-   */
+  /** Returns whether both nodes are in the same configured set, within which replicas move. */
   static boolean inSameNodePool(DraftNode from, DraftNode to) {
     return from.spec.getSet().equals(to.spec.getSet());
   }
@@ -234,7 +208,6 @@ final class SafetyLimits {
   }
 
   static Optional<String> checkDiskMargin(DraftNode node, long bytes) {
-    // incomingBytes is the size of the replicas that other steps move to the node.
     long left = node.status.getDiskUsableBytes() - node.incomingBytes - bytes;
     return node.status.getDiskFull() || left < DISK_MARGIN_BYTES
         ? Optional.of(node.name + " has too little disk space")
@@ -282,8 +255,6 @@ final class SafetyLimits {
    * because its link may fail again.
    */
   Optional<String> checkNodeStable(DraftNode node) {
-    // The stored health says since when the node has been unreachable (silent) or reachable again
-    // (back).
     HealthMark storedHealth = node.health.storedHealth();
     long remainingMillis = 0;
     if (draft.sites.isEnabled() && storedHealth.getSilentSinceMillis() != 0) {
@@ -298,10 +269,7 @@ final class SafetyLimits {
         : checkUptime(node);
   }
 
-  /**
-   * Checks that the move improves the balance of the nodes' replica counts even if the earlier
-   * steps of the plan that are still waiting never run.
-   */
+  /** Checks that the move improves the balance even if the plan's waiting steps never run. */
   static Optional<String> checkImprovesBalance(DraftNode from, DraftNode to) {
     return from.replicaCount - to.replicaCount < 2 ? blocked("earlier steps go first") : ALLOWED;
   }
@@ -312,10 +280,7 @@ final class SafetyLimits {
     return group.movesReplica ? blocked("another replica of %s moves first", group.name) : ALLOWED;
   }
 
-  /**
-   * Checks that the group's leader has the voters that the plan assumes, and can start a membership
-   * change.
-   */
+  /** Checks that the leader has the voters that the plan assumes, and can start a change. */
   static Optional<String> checkMembershipSettled(DraftGroup group) {
     ReplicaStatus leader = group.leaderStatus;
     if (leader == null) {
@@ -336,10 +301,7 @@ final class SafetyLimits {
         .or(() -> checkNoPendingJoin(group));
   }
 
-  /**
-   * Checks that all members are working voters. A group with a missing voter has no redundancy to
-   * spare for an optional step.
-   */
+  /** A group with a missing voter has no redundancy to spare for an optional step. */
   static Optional<String> checkAllMembersVoting(DraftGroup group) {
     if (!group.learners.isEmpty()) {
       return blocked("%s is a learner of %s", group.learners.getFirst().name, group.name);
@@ -356,10 +318,7 @@ final class SafetyLimits {
         && (replica.getRole() == Role.ROLE_LEADER || replica.getRole() == Role.ROLE_FOLLOWER);
   }
 
-  /**
-   * Blocks steps while a node started with {@code --join} waits to be added, because an operator is
-   * about to change the membership.
-   */
+  /** A node that waits to join means that an operator is about to change the membership. */
   static Optional<String> checkNoPendingJoin(DraftGroup group) {
     return group.replicas.values().stream()
             .anyMatch(
@@ -375,9 +334,7 @@ final class SafetyLimits {
         : ALLOWED;
   }
 
-  /**
-   * Enforces the cooldown after every membership change, whether automatic or made by an operator.
-   */
+  /** Enforces the cooldown after every membership change, including an operator's. */
   Optional<String> checkMembershipCooldown(DraftGroup group) {
     var layout = draft.state.groups().get(group.id);
     // The layout has the current membership, and the spec the log index of the last change that was
@@ -391,10 +348,7 @@ final class SafetyLimits {
         : ALLOWED;
   }
 
-  /**
-   * Enforces the cooldown after a leadership transfer. A leader chosen by a regular election may
-   * move immediately.
-   */
+  /** Enforces the cooldown after a transfer. A regularly elected leader may move immediately. */
   Optional<String> checkLeaderCooldown(DraftGroup group) {
     return checkCooldown(
         "the leadership of " + group.name + " was transferred", sinceTransfer(group));
@@ -428,10 +382,7 @@ final class SafetyLimits {
         : ALLOWED;
   }
 
-  /**
-   * Checks that the node is ready to lead the group. Without sites, only the node's uptime is
-   * checked.
-   */
+  /** Checks that the node is ready to lead. Without sites, only its uptime is checked. */
   Optional<String> checkReadyToLead(DraftGroup group, DraftNode node) {
     return draft.sites.isEnabled()
         ? checkNodeStable(node)
@@ -472,10 +423,7 @@ final class SafetyLimits {
     return isBehind ? blocked("%s is catching up with %s", node.name, group.name) : ALLOWED;
   }
 
-  /**
-   * Checks that the group's data size has been far from its fair share for a whole cooldown,
-   * because sizes fluctuate.
-   */
+  /** Sizes fluctuate, so a group must be far from its fair share for a whole cooldown. */
   Optional<String> checkImbalancePersists(DraftGroup group) {
     long sinceMillis = group.spec.getUnevenSinceMillis();
     return checkCooldown("this was first seen", sinceMillis == 0 ? 0 : millisSince(sinceMillis));
@@ -496,10 +444,7 @@ final class SafetyLimits {
     return Math.abs(nowMillis - wallMillis);
   }
 
-  /**
-   * Returns whether a leadership transfer to the voter would succeed and last. For example, a node
-   * with a full disk would hand the leadership off again.
-   */
+  /** Returns whether a leadership transfer to the voter would succeed and last. */
   static boolean canLead(DraftGroup group, DraftNode node) {
     ReplicaStatus leader = group.leaderStatus;
     if (leader == null

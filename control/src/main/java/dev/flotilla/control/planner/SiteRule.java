@@ -7,27 +7,20 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The placement constraint that no site (a zone that is a data centre) holds a majority of a
- * group's voters, so that every acknowledged write is stored in at least two sites. The constraint
- * applies only if the {@code sites} setting is configured.
+ * The placement constraint that no site holds a majority of a group's voters, so that every
+ * acknowledged write is stored in at least two sites. It applies only if {@code sites} is set.
  */
 public final class SiteRule {
   private final List<String> sites;
 
-  /**
-   * Creates the rule.
-   *
-   * @param sites the sites in order of preference, or an empty list to disable the rule
-   */
+  /** The sites are in order of preference. An empty list disables the rule. */
   public SiteRule(List<String> sites) {
     this.sites = sites;
   }
 
   /**
-   * Returns the site that holds a majority, if any. Nodes without a zone could be anywhere, so they
-   * count as a single site.
-   *
-   * @param zones the zone of each voter
+   * Returns the site that holds a majority of the voters in these zones, if any. Nodes without a
+   * zone could be anywhere, so they count as a single site.
    */
   public Optional<String> majoritySite(Collection<String> zones) {
     return zones.stream()
@@ -35,10 +28,7 @@ public final class SiteRule {
         .findFirst();
   }
 
-  /**
-   * Returns a warning for an operator who places a group's voters in these zones, or empty if the
-   * placement satisfies the rule.
-   */
+  /** Returns a warning for an operator, if voters in these zones would violate the rule. */
   public Optional<String> warning(String group, Collection<String> zones) {
     return majoritySite(zones)
         .map(site ->
@@ -55,18 +45,13 @@ public final class SiteRule {
     return !sites.isEmpty();
   }
 
-  /**
-   * Returns the zone's rank, where 0 is the most preferred. All unlisted zones share the last rank.
-   */
+  /** Returns the zone's rank, where 0 is the most preferred. Unlisted zones share the last. */
   int rank(String zone) {
     int index = sites.indexOf(zone);
     return index < 0 ? sites.size() : index;
   }
 
-  /**
-   * Returns whether the node is in a listed site, or the rule is disabled. A {@link DraftNode} is a
-   * node as modelled while replica moves are planned.
-   */
+  /** Returns whether the node is in a listed site, or the rule is disabled. */
   boolean isInAllowedSite(DraftNode node) {
     return !isEnabled() || node.siteRank < sites.size();
   }

@@ -9,13 +9,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Plans the replica moves that repair (replace replicas on dead nodes), drain (empty nodes that are
- * being removed) and spread (separate voters that share a zone or machine). If zones are declared
- * as sites (data centres), no move may give a site a majority of a group's voters.
- *
- * <p>Each move is a step in a {@link Draft}, a model of the cluster. {@code add} applies a step to
- * the model even if it has to wait, whereas {@code addBlocked} only records why a step cannot be
- * planned. A {@code check} method returns the reason to wait, or empty if there is none.
+ * Plans, in a {@link Draft}, the replica moves that repair (replace replicas on dead nodes), drain
+ * (empty nodes that are being removed) and spread (separate voters that share a zone or machine).
+ * No move may give a site a majority of a group's voters. A {@code check} method returns the reason
+ * to wait, or empty if there is none.
  */
 final class VoterRules {
   private final Draft draft;
@@ -44,22 +41,14 @@ final class VoterRules {
         .toList();
   }
 
-  /**
-   * Runs the checks that apply to every replica move. A membership is settled if the leader has the
-   * voters that the plan assumes and can start a change. Returns why the move must wait, or empty
-   * if it may start.
-   */
+  /** Runs the checks that apply to every replica move. */
   static Optional<String> checkMove(DraftGroup group, DraftNode to) {
     return SafetyLimits.checkNoOtherMove(group)
         .or(() -> SafetyLimits.checkMembershipSettled(group))
         .or(() -> SafetyLimits.checkNoIncomingSnapshot(to));
   }
 
-  /**
-   * Runs the stricter group checks for a move that only optimizes the placement, unlike the urgent
-   * repairs and drains. A group is stable if its membership is settled, all members are working
-   * voters, and no node waits to join. The cooldown is a pause after each membership change.
-   */
+  /** Runs the stricter group checks for a move that only optimizes the placement. */
   static Optional<String> checkNonUrgentMove(SafetyLimits limits, DraftGroup group) {
     return SafetyLimits.checkNoOtherMove(group)
         .or(() -> SafetyLimits.checkGroupStable(group))
@@ -79,8 +68,6 @@ final class VoterRules {
     Optional<String> blocked =
         checkNotInMaintenance(node)
             .or(() -> checkDeclaredDead(node))
-            // Steps that no operator has requested wait while placement is paused or many nodes are
-            // down.
             .or(limits::checkAutomaticStepsAllowed)
             .or(() -> SafetyLimits.checkMembershipSettled(group))
             .or(() -> checkNotSurplusLearner(group, node));
@@ -171,7 +158,6 @@ final class VoterRules {
   }
 
   void spreadOverFailureDomains() {
-    // The healthy nodes that accept more replicas, within the declared sites if there are any.
     List<DraftNode> usable =
         draft.nodes().stream()
             .filter(DraftNode::isBalancingTarget)
@@ -182,7 +168,6 @@ final class VoterRules {
     int machines = (int) usable.stream().map(node -> node.machine).distinct().count();
     int limit = draft.steps.size() + Draft.MAX_STEPS_PER_RULE;
     for (DraftGroup group : draft.groups) {
-      // An active group is neither bootstrapping nor being removed.
       if (draft.steps.size() < limit
           && group.isActive()
           && !group.movesReplica
@@ -192,10 +177,7 @@ final class VoterRules {
     }
   }
 
-  /**
-   * Returns whether the colocation penalty, which grows as voters share zones or machines, is
-   * higher than necessary.
-   */
+  /** Returns whether the colocation penalty is higher than necessary. */
   private boolean isPoorlySpread(DraftGroup group, int zones, int machines) {
     return draft.colocationPenalty.of(group.voters)
         > draft.colocationPenalty.lowerBound(group.voters.size(), zones, machines);
@@ -209,7 +191,6 @@ final class VoterRules {
     for (DraftNode from : group.voters) {
       for (DraftNode to : usable) {
         int after = draft.colocationPenalty.afterMove(group.voters, from, to);
-        // Replicas move only within a node pool, a configured set of nodes.
         if (after < before
             && !group.hasMember(to)
             && SafetyLimits.inSameNodePool(from, to)
@@ -233,7 +214,6 @@ final class VoterRules {
     DraftNode to = best.get().to;
     String reason =
         ColocationPenalty.describeViolation(group.name, from, to, before, best.get().penalty);
-    // A pinned group stays on the nodes that an operator chose.
     Optional<String> blocked =
         SafetyLimits.checkNotPinned(group).or(() -> limits.checkCapacity(to, group.bytes));
     if (blocked.isPresent()) {
@@ -245,7 +225,6 @@ final class VoterRules {
             .checkNonUrgentStepsAllowed()
             .or(limits::checkNoUrgentMoves)
             .or(() -> checkNonUrgentMove(limits, group))
-            // A node that has just started is still slow, and may fail again.
             .or(() -> limits.checkUptime(to))
             .or(() -> SafetyLimits.checkNoIncomingSnapshot(to))
             .or(limits::checkMoveLimit);

@@ -55,11 +55,7 @@ final class GroupEviction {
     this.calls = calls;
   }
 
-  /**
-   * Sets or replaces the goal for a quota.
-   *
-   * @param bytes the group's current usage
-   */
+  /** Sets or replaces the goal for a quota, given the group's current usage. */
   void setGoal(FindVictims search, long bytes) {
     tasks.merge(
         search.getGoal().getPrefix(),
@@ -67,10 +63,7 @@ final class GroupEviction {
         (old, _) -> new EvictionTask(search, old.sinceNanos, old.initialBytes));
   }
 
-  /**
-   * Returns the quota's goal if it is still active or finished no earlier than the given time, or
-   * null otherwise.
-   */
+  /** Returns the quota's goal if it is active or finished no earlier than the time, or null. */
   @Nullable EvictionGoal goalSince(ByteString prefix, long nanos) {
     EvictionTask task = tasks.get(prefix);
     if (task != null) {
@@ -89,10 +82,7 @@ final class GroupEviction {
     finished.clear();
   }
 
-  /**
-   * Returns whether the group has been evicting for at least the given time and yet has more bytes
-   * than when it began.
-   */
+  /** Returns whether the group has evicted for this long and yet has more bytes than at first. */
   boolean isFallingBehind(ByteString prefix, long bytes, long forNanos) {
     EvictionTask task = tasks.get(prefix);
     return task != null

@@ -32,11 +32,9 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the quotas, each of which limits the bytes under a key prefix across all groups. In each
- * round, this class sums the groups' usage, sends the groups rules that say which quotas are full,
- * and assigns eviction goals (the bytes that each group may keep). No rounds run while there are no
- * quotas. All methods and callbacks run on the serial executor of the control loop on the metadata
- * group's leader.
+ * Enforces the quotas. In each round, this class sums the groups' usage, sends the groups rules
+ * that say which quotas are full, and assigns eviction goals. No rounds run while there are no
+ * quotas. All methods and callbacks run on the driver's serial executor.
  */
 public final class QuotaEnforcer {
   static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -63,21 +61,16 @@ public final class QuotaEnforcer {
 
   private static final int URGENT_BATCH_KEYS = 4_096;
 
-  /** Writes the cluster state, which includes the list of quotas, to the metadata group. */
   private final StateStore store;
 
   private final GroupCalls calls;
 
-  /** The clock and timer. */
   private final RouterEnvironment environment;
 
   private final QuotaUsageCollector usageCollector;
   private final PeriodicTask rounds;
 
-  /**
-   * The eviction task of each group. Once resumed, a task evicts batches of keys until the group
-   * meets its goals or a call fails.
-   */
+  /** The eviction task of each group. */
   private final Map<Integer, GroupEviction> evictions = new TreeMap<>();
 
   /** The groups with a rule update in flight. */
@@ -87,10 +80,7 @@ public final class QuotaEnforcer {
   private boolean running;
   private boolean finishingRecount;
 
-  /**
-   * The revision of an empty quota list that all groups have applied. The initial 0 matches a
-   * cluster that never had quotas.
-   */
+  /** The revision of an empty quota list that all groups have applied, or 0 if never set. */
   private long emptyRevision;
 
   public QuotaEnforcer(StateStore store, GroupCalls calls, RouterEnvironment environment) {
@@ -113,9 +103,8 @@ public final class QuotaEnforcer {
 
   /**
    * Preserves a group's counts of evicted keys and refused writes, so that the totals do not fall
-   * when the group is removed. The counts are added to each quota's {@code retired} fields as part
-   * of {@code removal}. Those fields need release 0.6's feature level (the cluster-wide format
-   * version).
+   * when the group is removed. The counts are added to each quota's {@code retired} fields, which
+   * need release 0.6's feature level, as part of {@code removal}.
    */
   public void keepCountersOfRemovedGroup(ClusterState baseState, int group, StateChange removal) {
     QuotaList.Builder next = QuotaList.newBuilder();
@@ -189,7 +178,6 @@ public final class QuotaEnforcer {
     long limit = quota.getBytes() + quota.getAllowanceBytes();
     long sum = reports.values().stream().mapToLong(report -> report.usage(prefix).getBytes()).sum();
     long unevictable = quota.getEvicts() ? 0 : sum;
-    // Such a quota evicts only keys with a TTL. The other keys are called persistent.
     if (quota.getOnlyVolatile()) {
       unevictable =
           reports.values().stream().mapToLong(report -> report.persistentBytes(prefix)).sum();
@@ -208,11 +196,7 @@ public final class QuotaEnforcer {
         .build();
   }
 
-  /**
-   * Commits the results of a finished {@link QuotaRecount}. After an upgrade, a recount switches a
-   * quota to exact sizes, which include Redis stream entries that release 0.5 missed, and may raise
-   * the limit by the difference (the allowance). If the write fails, a later round retries.
-   */
+  /** Commits the results of a finished {@link QuotaRecount}. A later round retries a failure. */
   private void finishRecounts(
       ClusterState baseState, Map<Integer, QuotaUsageCollector.Answer> reports) {
     if (!finishingRecount) {
@@ -243,10 +227,7 @@ public final class QuotaEnforcer {
     return report.usages().size() == rules.getRulesCount();
   }
 
-  /**
-   * Sends the rules to a group. The result is ignored, because the next round shows whether they
-   * were applied.
-   */
+  /** Ignores the result, because the next round shows whether the rules were applied. */
   private void send(int group, SetQuotas rules) {
     if (sending.add(group)) {
       ByteString command = QuotaCommand.newBuilder().setSet(rules).build().toByteString();
@@ -275,8 +256,6 @@ public final class QuotaEnforcer {
       long sum,
       Map<Integer, QuotaUsageCollector.Answer> reports) {
     ByteString prefix = rule.getPrefix();
-    // The measure is the way of counting bytes: as release 0.5 did, exactly, or only for volatile
-    // keys (those with a TTL).
     QuotaMeasure measure = QuotaRules.evictableMeasure(rule);
     long goal = capacity - Math.max(0, capacity - allowance) / 10;
     if (sum <= goal) {

@@ -24,27 +24,19 @@ import java.util.Optional;
  * allowance), which preserves its free capacity.
  */
 final class QuotaRecount {
-  /**
-   * Limits the quotas switched together, because a group deletes their old counts in one log entry,
-   * which must apply quickly.
-   */
+  /** A group deletes the switched quotas' old counts in one entry, which must apply quickly. */
   private static final int QUOTAS_PER_CHANGE = 4;
 
   private QuotaRecount() {}
 
-  /**
-   * Returns whether the quota still uses the old count although the feature level (the cluster-wide
-   * version that enables new formats) allows the exact one.
-   */
+  /** Returns whether the quota uses the old count although the level allows the exact one. */
   static boolean isDue(ClusterState state, Quota quota) {
     return state.featureLevel() >= Levels.V0_6 && !quota.getExactSizes();
   }
 
   /**
-   * Returns the change that switches over the quotas whose recount has finished, or empty if there
-   * are none.
-   *
-   * @param reports the groups' usage reports, no two of which cover the same slot
+   * Returns the change, if any, that switches over the quotas whose recount has finished. No two of
+   * the groups' reports may cover the same slot.
    */
   static Optional<StateChange> finish(
       ClusterState state, Collection<QuotaUsageCollector.Answer> reports) {
@@ -72,10 +64,7 @@ final class QuotaRecount {
         : Optional.of(new StateChange(state).put(StateKeys.QUOTAS, next.build()));
   }
 
-  /**
-   * Returns whether a group has been told to maintain the exact count too ({@code recounts}), and
-   * has finished counting.
-   */
+  /** Returns whether a group maintains the exact count too, and has finished counting. */
   private static boolean hasBothCounts(QuotaUse usage) {
     return usage.getRule().getRecounts() && !usage.getCounting() && usage.hasExactBytes();
   }

@@ -3,19 +3,16 @@ package dev.flotilla.control.quota;
 import java.util.List;
 
 /**
- * A quota (a limit on the bytes under a key prefix) and its usage. The HTTP API serializes this
- * record directly.
+ * A quota and its usage. The HTTP API serializes this record directly.
  *
  * @param usedBytes the uncompressed size of the keys, values and collection contents in one replica
  * @param evictedKeys the number of keys evicted since the quota was created
  * @param refusedWrites the number of writes rejected since the quota was created
  * @param full whether writes that add bytes are rejected
- * @param counting whether some group has not counted all its keys yet, so that the usage is
- *     understated
+ * @param counting whether some group has not counted all its keys yet, so the usage is understated
  * @param silentGroups the groups whose usage is unknown or stale
  * @param onlyVolatile whether only keys with a TTL are evicted
- * @param persistentBytes the size of the keys without a TTL if {@code onlyVolatile} is set,
- *     otherwise 0
+ * @param persistentBytes the size of the keys without a TTL if {@code onlyVolatile}, otherwise 0
  * @param allowanceBytes the bytes added to {@code limitBytes} when an upgrade changed how sizes are
  *     counted; they apply until the quota is set again
  */
@@ -48,10 +45,7 @@ public record QuotaStatus(
     return evicts ? persistentBytes : usedBytes;
   }
 
-  /**
-   * Returns whether writes are rejected only because eviction has fallen behind. That happens only
-   * above twice the limit.
-   */
+  /** Returns whether writes are rejected only because eviction lags, above twice the limit. */
   public boolean evictionLags() {
     return full
         && evicts

@@ -30,28 +30,19 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Collects quota usage (the bytes stored under each quota's key prefix) from all groups, keeps each
- * group's latest report, and sums the reports. Thread-safe.
- */
+/** Collects quota usage from all groups, and sums each group's latest report. Thread-safe. */
 public final class QuotaUsageCollector {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /**
-   * How long a report remains valid. The value exceeds the duration of an election, during which a
-   * full quota should stay full.
-   */
+  /** A report stays valid for longer than an election, so that a full quota stays full. */
   private static final long MAX_REPORT_AGE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final ByteString QUERY =
       QuotaQuery.newBuilder().setUse(GetQuotaUse.getDefaultInstance()).build().toByteString();
 
   /**
-   * One group's usage report.
-   *
-   * @param epoch the version of the group's slot assignment
-   * @param usages the usage, by quota prefix
-   * @param slots the slots that the report covers, or empty if it comes from a node of release 0.5
+   * One group's usage report, by quota prefix. The slots that it covers are empty if it comes from
+   * a node of release 0.5.
    */
   record Answer(long epoch, Map<ByteString, QuotaUse> usages, BitSet slots, long requestedNanos) {
     QuotaUse usage(ByteString prefix) {
@@ -75,8 +66,6 @@ public final class QuotaUsageCollector {
       if (usage.hasVolatileBytes() && !usage.getCounting()) {
         return usage.getBytes() - usage.getVolatileBytes();
       }
-      // The rule is the group's copy of the quota, which is declared full for a limited time.
-      // fullMillis is the time that remains.
       return usage.getRule().getFullMillis() > 0 ? usage.getBytes() : 0;
     }
   }
@@ -94,10 +83,7 @@ public final class QuotaUsageCollector {
     this.ticker = ticker;
   }
 
-  /**
-   * Returns the groups that own slots or are about to receive some. Groups that are still
-   * bootstrapping are excluded.
-   */
+  /** Returns the groups that own slots or are about to receive some, unless bootstrapping. */
   public static List<Integer> groupsOf(ClusterState state) {
     return state.groups().values().stream()
         .filter(group -> group.getKind() == GroupKind.GROUP_KIND_KV)
@@ -115,10 +101,7 @@ public final class QuotaUsageCollector {
         : queryAll(state).thenApply(_ -> statuses(state));
   }
 
-  /**
-   * Queries every group that has no query in flight. The future completes when all queries have
-   * ended.
-   */
+  /** Queries every group that has no query in flight. Completes when all queries have ended. */
   CompletableFuture<?> queryAll(ClusterState state) {
     List<Integer> all = groupsOf(state);
     Map<Integer, CompletableFuture<Boolean>> started = new LinkedHashMap<>();
@@ -141,9 +124,7 @@ public final class QuotaUsageCollector {
     return CompletableFuture.allOf(awaited);
   }
 
-  /**
-   * Parses a call's response. The result is empty if the call failed or the response is malformed.
-   */
+  /** The result is empty if the call failed or the response is malformed. */
   static CompletableFuture<Optional<QuotaResult>> resultOf(CompletableFuture<ByteString> call) {
     return call.handle((bytes, failure) -> {
       try {
@@ -169,10 +150,7 @@ public final class QuotaUsageCollector {
     return true;
   }
 
-  /**
-   * Returns the valid reports by group id. The last report of a slow or unresponsive group remains
-   * valid for ten seconds.
-   */
+  /** Returns the valid reports by group id, including a slow group's last one for ten seconds. */
   synchronized SortedMap<Integer, Answer> recentReports() {
     SortedMap<Integer, Answer> recent = disjointReports();
     recent
@@ -203,9 +181,7 @@ public final class QuotaUsageCollector {
     return disjoint;
   }
 
-  /**
-   * Returns a group's last reported usage of a quota, however old, or all zeros if there is none.
-   */
+  /** Returns a group's last reported usage of a quota, however old, or else all zeros. */
   synchronized QuotaUse lastUsage(int group, ByteString prefix) {
     Answer report = reports.get(group);
     return report == null ? QuotaUse.getDefaultInstance() : report.usage(prefix);
@@ -228,14 +204,7 @@ public final class QuotaUsageCollector {
         .toList();
   }
 
-  /**
-   * Sums the reports for one quota. Release 0.5 did not count the entries of Redis streams with
-   * consumer groups, so after an upgrade the groups count again, and the quota then switches to
-   * these exact sizes. The allowance is the amount by which that switch has raised the quota's
-   * limit, so that the newly counted bytes do not fill the quota.
-   *
-   * @param recounts whether the quota is waiting for that switch
-   */
+  /** Sums the reports for one quota, which {@code recounts} if it awaits a {@link QuotaRecount}. */
   private QuotaStatus status(
       Quota quota,
       boolean recounts,
@@ -245,7 +214,6 @@ public final class QuotaUsageCollector {
     long bytes = 0;
     long keys = 0;
     long persistent = 0;
-    // The retired counters are those of groups that have been removed.
     long evicted = quota.getRetiredEvictedKeys();
     long refused = quota.getRetiredRefusedWrites();
     boolean full = false;

@@ -46,15 +46,10 @@ import java.util.function.Supplier;
  * the node's event loop.
  */
 public final class LockResolver implements AutoCloseable {
-  /**
-   * The age at which a transaction is presumed abandoned. A live coordinator finishes much sooner.
-   */
+  /** The age at which a transaction is presumed abandoned. A live coordinator is much faster. */
   static final long ABANDONED_AFTER_MILLIS = 2_000;
 
-  /**
-   * The number of network round trips added to {@link #ABANDONED_AFTER_MILLIS}, because a
-   * coordinator needs longer if the nodes are far apart.
-   */
+  /** The round trips added to {@link #ABANDONED_AFTER_MILLIS}, for nodes that are far apart. */
   private static final int COORDINATOR_ROUND_TRIPS = 6;
 
   private static final long ROUND_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -64,10 +59,7 @@ public final class LockResolver implements AutoCloseable {
     /** Returns the groups whose local replicas hold a lock or a commit decision. Must be cheap. */
     Set<Integer> groupsWithUnfinishedTransactions();
 
-    /**
-     * Returns the status of the groups' local replicas. The future completes in bounded time, on
-     * any thread.
-     */
+    /** Returns the local replicas' status. The future completes in bounded time, on any thread. */
     CompletableFuture<NodeStatus> statusOf(Set<Integer> groups);
 
     /** Called when a primary group reports that an attempt which holds locks did not commit. */
@@ -83,11 +75,6 @@ public final class LockResolver implements AutoCloseable {
   private final RouterEnvironment environment;
   private final Executor serial;
 
-  /**
-   * Sends requests to group leaders through {@link #groups}, with a concurrency limit per group. A
-   * failed request gets an empty answer, and {@code currentFailure} says why requests have recently
-   * failed.
-   */
   private final ResolverCalls calls;
 
   /** Wraps each round to report its failure. */
@@ -98,12 +85,7 @@ public final class LockResolver implements AutoCloseable {
   private boolean statusInFlight;
   private boolean closed;
 
-  /**
-   * Creates a resolver.
-   *
-   * @param layout supplies the newest slot assignment and group list that the node knows; a stale
-   *     one only delays the work
-   */
+  /** {@code layout} supplies the node's newest layout. A stale one only delays the work. */
   public LockResolver(
       Node node,
       GroupCalls groups,
@@ -217,8 +199,7 @@ public final class LockResolver implements AutoCloseable {
         || !inProgress.add(resolution)) {
       return;
     }
-    // The abort has no effect if the attempt has committed. The response then lists the committed
-    // locks.
+    // The abort has no effect on a committed attempt, whose locks the response then lists.
     calls.send(
         primary,
         Command.newBuilder().setAbort(AbortAttempt.newBuilder().setAttempt(resolution.attempt)),
@@ -240,8 +221,7 @@ public final class LockResolver implements AutoCloseable {
 
   /**
    * Returns the held locks, each with the lock number that the commit decision lists for its slot.
-   * That number (the slot's revision counter at prepare) identifies the lock to commit. An unlisted
-   * slot gets 0, which rolls its lock back.
+   * An unlisted slot gets 0, which rolls its lock back.
    */
   private static List<SlotLock> applyDecision(List<SlotLock> held, List<SlotLock> decided) {
     Map<Integer, Long> numbers = new HashMap<>();

@@ -37,9 +37,8 @@ final class ResolverCalls {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /**
-   * How long a group's failure is remembered. The resolver retries a failed call sooner than this.
-   * An older failure thus means that the resolver no longer needs the group, and is not worth
-   * reporting.
+   * How long a group's failure is remembered. The resolver retries a failed call sooner, so an
+   * older failure means that it no longer needs the group, and is not worth reporting.
    */
   private static final long FAILURE_RETENTION_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -63,10 +62,7 @@ final class ResolverCalls {
     this.serial = serial;
   }
 
-  /**
-   * Returns whether another call to the group may start. A group whose last call failed gets one
-   * call at a time.
-   */
+  /** Returns whether another call may start. After a failure, a group gets one call at a time. */
   boolean hasCapacity(int group) {
     return inFlight.getOrDefault(group, 0)
         < (failures.containsKey(group) ? 1 : MAX_CALLS_PER_GROUP);
@@ -83,11 +79,7 @@ final class ResolverCalls {
     return failures.values().stream().map(CallFailure::problem).findFirst();
   }
 
-  /**
-   * Sends a command to a group.
-   *
-   * @param callback receives the result if the group confirmed the command, or empty otherwise
-   */
+  /** The callback receives the result if the group confirmed the command, or empty otherwise. */
   void send(int group, Command.Builder command, Consumer<Optional<CommandResult>> callback) {
     CompletableFuture<ByteString> answer =
         groups.command(group, command.build().toByteString(), TIMEOUT_NANOS);
@@ -100,9 +92,8 @@ final class ResolverCalls {
           if (result.isEmpty() || result.get().getStatus() == Status.STATUS_OK) {
             callback.accept(result);
           } else if (command.hasResolve()) {
-            // The status is IN_PROGRESS. A Resolve command commits or rolls back a transaction's
-            // locks, slot by slot. A large transaction (one that does not fit into a log entry)
-            // takes many such commands, and the result's number says how many slots are done.
+            // The status is IN_PROGRESS. A large transaction takes many Resolve commands, and the
+            // result's number says how many slots are done.
             List<SlotLock> locks = command.getResolve().getLocksList();
             command
                 .getResolveBuilder()

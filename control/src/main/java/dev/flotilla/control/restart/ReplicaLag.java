@@ -17,8 +17,6 @@ public final class ReplicaLag {
    * Returns whether both reports show the follower as caught up. Neither suffices alone: the
    * leader's progress record outlives the follower's process, and a follower does not know the
    * length of the leader's log.
-   *
-   * @param node the follower's node id
    */
   public static boolean isCaughtUp(int node, ReplicaStatus follower, ReplicaStatus leader) {
     return follower.getLeader() != 0

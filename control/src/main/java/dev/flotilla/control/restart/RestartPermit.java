@@ -30,10 +30,7 @@ public final class RestartPermit {
    */
   static final long ABANDONED_AFTER_MILLIS = 3 * RENEWAL_INTERVAL.toMillis();
 
-  /**
-   * The result of requesting the permit: either the restart that now holds it, or the reasons for
-   * denial.
-   */
+  /** Either the restart that now holds the permit, or the reasons for denial. */
   public record Answer(Optional<Restart> restart, List<String> obstacles) {
     static Answer denied(List<String> obstacles) {
       return new Answer(Optional.empty(), obstacles);
@@ -88,11 +85,7 @@ public final class RestartPermit {
         .orElseGet(() -> new RestartRule(views.get()).obstacles(node, state, allowDowntime));
   }
 
-  /**
-   * Acquires the permit if the node may stop now.
-   *
-   * @param validity the time after which others may take the permit, unless it is renewed
-   */
+  /** Acquires the permit if the node may stop now. It lasts for {@code validity} unless renewed. */
   public Answer tryAcquire(int node, boolean allowDowntime, Duration validity) {
     ClusterState state = store.read().join();
     Optional<Restart> other = state.restart().filter(restart -> !isOwn(restart));
@@ -116,7 +109,6 @@ public final class RestartPermit {
             .setToken(token)
             .setStartedAtMillis(view.atMillis())
             .setExpiresAtMillis(wallMillis.getAsLong() + validity.toMillis())
-            // The pid and the uptime identify the process that is to be stopped.
             .setPid(process.getPid())
             .setUptimeMillis(process.getUptimeMillis())
             .build();
@@ -150,8 +142,7 @@ public final class RestartPermit {
   }
 
   private boolean replace(Restart restart, Function<Restart, Restart> next) {
-    // Only a renewal of the same restart can conflict with this write, so a few attempts are
-    // enough.
+    // Only a renewal of the same restart can conflict, so a few attempts are enough.
     for (int attempt = 0; attempt < 5; attempt++) {
       ClusterState state = store.read().join();
       Restart stored = state.restart().orElse(Restart.getDefaultInstance());

@@ -16,9 +16,7 @@ import java.util.stream.Collectors;
 
 /**
  * The safety checks of a rolling restart: whether a node may stop now, and whether it has caught up
- * after restarting. The checks perform no I/O. They use the nodes' reported status ({@code view})
- * and each group's desired state ({@link GroupSpec}), which may include the move of a replica to
- * another node.
+ * after restarting. The checks perform no I/O.
  */
 public record RestartRule(ClusterView view) {
   /**
@@ -80,9 +78,7 @@ public record RestartRule(ClusterView view) {
             && leader.replica().getMembersList().stream().anyMatch(it -> it.getPromote()));
   }
 
-  /**
-   * Returns the groups that have no quorum without the node, even if all other voters are healthy.
-   */
+  /** Returns the groups that have no quorum without the node, even if all others are healthy. */
   public List<String> groupsThatNeed(int node) {
     return view.groups().stream()
         .filter(group -> needsForQuorum(group, node))
@@ -106,10 +102,7 @@ public record RestartRule(ClusterView view) {
         .toList();
   }
 
-  /**
-   * Returns why a voter cannot be relied on, such as {@code is behind}, or an empty string if it
-   * can.
-   */
+  /** Returns why a voter cannot be relied on, such as {@code is behind}, or an empty string. */
   private static String voterProblem(Member member, Group group) {
     // Require the voter's own response to the status poll. The leader may report recent contact
     // with a voter whose process has since exited.
@@ -126,7 +119,6 @@ public record RestartRule(ClusterView view) {
       return "does not vote yet";
     }
     Member leader = group.leader();
-    // getOutOfService() is the reason why the state machine cannot serve clients, if any.
     boolean caughtUp =
         leader != null
             && member.replica().getOutOfService().isEmpty()
@@ -137,9 +129,6 @@ public record RestartRule(ClusterView view) {
 
   /**
    * Returns why the restart is not complete, such as {@code is behind in g1}, or empty if it is.
-   *
-   * @param restart the record of the restart, with the pid and uptime that the node's process had
-   *     when it began
    */
   public Optional<String> incompleteReason(Restart restart) {
     int id = restart.getNode();
@@ -161,10 +150,7 @@ public record RestartRule(ClusterView view) {
     return Optional.empty();
   }
 
-  /**
-   * Returns whether the node's process has been replaced. Uptime is checked too, because in a
-   * container the new process has the same pid.
-   */
+  /** Uptime is checked too, because in a container the new process has the same pid. */
   private boolean isNewProcess(NodeStatus status, Restart restart) {
     long sinceBegin = Math.max(0, view.atMillis() - restart.getStartedAtMillis());
     // Half of the old uptime serves as a margin for slow responses and clock skew.

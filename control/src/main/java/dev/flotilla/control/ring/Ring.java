@@ -55,11 +55,7 @@ public final class Ring {
     }
   }
 
-  /**
-   * Returns the slot table that the ring of the given groups produces.
-   *
-   * @param epoch the table's version number
-   */
+  /** Returns the slot table that the ring of the given groups produces. */
   public static SlotTable table(List<RingGroup> groups, long epoch) {
     Ring ring = new Ring(groups);
     return SlotTable.ofOwners(

@@ -17,16 +17,10 @@ import java.time.Duration;
  */
 public interface ClusterSource extends AutoCloseable {
 
-  /**
-   * Returns the cluster's name, feature level (cluster-wide format version) and groups. A cut may
-   * include groups that were added later.
-   */
+  /** Returns the cluster's name, feature level and groups. A cut may include later groups. */
   ClusterLayout layout() throws SourceException;
 
-  /**
-   * Linearizably reads each target's lease and progress from the metadata group, together with the
-   * time on that group's replicated wall clock.
-   */
+  /** Linearizably reads each target's lease and progress, and the metadata group's time. */
   RecordReply readBackupRecord() throws SourceException;
 
   /**

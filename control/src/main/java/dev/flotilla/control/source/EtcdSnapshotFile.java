@@ -77,10 +77,7 @@ public final class EtcdSnapshotFile {
     return Math.floorMod(-contentBytes(header), BLOCK_BYTES);
   }
 
-  /**
-   * Writes the file, which has {@link #sizeBytes} bytes. The header must describe the given
-   * checkpoint.
-   */
+  /** Writes the file, of {@link #sizeBytes} bytes. The header must describe the checkpoint. */
   public static void write(EtcdSnapshotHeader header, SourceCheckpoint checkpoint, OutputStream to)
       throws IOException {
     MessageDigest digest = sha256();
@@ -133,11 +130,7 @@ public final class EtcdSnapshotFile {
     }
   }
 
-  /**
-   * Reads only the header, without verifying the checksum.
-   *
-   * @throws IOException with the same kind of message as {@link #unpack}
-   */
+  /** Reads only the header, without verifying the checksum. Fails like {@link #unpack}. */
   public static EtcdSnapshotHeader readHeader(InputStream from) throws IOException {
     DataInputStream in = new DataInputStream(from);
     if (!startsWithMagic(in)) {
@@ -165,10 +158,7 @@ public final class EtcdSnapshotFile {
     }
   }
 
-  /**
-   * Rejects a header with invalid files, or with a feature level (the cluster-wide format version)
-   * from a later release.
-   */
+  /** Rejects a header with invalid files, or with a feature level from a later release. */
   private static EtcdSnapshotHeader validate(EtcdSnapshotHeader header) throws IOException {
     if (header.getLevel() > Levels.NEWEST) {
       throw new IOException(

@@ -11,9 +11,8 @@ import java.time.Duration;
 import java.util.function.Function;
 
 /**
- * A checkpoint on a remote node, read over gRPC in parts (byte ranges of its files) for a backup.
- * Periodic keep-alive calls pin the checkpoint on the node until this object is closed. The
- * "source" in type names is the cluster that is being backed up.
+ * A checkpoint on a remote node, read over gRPC in parts for a backup. Periodic keep-alive calls
+ * pin the checkpoint on the node until this object is closed.
  */
 final class GrpcCheckpoint implements SourceCheckpoint {
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(10);

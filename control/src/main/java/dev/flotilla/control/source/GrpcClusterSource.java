@@ -29,13 +29,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gRPC client through which a backup reads checkpoints, log entries and consistent cuts (one
- * log position per group). The client connects on first use, and discovers nodes beyond its seed
- * addresses.
- *
- * <p>The client also reads and updates the backup record in the metadata group. For each target
- * (backup storage location), that record has the progress of its backups, and the writer lease,
- * which lets only one process at a time write there.
+ * The gRPC implementation of {@link ClusterSource}. The client connects on first use, and discovers
+ * nodes beyond its seed addresses.
  */
 public final class GrpcClusterSource implements ClusterSource {
   private static final Duration DEFAULT_RETRY_TIMEOUT = Duration.ofSeconds(15);
@@ -55,21 +50,14 @@ public final class GrpcClusterSource implements ClusterSource {
   private final Duration retryTimeout;
 
   /**
-   * Creates a client.
-   *
-   * @param seeds the gRPC addresses of some of the nodes
-   * @param network the transport, with the caller's certificate if the cluster uses TLS; the caller
-   *     closes it
+   * Creates a client from the gRPC addresses of some of the nodes. The network has the caller's
+   * certificate if the cluster uses TLS, and the caller closes it.
    */
   public GrpcClusterSource(String clusterId, Collection<String> seeds, Network network) {
     this(clusterId, seeds, network, DEFAULT_RETRY_TIMEOUT);
   }
 
-  /**
-   * Creates a client with a custom retry timeout.
-   *
-   * @param retryTimeout how long a failing call is retried
-   */
+  /** Creates a client that retries a failing call for {@code retryTimeout}. */
   public GrpcClusterSource(
       String clusterId, Collection<String> seeds, Network network, Duration retryTimeout) {
     this.nodes = new SourceNodes(clusterId, seeds, network);
@@ -92,8 +80,7 @@ public final class GrpcClusterSource implements ClusterSource {
   @Override
   public WriterLease acquireWriterLease(String target, String name, Duration ttl)
       throws SourceException {
-    // The name identifies the lease holder to operators. The random token makes its requests safe
-    // to repeat.
+    // The random token makes the holder's requests safe to repeat.
     UpdateRecordRequest requestTemplate =
         UpdateRecordRequest.newBuilder()
             .setTarget(target)
@@ -109,9 +96,8 @@ public final class GrpcClusterSource implements ClusterSource {
   }
 
   /**
-   * Removes a target from the backup record, if present.
-   *
-   * @throws SourceException with {@code LEASE_TAKEN} while a writer holds the target's lease
+   * Removes a target from the backup record, if present. Fails with {@code LEASE_TAKEN} while a
+   * writer holds the target's lease.
    */
   public void retire(String target) throws SourceException {
     UpdateRecordRequest request =
@@ -223,7 +209,6 @@ public final class GrpcClusterSource implements ClusterSource {
     @Nullable StatusRuntimeException compacted = null;
     for (LocatedReplica replica : replicas) {
       try {
-        // Waits if the node already has the maximum number of this client's log reads in flight.
         LogPage page =
             nodes.read(
                 replica.address(), ReadKind.LOG, CALL_TIMEOUT, node -> node.readLog(request));

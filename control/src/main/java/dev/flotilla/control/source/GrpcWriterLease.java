@@ -11,17 +11,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lease to write to a backup target (storage location), stored in the metadata group and
- * renewed over gRPC. The lease's validity is measured from when a renewal was sent, not from when
- * its reply arrived (hazard H4 in docs/internals/hazards.md).
+ * A {@link WriterLease} that is stored in the metadata group and renewed over gRPC. Its validity is
+ * measured from when a renewal was sent, not from when its reply arrived (H4).
  */
 final class GrpcWriterLease implements WriterLease {
   private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(2);
 
-  /**
-   * Updates the cluster's backup record, which holds each target's lease and progress. A {@link
-   * SourceException} reports a failed call to the cluster, which is the backup's source.
-   */
+  /** Updates the cluster's backup record, which holds each target's lease and progress. */
   interface RecordUpdater {
     RecordReply send(UpdateRecordRequest request, Duration retryTimeout) throws SourceException;
   }
@@ -35,12 +31,7 @@ final class GrpcWriterLease implements WriterLease {
   private final AtomicLong validUntilNanos = new AtomicLong(System.nanoTime());
   private volatile @Nullable String lostReason;
 
-  /**
-   * Acquires the lease.
-   *
-   * @param requestTemplate a request template with the target, the writer's name and token, and the
-   *     TTL
-   */
+  /** Acquires the lease. The template has the target, the writer's name and token, and the TTL. */
   GrpcWriterLease(RecordUpdater updater, UpdateRecordRequest requestTemplate, Duration retryTimeout)
       throws SourceException {
     this.updater = updater;
@@ -81,10 +72,6 @@ final class GrpcWriterLease implements WriterLease {
     return extend(newRequest(Step.STEP_RENEW).setProgress(progress));
   }
 
-  /**
-   * Starts a new generation (a branch of the cluster's history, like a PostgreSQL timeline) if the
-   * given one is still current.
-   */
   @Override
   public BackupRecord leaveGeneration(long generation) throws SourceException {
     return extend(newRequest(Step.STEP_RENEW).setLeaveGeneration(generation)).getRecord();

@@ -8,10 +8,7 @@ import java.util.Deque;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
-/**
- * An input stream with read-ahead over bytes from a backup's source, the cluster being backed up.
- * Several chunks are fetched concurrently, so that their round trips overlap.
- */
+/** An input stream that fetches several chunks concurrently, so that their round trips overlap. */
 final class ReadAheadStream extends InputStream {
   /** Fetches a range of the bytes. Called concurrently from several threads. */
   interface ChunkFetcher {
@@ -26,11 +23,7 @@ final class ReadAheadStream extends InputStream {
   private InputStream chunk = InputStream.nullInputStream();
   private int requestedBytes;
 
-  /**
-   * Creates a stream.
-   *
-   * @param maxPendingChunks the maximum number of chunks that are requested but not yet being read
-   */
+  /** At most {@code maxPendingChunks} chunks are requested but not yet being read. */
   ReadAheadStream(int length, int chunkBytes, int maxPendingChunks, ChunkFetcher fetcher) {
     this.length = length;
     this.chunkBytes = chunkBytes;

@@ -5,19 +5,14 @@ import dev.flotilla.proto.task.Tasks;
 import java.time.Duration;
 
 /**
- * Periodically renews something that a backup process would otherwise lose after a timeout: its
- * lease (exclusive write access) on a storage location, or a checkpoint that a node keeps for it to
- * download. A separate thread is used, so that renewals continue while the backup's thread is
- * blocked.
+ * Periodically renews a backup's lease or checkpoint, which would otherwise time out. A separate
+ * thread is used, so that renewals continue while the backup's thread is blocked.
  */
 final class Renewal implements AutoCloseable {
   interface Action {
     void run() throws SourceException;
   }
 
-  /**
-   * Runs the renewals, and reports their failures to the process-wide registry of background tasks.
-   */
   private final PeriodicTask task = Tasks.PROCESS.named("backup-renewal");
 
   /**
@@ -40,10 +35,7 @@ final class Renewal implements AutoCloseable {
     }
   }
 
-  /**
-   * Stops renewing and attempts a final action, such as a release, even if the current thread is
-   * interrupted.
-   */
+  /** Stops renewing and attempts a final action, even if the current thread is interrupted. */
   void closeAndRun(Action finalAction) {
     close();
     boolean interrupted = Thread.interrupted();

@@ -18,11 +18,7 @@ public interface SourceCheckpoint extends AutoCloseable {
   /** Returns the checkpoint's node, log position, state hash and file list. */
   OpenedCheckpoint description();
 
-  /**
-   * Splits the files into parts, in order.
-   *
-   * @param maxBytes the maximum size of a part, at most 64 MiB
-   */
+  /** Splits the files, in order, into parts of up to {@code maxBytes}, which is at most 64 MiB. */
   default List<Part> parts(int maxBytes) {
     List<Part> parts = new ArrayList<>();
     for (var file : description().getFilesList()) {
@@ -36,10 +32,7 @@ public interface SourceCheckpoint extends AutoCloseable {
     return parts;
   }
 
-  /**
-   * Returns the part's hash. The node computes it, so the caller can skip downloading a part that
-   * it already has.
-   */
+  /** The node computes the hash, so the caller can skip downloading a part that it already has. */
   ByteString sha256(Part part) throws SourceException;
 
   /**

@@ -2,37 +2,24 @@ package dev.flotilla.control.source;
 
 import java.io.IOException;
 
-/**
- * Thrown if a backup's call to a {@link ClusterSource} fails. The message is a sentence for an
- * operator.
- */
+/** Thrown if a call to a {@link ClusterSource} fails. The message is a sentence for an operator. */
 public final class SourceException extends IOException {
   private static final long serialVersionUID = 1L;
 
   public enum Reason {
     /** No node responded in time. A later call may succeed. */
     UNAVAILABLE,
-    /**
-     * The call was rejected because of a wrong certificate, cluster name or feature level
-     * (cluster-wide version), or an invalid request.
-     */
+    /** The certificate, cluster name or feature level is wrong, or the request is invalid. */
     REFUSED,
-    /**
-     * The log entries have been compacted, so the log archive has a gap and needs a new checkpoint.
-     */
+    /** The entries have been compacted, so the log archive has a gap and needs a new checkpoint. */
     COMPACTED,
     /** The cluster has removed the group, or never had it. */
     NO_SUCH_GROUP,
-    /**
-     * The node has released the checkpoint, for example because it restarted. The caller must take
-     * a new one.
-     */
+    /** The node has released the checkpoint, as after a restart. The caller must take a new one. */
     CHECKPOINT_LOST,
     /** Another writer holds the lease on the backup location. */
     LEASE_TAKEN,
-    /**
-     * Another writer has held the lease since the caller acquired it. The caller must stop writing.
-     */
+    /** Another writer has held the lease since the caller acquired it. The caller must stop. */
     LEASE_LOST
   }
 

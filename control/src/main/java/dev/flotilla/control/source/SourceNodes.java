@@ -34,16 +34,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Manages a backup client's connections to the nodes, and polls the nodes to discover the cluster's
- * members and the locations of their replicas. Each node returns its status and its copy of the
- * layout (the cluster's groups, members and slots). Thread-safe.
+ * members and the locations of their replicas. Thread-safe.
  */
 final class SourceNodes implements AutoCloseable {
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(3);
 
-  /**
-   * How long a poll waits for slower nodes after the first response. Each retry of a call extends
-   * the wait by the same amount.
-   */
+  /** How long a poll waits for slower nodes after the first response. Each retry adds as much. */
   private static final Duration STRAGGLER_WAIT = Duration.ofMillis(300);
 
   /**
@@ -114,9 +110,8 @@ final class SourceNodes implements AutoCloseable {
   }
 
   /**
-   * Polls all nodes, including newly discovered ones, and caches the result.
-   *
-   * @throws StatusRuntimeException if no node responds
+   * Polls all nodes, including newly discovered ones, and caches the result. Throws {@link
+   * StatusRuntimeException} if no node responds.
    */
   TopologySnapshot pollTopology(int attempt) throws InterruptedException {
     Set<String> polled = addresses();
@@ -194,8 +189,6 @@ final class SourceNodes implements AutoCloseable {
                 "%s belongs to the cluster %s, not %s"
                     .formatted(address, layout.getClusterId(), clusterId)));
       }
-      // The request states the highest feature level (cluster-wide version) that this program
-      // supports.
       StatusRequest request =
           StatusRequest.newBuilder()
               .setCaller(Program.newBuilder().setNewestLevel(Levels.NEWEST))

@@ -8,30 +8,20 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 
-/**
- * Retries a backup's gRPC call to its source (the cluster being backed up) with exponential backoff
- * until the call succeeds, fails permanently or times out.
- */
+/** Retries a backup's gRPC call with backoff until it succeeds, fails permanently or times out. */
 final class SourceRetries {
   private static final Duration INITIAL_BACKOFF = Duration.ofMillis(50);
   private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
 
   interface Call<T> {
-    /**
-     * Makes one attempt.
-     *
-     * @param attempt the attempt's number, starting at 0
-     */
+    /** Makes one attempt. The attempts are numbered from 0. */
     T run(int attempt) throws SourceException, InterruptedException;
   }
 
   private SourceRetries() {}
 
   /**
-   * Runs the call with retries.
-   *
-   * @param purpose a verb phrase that completes the error message "Cannot ..."
-   * @param retryTimeout the time after which a failed attempt is no longer retried
+   * Runs the call, retrying until the timeout. {@code purpose} completes the message "Cannot ...".
    */
   static <T> T run(String purpose, Duration retryTimeout, Call<T> call) throws SourceException {
     long endNanos = System.nanoTime() + retryTimeout.toNanos();
@@ -67,9 +57,7 @@ final class SourceRetries {
       case PERMISSION_DENIED, FAILED_PRECONDITION, INVALID_ARGUMENT, UNIMPLEMENTED ->
           Optional.of(Reason.REFUSED);
       case OUT_OF_RANGE -> Optional.of(Reason.COMPACTED);
-      // The node has deleted the checkpoint that the backup was reading.
       case NOT_FOUND -> Optional.of(Reason.CHECKPOINT_LOST);
-      // The lease is the exclusive right to write to a backup location.
       case ALREADY_EXISTS -> Optional.of(Reason.LEASE_TAKEN);
       case ABORTED -> Optional.of(Reason.LEASE_LOST);
       default -> Optional.empty();

@@ -9,10 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The result of polling all nodes for their status and their copy of the layout (the cluster's
- * groups, members and slots). A backup uses the result to locate leaders and replicas.
- *
- * @param answers one response per reachable node; never empty
+ * The result of polling all nodes for their status and layout, from which a backup locates leaders
+ * and replicas. There is one answer per reachable node, and at least one.
  */
 record TopologySnapshot(List<Answer> answers) {
   private static final String METADATA_GROUP_NAME = "meta";
@@ -29,10 +27,7 @@ record TopologySnapshot(List<Answer> answers) {
     }
   }
 
-  /**
-   * Returns the group's replicas that have not failed: the leader first, and then the others by
-   * descending applied index.
-   */
+  /** Returns the replicas that have not failed: the leader, then by descending applied index. */
   List<LocatedReplica> replicasOf(int group) {
     return answers.stream()
         .flatMap(node ->
@@ -56,10 +51,7 @@ record TopologySnapshot(List<Answer> answers) {
         .findFirst();
   }
 
-  /**
-   * Returns the layout of the metadata group's leader or, without one, the layout with the highest
-   * epoch (slot table version).
-   */
+  /** Returns the layout of the metadata group's leader, or else the one with the highest epoch. */
   ClusterLayout layout() {
     return metaLeader()
         .map(leader -> leader.node().layout())
@@ -70,10 +62,7 @@ record TopologySnapshot(List<Answer> answers) {
                 .orElseThrow());
   }
 
-  /**
-   * Returns whether the group is known not to exist, because the metadata group's leader does not
-   * list it and no node hosts it.
-   */
+  /** Returns whether the metadata group's leader does not list the group and no node hosts it. */
   boolean isGroupAbsent(int group) {
     return metaLeader().isPresent()
         && replicasOf(group).isEmpty()

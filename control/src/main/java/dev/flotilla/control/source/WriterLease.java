@@ -4,16 +4,11 @@ import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.BackupRecord;
 import dev.flotilla.proto.source.v1.RecordReply;
 
-/**
- * The exclusive lease to write to a target (backup storage location). The lease is renewed
- * automatically until it is closed. Thread-safe.
- */
+/** The exclusive lease to write to a target, renewed automatically until closed. Thread-safe. */
 public interface WriterLease extends AutoCloseable {
 
   /**
-   * Returns the metadata group's record of backup progress as of the lease's acquisition. The
-   * record has the previous writer's newest restorable point and the generation (the id of the
-   * cluster's current history, which a restore changes).
+   * Returns the backup record as of the lease's acquisition, with the previous writer's progress.
    */
   BackupRecord record();
 
@@ -26,10 +21,8 @@ public interface WriterLease extends AutoCloseable {
 
   /**
    * Starts a new generation that descends from the given one, because the cluster's history has
-   * diverged from what the target holds. Does nothing unless the given generation is still current.
-   * Nodes of release 0.3 ignore the request.
-   *
-   * @return the updated record
+   * diverged from what the target holds, and returns the updated record. Does nothing unless the
+   * given generation is still current. Nodes of release 0.3 ignore the request.
    */
   BackupRecord leaveGeneration(long generation) throws SourceException;
 

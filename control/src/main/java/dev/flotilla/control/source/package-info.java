@@ -1,8 +1,7 @@
 /**
  * The client side of online backup and log archiving. Blocking gRPC calls fetch checkpoints, Raft
- * log entries and consistent cuts (one log position per group), and manage the lease for writing to
- * a backup location. The backup process uses all of these, while balancers use only the
- * checkpoints.
+ * log entries and cuts, and manage the lease for writing to a target. The backup process uses all
+ * of these, while balancers use only the checkpoints.
  */
 @NullMarked
 package dev.flotilla.control.source;

@@ -39,10 +39,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable snapshot of the cluster's metadata, parsed from a {@link MetaCopy} (the metadata
- * group's keys and values at one revision). Which records exist depends on the feature level, the
- * cluster-wide version that enables new formats. Level 2, that of release 0.1, has a fixed set of
- * groups and nodes. Level 4 adds automatic repair and balancing.
+ * An immutable snapshot of the cluster's metadata, parsed from a {@link MetaCopy}. Which records
+ * exist depends on the feature level. Level 2, that of release 0.1, has a fixed set of groups and
+ * nodes. Level 4 adds automatic repair and balancing.
  */
 public final class ClusterState {
   private final MetaCopy copy;
@@ -55,9 +54,7 @@ public final class ClusterState {
   private final SortedMap<Integer, Move> slotMoves;
   private final SortedMap<Integer, HealthMark> healthMarks;
 
-  /**
-   * The cached result of {@link #desiredSlots}, computed lazily because most readers never need it.
-   */
+  /** The result of {@link #desiredSlots}, computed lazily because most readers never need it. */
   private volatile @Nullable SlotTable cachedDesiredSlots;
 
   private ClusterState(MetaCopy copy) {
@@ -74,12 +71,7 @@ public final class ClusterState {
     healthMarks = records(StateKeys.HEALTH, HealthMark.parser());
   }
 
-  /**
-   * Parses the state.
-   *
-   * @param copy the keys under {@link StateKeys#PREFIX}
-   * @return the state, or empty if the cluster has not been bootstrapped yet
-   */
+  /** Parses the keys under {@link StateKeys#PREFIX}, or returns empty before the bootstrap. */
   public static Optional<ClusterState> of(MetaCopy copy) {
     return copy.entries().containsKey(StateKeys.SLOTS)
         ? Optional.of(new ClusterState(copy))
@@ -125,10 +117,7 @@ public final class ClusterState {
     return level.getLevel();
   }
 
-  /**
-   * Returns the random id that a restore assigned to this history of the cluster, or 0 if the
-   * cluster was never restored.
-   */
+  /** Returns the random id that a restore assigned, or 0 if the cluster was never restored. */
   public long generation() {
     return generationOf(copy);
   }
@@ -138,18 +127,12 @@ public final class ClusterState {
     return entry == null ? 0 : Long.parseUnsignedLong(entry.value().toStringUtf8(), 16);
   }
 
-  /**
-   * Returns whether slot migration has been enabled, after which nodes reject clients that are too
-   * old to support it.
-   */
+  /** Returns whether slot migration is enabled, after which nodes reject too old clients. */
   public boolean slotMigrationEnabled() {
     return level.getMovesAllowed();
   }
 
-  /**
-   * Returns the stored slot table, which includes each group's epoch (slot assignment version) but
-   * not the list of groups.
-   */
+  /** Returns the stored slot table, which has each group's epoch but not the list of groups. */
   public ClusterLayout slotTableRecord() {
     return slotTableRecord;
   }
@@ -159,26 +142,17 @@ public final class ClusterState {
     return slots;
   }
 
-  /**
-   * Returns the limits that apply to all {@code kv} groups, which store the sharded keys (as
-   * opposed to etcd's keys).
-   */
+  /** Returns the limits that apply to all {@code kv} groups. */
   public Settings settings() {
     return record(StateKeys.SETTINGS, Settings.parser()).orElse(Settings.getDefaultInstance());
   }
 
-  /**
-   * Returns the maximum value size that is in effect in every group. If none is stored, the limit
-   * of the releases before 0.5 applies.
-   */
+  /** Returns the maximum value size in effect, by default that of the releases before 0.5. */
   public int valueLimit() {
     return valueLimitOf(copy).orElse(ValueLimits.LEGACY_MAX_BYTES);
   }
 
-  /**
-   * Returns the maximum value size without parsing the whole state. The result is empty at feature
-   * level 2, which stores no limit.
-   */
+  /** Returns the limit without parsing the whole state, or empty at level 2, which has none. */
   public static OptionalInt valueLimitOf(MetaCopy copy) {
     MetaCopy.Entry entry = copy.entries().get(StateKeys.SETTINGS);
     int bytes =
@@ -186,10 +160,7 @@ public final class ClusterState {
     return bytes == 0 ? OptionalInt.empty() : OptionalInt.of(bytes);
   }
 
-  /**
-   * Returns an operator's request to raise the maximum value size, until all groups have applied
-   * it.
-   */
+  /** Returns a request to raise the maximum value size, until all groups have applied it. */
   public Optional<RaiseValueLimit> pendingValueLimit() {
     return record(StateKeys.PENDING_VALUE_LIMIT, RaiseValueLimit.parser());
   }
@@ -199,10 +170,7 @@ public final class ClusterState {
     return pendingValueLimit().map(RaiseValueLimit::getMaxValueBytes).orElse(valueLimit());
   }
 
-  /**
-   * Returns the settings of automatic replica and leader placement, which are empty below feature
-   * level 4.
-   */
+  /** Returns the planner's settings, which are empty below feature level 4. */
   public Placement placement() {
     return record(StateKeys.PLACEMENT, Placement.parser()).orElse(Placement.getDefaultInstance());
   }
@@ -219,20 +187,15 @@ public final class ClusterState {
     return record(StateKeys.RESHARDING, Resharding.parser());
   }
 
-  /**
-   * Returns the node restart that was started and not ended, even if its permit (the lease that
-   * lets one node restart at a time) has expired.
-   */
+  /** Returns the node restart that was started and not ended, even if its permit has expired. */
   public Optional<Restart> restart() {
     return record(StateKeys.RESTART_PERMIT, Restart.parser())
         .filter(restart -> restart.getNode() != 0);
   }
 
   /**
-   * Returns the node restart in progress. That node's replicas must not be replaced, and it must
-   * receive no leadership or replica.
-   *
-   * @param nowMillis the wall-clock time
+   * Returns the node restart in progress at a wall-clock time. That node's replicas must not be
+   * replaced, and it must receive no leadership or replica.
    */
   public Optional<Restart> restart(long nowMillis) {
     return restart().filter(restart -> nowMillis < restart.getExpiresAtMillis());
@@ -243,18 +206,12 @@ public final class ClusterState {
     return groups;
   }
 
-  /**
-   * Returns the desired state of every group that ever existed, by id. The map is empty at feature
-   * level 2.
-   */
+  /** Returns the desired state of every group that ever existed, by id, or none at level 2. */
   public SortedMap<Integer, GroupSpec> groupSpecs() {
     return groupSpecs;
   }
 
-  /**
-   * Returns every node that ever belonged to the cluster, by id. The map is empty at feature level
-   * 2.
-   */
+  /** Returns every node that ever belonged to the cluster, by id, or none at level 2. */
   public SortedMap<Integer, NodeSpec> nodes() {
     return nodes;
   }
@@ -264,10 +221,7 @@ public final class ClusterState {
     return slotMoves;
   }
 
-  /**
-   * Returns the health records of the nodes that are suspect, dead or degraded, by id. The map is
-   * empty below feature level 4.
-   */
+  /** Returns the records of suspect, dead or degraded nodes, by id, or none below level 4. */
   public SortedMap<Integer, HealthMark> healthMarks() {
     return healthMarks;
   }
@@ -288,10 +242,7 @@ public final class ClusterState {
         .findFirst();
   }
 
-  /**
-   * Returns a group's members as last published by its leader, or an empty list if the group does
-   * not exist.
-   */
+  /** Returns a group's members as last published by its leader, or none if it does not exist. */
   public List<Member> members(int group) {
     GroupLayout layout = groups.get(group);
     return layout == null ? List.of() : layout.getMembers().getMembersList();
@@ -308,9 +259,7 @@ public final class ClusterState {
     return hosts;
   }
 
-  /**
-   * Returns the gRPC addresses of all nodes that are registered or are members of a group, by id.
-   */
+  /** Returns the gRPC addresses of all nodes that are registered or group members, by id. */
   public SortedMap<Integer, String> addresses() {
     SortedMap<Integer, String> addresses =
         nodes.values().stream()
@@ -325,9 +274,8 @@ public final class ClusterState {
   }
 
   /**
-   * Returns the slot assignment of the active groups' consistent-hash ring, towards which
-   * migrations move {@link #slots}. Without an active group, as at feature level 2, this is the
-   * current assignment.
+   * Returns the slot assignment of the active groups' ring, towards which migrations move {@link
+   * #slots}. Without an active group, as at feature level 2, this is the current assignment.
    */
   public SlotTable desiredSlots() {
     SlotTable cached = cachedDesiredSlots;
@@ -338,10 +286,7 @@ public final class ClusterState {
     return cached;
   }
 
-  /**
-   * Returns what {@link #desiredSlots} will be once the bootstrapping ({@code FOUNDING}) groups are
-   * active.
-   */
+  /** Returns what {@link #desiredSlots} will be once the bootstrapping groups are active. */
   public SlotTable eventualSlots() {
     Predicate<GroupSpec> bootstrapping = spec -> spec.getState() == GroupState.GROUP_STATE_FOUNDING;
     return groupSpecs.values().stream().noneMatch(bootstrapping)
@@ -356,8 +301,7 @@ public final class ClusterState {
 
   /**
    * Returns the groups on the ring, which fully determine {@link #desiredSlots}. A group's share,
-   * which automatic rebalancing may set, overrides the number of points (virtual nodes) that its
-   * weight would give it.
+   * which the planner may set, overrides the number of points that its weight would give it.
    */
   public List<RingGroup> ringGroups() {
     return ringGroups(spec -> spec.getState() == GroupState.GROUP_STATE_ACTIVE);

@@ -23,23 +23,17 @@ import java.util.TreeMap;
 
 /**
  * The initial cluster state, which is derived from the configuration file and written to the
- * metadata group at bootstrap. Each group gets a {@link GroupLayout} (its current members) and a
- * {@link GroupSpec} (its desired state).
+ * metadata group at bootstrap.
  *
- * @param layout the groups, their members and the slot assignment
- * @param ring the groups that own slots (kind {@code KV}, as opposed to the etcd-style {@code
- *     MVCC}), with their weights on the consistent-hash ring
- * @param nodes the configured nodes. Each adds the id of its data directory later, when it
- *     registers
+ * @param ring the {@code KV} groups, with their weights on the consistent-hash ring
+ * @param nodes the configured nodes. Each adds its incarnation later, when it registers
  */
 public record InitialClusterState(
     Layout layout, List<RingGroup> ring, Settings settings, List<NodeSpec> nodes) {
   private static final ClusterLevel LEVEL =
       ClusterLevel.newBuilder().setLevel(Levels.NEWEST).build();
 
-  /**
-   * Returns the transaction that writes the state of a new cluster, unless a state already exists.
-   */
+  /** Returns the transaction that writes a new cluster's state, unless a state already exists. */
   public MetaTransaction bootstrapTransaction() {
     return bootstrapTransaction(Levels.NEWEST);
   }
@@ -53,10 +47,7 @@ public record InitialClusterState(
     return transaction;
   }
 
-  /**
-   * Returns the state that {@link #bootstrapTransaction} writes, parsed from an in-memory copy of
-   * the metadata group's keys at revision 1.
-   */
+  /** Returns the state that {@link #bootstrapTransaction} writes, at revision 1. */
   public ClusterState state() {
     SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
     records()
@@ -73,9 +64,8 @@ public record InitialClusterState(
   }
 
   /**
-   * Returns the change that raises a cluster to the newest feature level (the cluster-wide version
-   * that enables new formats). The configuration is used only for a cluster of release 0.1 (level
-   * 2), which stores nothing but a slot table and memberships.
+   * Returns the change that raises a cluster to the newest feature level. The configuration is used
+   * only for a cluster at level 2, which stores nothing but a slot table and memberships.
    *
    * @throws IllegalArgumentException if the configured weights do not produce the stored slot
    *     table, which would cause an unrequested migration

@@ -72,7 +72,6 @@ public final class StateChange {
     return put(StateKeys.SLOTS, table);
   }
 
-  /** Writes the feature level, the cluster-wide version that enables new formats. */
   public StateChange put(ClusterLevel level) {
     return put(StateKeys.FEATURE_LEVEL, level);
   }
@@ -106,10 +105,7 @@ public final class StateChange {
     return result(baseState.revision() + 1);
   }
 
-  /**
-   * Returns the state after this change has committed at the given revision, assuming no other
-   * writes. A {@link MetaCopy} holds the raw keys and values from which a state is parsed.
-   */
+  /** Returns the state after this change commits at the revision, assuming no other writes. */
   public ClusterState result(long revision) {
     SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(baseState.rawEntries().entries());
     writes.forEach((key, record) ->

@@ -1,9 +1,6 @@
 package dev.flotilla.control.state;
 
-/**
- * The keys under which the metadata group stores the cluster state. These keys are part of the
- * persistent format.
- */
+/** The keys of the cluster state in the metadata group. They are part of the persistent format. */
 public final class StateKeys {
   /** The common prefix, which lets a watcher read all records at a single revision. */
   public static final String PREFIX = "layout/";
@@ -11,7 +8,6 @@ public final class StateKeys {
   /** The assignment of slots to groups. */
   public static final String SLOTS = PREFIX + "slots";
 
-  /** The feature level, which is the cluster-wide version that enables new formats. */
   public static final String FEATURE_LEVEL = PREFIX + "level";
 
   public static final String SETTINGS = PREFIX + "settings";
@@ -25,21 +21,13 @@ public final class StateKeys {
   /** The settings of automatic replica and leader placement. */
   public static final String PLACEMENT = PREFIX + "placement";
 
-  /**
-   * The storage quotas, which release 0.5 (feature level 6) introduced. The key is never deleted.
-   */
+  /** The storage quotas, from feature level 6 (release 0.5) on. The key is never deleted. */
   public static final String QUOTAS = PREFIX + "quotas";
 
-  /**
-   * A higher maximum value size that was requested, until every group has adopted it. Exists from
-   * feature level 6 on.
-   */
+  /** A requested higher maximum value size, until every group has adopted it. Needs level 6. */
   public static final String PENDING_VALUE_LIMIT = PREFIX + "raise";
 
-  /**
-   * The id, in hexadecimal, that a restore assigned to this history of the cluster. Only a restored
-   * cluster has this key.
-   */
+  /** The id, in hexadecimal, that a restore assigned. Only a restored cluster has this key. */
   public static final String GENERATION = PREFIX + "generation";
 
   /**

@@ -5,19 +5,14 @@ import dev.flotilla.client.meta.MetaStore;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * Reads and changes the cluster state (the records of its nodes, groups and slots), which a
- * dedicated Raft group, the metadata group, stores. Futures fail with a {@link MetaException}.
- */
+/** Reads and changes the {@link ClusterState}. Futures fail with a {@link MetaException}. */
 public interface StateStore {
   /** Reads the current state linearizably. */
   CompletableFuture<ClusterState> read();
 
   /**
-   * Commits a change atomically.
-   *
-   * @return the new revision, or empty if a record that the change depends on was modified and
-   *     nothing was written
+   * Commits a change atomically. Completes with the new revision, or empty if a record that the
+   * change depends on was modified and nothing was written.
    */
   CompletableFuture<OptionalLong> commit(StateChange change);
 

@@ -12,36 +12,25 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Finalizes a rolling upgrade by raising the format of the nodes' data directories, and then the
- * feature level (the cluster-wide version that enables new formats). An attempt may be repeated
- * after any interruption.
+ * feature level. An attempt may be repeated after any interruption.
  */
 public final class Finalization {
   /** Raises the format version of a node's data directory. */
   @FunctionalInterface
   public interface FormatUpgrader {
-    /**
-     * Raises the format. The future completes in bounded time, with the reason for failure or empty
-     * on success.
-     */
+    /** Completes in bounded time, with the reason for failure or empty on success. */
     CompletableFuture<Optional<String>> raiseFormat(ClusterView.Node node, int format);
   }
 
   public sealed interface Result {}
 
-  /**
-   * The cluster is at the newest feature level.
-   *
-   * @param changed false if the cluster was already at that level
-   */
+  /** The cluster is at the newest feature level, and already was unless {@code changed}. */
   public record Done(boolean changed) implements Result {}
 
   /** A precondition was not met, and nothing was changed. */
   public record Refused(List<String> reasons) implements Result {}
 
-  /**
-   * The attempt failed partway. Some data directories may have the new format, but the feature
-   * level is unchanged.
-   */
+  /** The attempt failed partway. The level is unchanged, but some formats may be raised. */
   public record Interrupted(List<String> reasons) implements Result {}
 
   private final StateStore store;
@@ -49,11 +38,8 @@ public final class Finalization {
   private final InitialClusterState initialState;
 
   /**
-   * Creates a finalization.
-   *
-   * @param initialState the state described by the configuration file, which is needed because
-   *     release 0.1 did not store the groups' weights (their relative shares of the slots) in the
-   *     metadata group
+   * The configuration file's {@code initialState} is needed because release 0.1 did not store the
+   * groups' weights in the metadata group.
    */
   public Finalization(
       StateStore store, FormatUpgrader formatUpgrader, InitialClusterState initialState) {
@@ -63,11 +49,8 @@ public final class Finalization {
   }
 
   /**
-   * Makes one attempt.
-   *
-   * @param report the nodes' status, the current feature level, and what prevents finalization
-   * @param force whether to proceed even if balancers of an earlier release are connected
-   * @return a future that fails if the metadata group is unavailable
+   * Makes one attempt. With {@code force}, proceeds even if balancers of an earlier release are
+   * connected. The future fails if the metadata group is unavailable.
    */
   public CompletableFuture<Result> run(UpgradeReport report, boolean force) {
     List<String> obstacles = report.obstacles(force);
@@ -83,8 +66,6 @@ public final class Finalization {
     }
     StateChange change;
     try {
-      // Builds the metadata write that raises the level. Throws if the configured weights do not
-      // produce the slot table that release 0.1 stored.
       change = initialState.upgrade(state);
     } catch (IllegalArgumentException e) {
       return CompletableFuture.completedFuture(

@@ -9,29 +9,19 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
 
-/**
- * The progress of a rolling upgrade: which release each process runs, according to the nodes'
- * reports. An upgrade is finalized by raising the feature level, the cluster-wide version that
- * enables new formats.
- */
+/** The progress of a rolling upgrade: which release each process runs, as the nodes report it. */
 public record UpgradeReport(ClusterView view) {
   /** Returns whether the node belongs to a group. Other nodes may be down during an upgrade. */
   public boolean isMember(ClusterView.Node node) {
     return view.groups().stream().anyMatch(group -> group.member(node.id()).isPresent());
   }
 
-  /**
-   * Returns whether the node is reachable and runs a release that supports the newest feature
-   * level.
-   */
+  /** Returns whether the node is reachable and supports the newest feature level. */
   public static boolean isUpToDate(ClusterView.Node node) {
     return node.answers() && node.status().getNewestLevel() >= Levels.NEWEST;
   }
 
-  /**
-   * Returns the highest feature level that any node has read from the metadata group, or else the
-   * lowest level, that of release 0.1.
-   */
+  /** Returns the highest feature level that any node has read, or else that of release 0.1. */
   public int level() {
     return statuses().stream().mapToInt(NodeStatus::getLevel).reduce(Levels.V0_1, Math::max);
   }
@@ -43,20 +33,14 @@ public record UpgradeReport(ClusterView view) {
         .reduce(Levels.NEWEST, Math::min);
   }
 
-  /**
-   * Returns whether every reachable node that supports the newest feature level has seen it take
-   * effect.
-   */
+  /** Returns whether every reachable node that supports the newest level has seen it in effect. */
   public boolean isLevelPropagated() {
     return view.nodes().stream()
         .filter(UpgradeReport::isUpToDate)
         .allMatch(node -> node.status().getLevel() >= Levels.NEWEST);
   }
 
-  /**
-   * Returns the connected balancers. Each balancer connects to every node, so the longest of the
-   * nodes' lists is used instead of their concatenation.
-   */
+  /** Each balancer connects to every node, so the longest of the nodes' lists is used. */
   public List<BalancerStatus> balancers() {
     List<BalancerStatus> balancers = new ArrayList<>(oldBalancers());
     balancers.addAll(longest(status -> balancersOf(status, /* old= */ false)));
@@ -73,10 +57,7 @@ public record UpgradeReport(ClusterView view) {
         .toList();
   }
 
-  /**
-   * Returns the addresses of all connections from clients of release 0.1, including nodes and
-   * balancers.
-   */
+  /** Returns the addresses of all connections from release 0.1, including nodes and balancers. */
   public List<String> oldClients() {
     return statuses().stream()
         .flatMap(status -> status.getOldClientsList().stream())
@@ -85,11 +66,7 @@ public record UpgradeReport(ClusterView view) {
         .toList();
   }
 
-  /**
-   * Returns the reasons why the upgrade cannot be finalized, or an empty list if it can.
-   *
-   * @param force whether to ignore connected balancers of an earlier release
-   */
+  /** Returns why the upgrade cannot be finalized. {@code force} ignores older balancers. */
   public List<String> obstacles(boolean force) {
     List<String> obstacles = new ArrayList<>();
     for (ClusterView.Node node : blockingNodes()) {
@@ -118,10 +95,7 @@ public record UpgradeReport(ClusterView view) {
     return obstacles;
   }
 
-  /**
-   * Returns the nodes that are required for finalizing but are unreachable or run an earlier
-   * release.
-   */
+  /** Returns the nodes that finalizing requires, but that are unreachable or not upgraded. */
   public List<ClusterView.Node> blockingNodes() {
     // From the feature level of release 0.2 on, a node without replicas may receive some at any
     // time, so it too must support the new formats if it is running.

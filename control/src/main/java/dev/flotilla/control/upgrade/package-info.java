@@ -1,6 +1,5 @@
 /**
- * Finalization of a rolling upgrade: raises the feature level (the cluster-wide version that
- * enables new formats) once all nodes run this release.
+ * Finalization of a rolling upgrade: raises the feature level once all nodes run this release.
  *
  * <p>The order of the steps makes any interruption harmless. First, each node raises the format
  * version of its data directory, which prevents a downgrade. Only then does the metadata group

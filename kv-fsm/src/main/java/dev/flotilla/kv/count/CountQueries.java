@@ -20,17 +20,13 @@ import java.util.stream.Stream;
 
 /**
  * Answers {@link CountKeyspace}, the query behind Redis's DBSIZE and INFO, from a replica's
- * counters. The count excludes slots that are in a move (slot migration). The count of a single
- * database also excludes due keys, which have expired but are still stored.
- *
- * <p>A two-phase commit locks keys when it is prepared, and stores one record of locks per slot and
- * attempt. A transaction that spans many log entries stores its locks as <i>intents</i> instead.
+ * counters. The count excludes slots that are in a move. The count of a single database also
+ * excludes due keys, which have expired but are still stored.
  */
 public final class CountQueries {
   /** Limits how many entries of the expiry index one query reads. */
   private static final int MAX_DUE_RECORDS = 10_000;
 
-  /** The group's replicated state, including the progress of its moves. */
   private final MovableState state;
 
   private final RecordStore records;
@@ -50,8 +46,7 @@ public final class CountQueries {
           .build();
     }
     return result
-        // While a move hands slots over, neither of its two groups counts them. The frozen flag
-        // tells the querying balancer that the sum of the groups' counts would miss those keys.
+        // The frozen flag tells the balancer that the groups' sum would miss slots in handover.
         .setFrozen(state.slotMigrations().hasSlotsInHandover())
         .setCount(count(query, nowMillis))
         .build();
@@ -59,16 +54,12 @@ public final class CountQueries {
 
   private KeyspaceCount.Builder count(CountKeyspace query, long nowMillis) {
     KeyspaceCount.Builder count = KeyspaceCount.newBuilder().setAppliedMillis(state.clockMillis());
-    // Counts the slots that are not moving, or returns null while an incremental scan is still
-    // initializing the counters.
     DatabaseTotals totals = counters.countServed();
     if (totals == null) {
       return count.setState(KeyspaceCount.State.STATE_SCANNING);
     }
     if (query.hasDatabase()) {
       if (canUseDueCounter()) {
-        // Each query counts a further stretch of the expiry index. The result is false until the
-        // counter covers exactly the keys that are due now.
         if (!counters.dueKeyCounter().advance(records.expiry(), nowMillis)) {
           return count.setState(KeyspaceCount.State.STATE_COUNTING_EXPIRED);
         }
@@ -85,8 +76,7 @@ public final class CountQueries {
         count.addDatabases(databaseCount);
       }
     }
-    // Unlike the due keys, expiredKeys is the running total of expired keys that are no longer
-    // stored.
+    // Unlike the due keys, expiredKeys is the running total of expired and removed keys.
     return count.setState(KeyspaceCount.State.STATE_COUNTED).setExpiredKeys(counters.expiredKeys());
   }
 

@@ -20,10 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A replica's key counters for Redis's 16 numbered databases. The counters are updated on every
- * write and stored in the state machine's header (the metadata record that every commit rewrites).
- * If they are missing, an incremental scan rebuilds them. During a move (slot migration), two
- * groups store the same keys. Those keys are also counted separately, so that the group that does
- * not serve them can subtract them.
+ * write and stored in the state machine's header. If they are missing, an incremental scan rebuilds
+ * them. During a move, two groups store the same keys. Those keys are also counted separately, so
+ * that the group that does not serve them can subtract them.
  */
 public final class DatabaseCounters implements KeyListener {
   private static final int VERSION = 1;
@@ -34,16 +33,12 @@ public final class DatabaseCounters implements KeyListener {
 
   private final KvEngine engine;
 
-  /** The group's replicated state, including its slot migrations. */
   private final MovableState state;
 
   private final FlushTable flushes;
   private final DueKeyCounter dueKeyCounter;
 
-  /**
-   * Counts the keys of all slots. A counter is complete once {@code advance} has scanned all
-   * existing keys, and until then covers only those that the scan has passed.
-   */
+  /** Counts the keys of all slots. */
   private SlotSetCounter stored = ofAllSlots();
 
   // These two in-memory counters cover the slots that were moving at the time of the last query.
@@ -75,10 +70,7 @@ public final class DatabaseCounters implements KeyListener {
     return new SlotSetCounter(new BitSet());
   }
 
-  /**
-   * Reads the counters that {@link #writeTo} appended to the header, or starts a scan if they are
-   * missing.
-   */
+  /** Reads the counters that {@link #writeTo} appended, or starts a scan if they are missing. */
   public void load(RecordReader header) {
     recount();
     expiredKeys = 0;
@@ -137,8 +129,7 @@ public final class DatabaseCounters implements KeyListener {
     stored.replace(database, key, before, after);
     outgoing.replace(database, key, before, after);
     incoming.replace(database, key, before, after);
-    // A move also writes and deletes records as it copies them between groups. Those changes are
-    // not counted as expiries.
+    // The records that a move writes and deletes are not counted as expiries.
     if (before != null
         && !before.isLive(state.clockMillis())
         && !state.slotMigrations().isMoving(KeyCodec.slotOf(key))) {
@@ -146,10 +137,7 @@ public final class DatabaseCounters implements KeyListener {
     }
   }
 
-  /**
-   * Advances the scan that rebuilds missing counters, so that a follower has its counters by the
-   * time it becomes leader.
-   */
+  /** Advances the rebuilding scan, so that a follower has its counters when it becomes leader. */
   public void afterCommit() {
     stored.advance(engine, flushes, RECORDS_PER_COMMIT);
   }
@@ -158,9 +146,7 @@ public final class DatabaseCounters implements KeyListener {
     return expiredKeys;
   }
 
-  /**
-   * Returns the totals of the slots that are not being moved, or null if a scan needs more steps.
-   */
+  /** Returns the totals of the slots that are not moving, or null if a scan needs more steps. */
   @Nullable DatabaseTotals countServed() {
     outgoing = counterFor(state.slotMigrations().outgoing(), outgoing);
     incoming = counterFor(state.slotMigrations().incoming(), incoming);
@@ -208,10 +194,7 @@ public final class DatabaseCounters implements KeyListener {
     return mismatches;
   }
 
-  /**
-   * Visits the record keys of all databases, using the index that sorts keys by name, until the
-   * visitor returns false. Returns whether any key exists.
-   */
+  /** Visits all databases' record keys in name order. Returns whether any key exists. */
   private boolean scanIndex(Predicate<byte[]> visitor) {
     boolean[] found = {false};
     engine.scan(

@@ -5,10 +5,7 @@ import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.DatabaseCount;
 
-/**
- * The totals of each Redis database: the number of keys, the number of keys with a TTL, and the sum
- * of their expiry times.
- */
+/** Each Redis database's number of keys and of keys with a TTL, and the sum of their expiries. */
 final class DatabaseTotals {
   private final long[] keys = new long[Databases.COUNT];
   private final long[] keysWithTtl = new long[Databases.COUNT];
@@ -16,12 +13,7 @@ final class DatabaseTotals {
   /** Deadlines are summed in seconds, because milliseconds would overflow at five million keys. */
   private final long[] deadlineSeconds = new long[Databases.COUNT];
 
-  /**
-   * Adds or subtracts one key.
-   *
-   * @param sign 1 to add the key, or -1 to subtract it
-   * @param expiresAtMillis the key's expiry time, or 0 if it has no TTL
-   */
+  /** Adds (sign 1) or subtracts (-1) one key, whose expiry time is 0 if it has no TTL. */
   void add(int sign, int database, long expiresAtMillis) {
     keys[database] += sign;
     if (expiresAtMillis != 0) {

@@ -9,9 +9,8 @@ import java.util.Arrays;
 
 /**
  * Counts each Redis database's due keys (keys that have expired but are still stored), so that
- * queries during a mass expiry need not read every record. Queries scan the expiry index (the
- * record keys ordered by expiry time) incrementally, and writes update the counts for the range
- * already scanned. The counts exist only in memory.
+ * queries during a mass expiry need not read every record. Queries scan the expiry index
+ * incrementally, and writes update the in-memory counts for the range already scanned.
  */
 public final class DueKeyCounter implements ExpiryIndex.Listener {
   private static final int ENTRIES_PER_QUERY = 10_000;
@@ -46,10 +45,7 @@ public final class DueKeyCounter implements ExpiryIndex.Listener {
     }
   }
 
-  /**
-   * Returns true if the two record keys belong to the same database, and that database is known to
-   * have no due keys.
-   */
+  /** Returns true if both record keys are in one database that is known to have no due keys. */
   public boolean noneExpiredBetween(byte[] first, byte[] last, ExpiryIndex expiry, long nowMillis) {
     int database = Databases.of(first);
     return database != Databases.NONE
@@ -104,10 +100,7 @@ public final class DueKeyCounter implements ExpiryIndex.Listener {
     }
   }
 
-  /**
-   * Returns the database of any expiring record, or {@code Databases.NONE} if it belongs to none,
-   * as with a client session.
-   */
+  /** Returns an expiring record's database, or {@code Databases.NONE}, as for a session. */
   static int databaseOf(byte[] recordKey) {
     return RecordKind.of(recordKey).countedKeys() > 0 ? Databases.of(recordKey) : Databases.NONE;
   }

@@ -12,10 +12,9 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the keys of each of Redis's numbered databases in a set of slots while writes continue,
- * like an online index build: a scan counts the existing keys in steps, and a write is counted only
- * if the scan has passed its key. Each database is a key prefix between {@code Databases.START} and
- * {@code Databases.END}.
+ * Counts the keys of each Redis database in a set of slots while writes continue, like an online
+ * index build: a scan counts the existing keys in steps, and a write is counted only if the scan
+ * has passed its key.
  */
 final class SlotSetCounter {
   // The budget of a scan step is measured in reads of one small record.
@@ -59,10 +58,7 @@ final class SlotSetCounter {
         && (cursor == null || Arrays.compareUnsigned(key, cursor) < 0);
   }
 
-  /**
-   * Counts a write. {@code keyExpiryMillis} is the key's own expiry time, regardless of expiring
-   * hash fields.
-   */
+  /** Counts a write by the key's own expiry time, regardless of expiring hash fields. */
   void replace(int database, byte[] key, @Nullable DataRecord before, @Nullable DataRecord after) {
     if (!covers(key)) {
       return;
@@ -76,15 +72,12 @@ final class SlotSetCounter {
   }
 
   /**
-   * Scans approximately the given number of further records. Every write that was passed to {@link
-   * #replace} must already be stored in {@code engine}.
-   *
-   * @return whether the scan is complete
+   * Scans about this many further records, and returns whether the scan is complete. Every write
+   * that was passed to {@link #replace} must already be stored in {@code engine}.
    */
   boolean advance(KvEngine engine, FlushTable flushes, int records) {
     if (!isComplete()) {
       budget = records;
-      // Within a series, the ascending scans of the slots share one iterator, which is cheaper.
       engine.scanSeries(() -> scan(engine, flushes));
     }
     return isComplete();

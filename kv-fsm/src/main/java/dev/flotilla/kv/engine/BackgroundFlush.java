@@ -31,8 +31,7 @@ final class BackgroundFlush implements Runnable {
   /**
    * Creates the task.
    *
-   * @param freedBytes the size of the data that the writes make obsolete, which tells the engine
-   *     how much space a compaction would reclaim
+   * @param freedBytes see {@link KvEngine#recordFreedBytes}
    * @param flushCallback the callback to run after the flush, or null to skip the flush
    * @param checkpoint the directory of a checkpoint to take after the write, or null
    */
@@ -49,10 +48,7 @@ final class BackgroundFlush implements Runnable {
     this.flushCallback = flushCallback;
   }
 
-  /**
-   * Runs the write unless another thread has started it. Any failure is thrown by {@link #await}
-   * instead.
-   */
+  /** Runs the write unless another thread has started it. {@link #await} throws any failure. */
   @Override
   public void run() {
     if (!started.compareAndSet(false, true)) {
@@ -74,9 +70,7 @@ final class BackgroundFlush implements Runnable {
     }
   }
 
-  /**
-   * A failed checkpoint concerns only the one who asked for it, because the write has succeeded.
-   */
+  /** A failed checkpoint concerns only its requester, because the write has succeeded. */
   private void takeCheckpoint(String directory) {
     try {
       engine.checkpoint(directory);
@@ -103,11 +97,7 @@ final class BackgroundFlush implements Runnable {
     onDurable.run();
   }
 
-  /**
-   * Waits for the write, and runs it if no other thread has started it.
-   *
-   * @throws RuntimeException if the engine failed
-   */
+  /** Waits for the write, or runs it if no thread has started it. Throws if the engine failed. */
   void await() {
     runAndJoin(completion);
   }
@@ -139,10 +129,7 @@ final class BackgroundFlush implements Runnable {
     }
   }
 
-  /**
-   * Returns whether the write has finished and needs no retry. Only a write that ran out of disk
-   * space is retried.
-   */
+  /** Returns whether the write has finished and needs no retry. Only a full disk causes one. */
   boolean isDone() {
     return completion.isDone()
         && !(completion.isCompletedExceptionally()

@@ -26,12 +26,8 @@ final class DirtySegment implements KvWrites {
   private final int records;
 
   /**
-   * Creates a view of a segment.
-   *
-   * @param from the position of the first record; a position modulo the buffer's length is an
-   *     offset in the buffer
-   * @param to the position after the last record
-   * @param records the number of dirty records
+   * Creates a view of the segment between two positions, which has {@code records} dirty records. A
+   * position modulo the buffer's length is an offset in the buffer, and {@code to} is exclusive.
    */
   DirtySegment(byte[] buffer, long from, long to, int records) {
     this.buffer = buffer;

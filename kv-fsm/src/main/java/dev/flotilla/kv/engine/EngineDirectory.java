@@ -18,8 +18,7 @@ import org.slf4j.LoggerFactory;
  * Manages the directory of one storage engine. The directory contains generations, which are
  * complete databases named {@code db-1, db-2, …}, and the file ACTIVE, which names the generation
  * in use. A new generation is first written completely and made durable. A rename then replaces
- * ACTIVE atomically, so that a crash at any point leaves exactly one valid generation in use (H33
- * and H42 in docs/internals/hazards.md).
+ * ACTIVE atomically, so that a crash leaves exactly one valid generation in use (H33 and H42).
  *
  * <p>ACTIVE.next is created before the first generation. This distinguishes an interrupted first
  * start, which can be repeated, from a store that has data but has lost ACTIVE.
@@ -38,10 +37,7 @@ final class EngineDirectory {
     createDirectoriesDurably(root);
   }
 
-  /**
-   * Returns the generation in use, or null if none was ever activated. Recreates ACTIVE if it was
-   * lost.
-   */
+  /** Returns the generation in use, or null if none was ever active. Recreates a lost ACTIVE. */
   @Nullable Path active() throws IOException {
     String name;
     try {
@@ -56,9 +52,8 @@ final class EngineDirectory {
   }
 
   /**
-   * Determines the active generation when ACTIVE is missing. If only one generation exists, it was
-   * the active one, because installing a snapshot deletes the old generation only after activating
-   * the new one.
+   * Determines the active generation when ACTIVE is missing. A sole generation was the active one,
+   * because installing a snapshot deletes the old generation only after activating the new one.
    */
   private @Nullable Path recoverActive() throws IOException {
     List<Path> generations =
@@ -83,10 +78,7 @@ final class EngineDirectory {
     return only;
   }
 
-  /**
-   * Creates ACTIVE.next and returns the path of the first generation, which the caller activates
-   * once it is complete.
-   */
+  /** Creates ACTIVE.next, and returns the first generation's path for the caller to activate. */
   Path beginFirstGeneration() throws IOException {
     writeName(firstGeneration(), NEXT_ACTIVE);
     fsyncDirectory(root);
@@ -122,11 +114,7 @@ final class EngineDirectory {
     fsync(Files.writeString(root.resolve(file), generation.getFileName() + "\n"));
   }
 
-  /**
-   * Deletes all other generations and any files left by a crash.
-   *
-   * @param keep the generation to keep, or null if none was ever activated
-   */
+  /** Deletes any files left by a crash, and all generations but {@code keep}, which may be null. */
   void clean(@Nullable Path keep) throws IOException {
     // After an interrupted first start, keep ACTIVE.next. Otherwise a crash during this cleanup
     // could leave only a half-deleted db-1, which recoverActive() would activate.

@@ -2,10 +2,7 @@ package dev.flotilla.kv.engine;
 
 import dev.flotilla.raft.fsm.StateStorageException;
 
-/**
- * Thrown when the storage engine's disk has failed or its files are corrupt. This exception must
- * not be swallowed: the node has to stop (H30 in docs/internals/hazards.md).
- */
+/** Thrown if the engine's disk has failed or its files are corrupt. The node must stop (H30). */
 public final class EngineException extends StateStorageException {
   private static final long serialVersionUID = 1L;
 

@@ -53,10 +53,7 @@ public final class ExternalSorter implements AutoCloseable {
     }
   }
 
-  /**
-   * Passes a partition's records to the sink in key order. Every partition must be drained, in
-   * ascending order.
-   */
+  /** Passes a partition's records in key order. Drain every partition, in ascending order. */
   public void drain(int partition, BiConsumer<byte[], byte[]> sink) {
     if (!merging) {
       merging = true;

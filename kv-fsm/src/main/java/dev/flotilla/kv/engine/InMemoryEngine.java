@@ -35,11 +35,7 @@ public final class InMemoryEngine implements KvEngine {
     this(disk, directory, Long.MAX_VALUE);
   }
 
-  /**
-   * Opens the store as of its last flush.
-   *
-   * @param memtableBytes limit of unflushed keys and values, exceeded by one batch at most
-   */
+  /** Opens the store as of its last flush. One batch at most may exceed {@code memtableBytes}. */
   public InMemoryEngine(Disk disk, String directory, long memtableBytes) {
     this.disk = disk;
     this.directory = directory;
@@ -148,10 +144,7 @@ public final class InMemoryEngine implements KvEngine {
     entries.clear();
   }
 
-  /**
-   * Replaces the image file by an atomic rename, so that a crash leaves either the old or the new
-   * image (H33 in docs/internals/hazards.md).
-   */
+  /** Renames atomically, so that a crash leaves either the old or the new image (H33). */
   private void replaceImage(NavigableMap<byte[], byte[]> content) throws IOException {
     String next = directory + "/" + NEXT_IMAGE;
     disk.delete(next);

@@ -23,10 +23,7 @@ public interface KvEngine extends AutoCloseable {
   /** The sentinel value of a key that is deleted or known to be absent. Reads never return it. */
   byte[] ABSENT = new byte[0];
 
-  /**
-   * Returns whether the value is {@link #ABSENT}. Compares by identity, because a real value may be
-   * empty.
-   */
+  /** Compares with {@link #ABSENT} by identity, because a real value may be empty. */
   @SuppressWarnings("ReferenceEquality")
   static boolean isAbsent(byte[] value) {
     return value == ABSENT;
@@ -43,10 +40,9 @@ public interface KvEngine extends AutoCloseable {
   byte @Nullable [] get(byte[] key);
 
   /**
-   * Loads a record into the engine's cache. Any thread may call this at any time, even after {@link
-   * #close}. Errors are ignored, because {@link #get} meets them again.
-   *
-   * @return the size of the value, or 0 if it is absent or unknown
+   * Loads a record into the engine's cache, and returns the value's size, or 0 if it is absent or
+   * unknown. Any thread may call this at any time, even after {@link #close}. Errors are ignored,
+   * because {@link #get} meets them again.
    */
   default int warm(byte[] key) {
     return 0;
@@ -69,12 +65,8 @@ public interface KvEngine extends AutoCloseable {
 
   /**
    * Visits the entries in {@code [from, to)} until the visitor returns false. The visitor must not
-   * write to the engine.
-   *
-   * <p>Callers should pass the tightest known bound, because finding the next entry may require
-   * skipping all tombstones up to the bound.
-   *
-   * @param to the exclusive upper bound, or null for none
+   * write to the engine. A null {@code to} means no bound, but callers should pass the tightest
+   * known one, because finding the next entry may require skipping all tombstones up to it.
    */
   void scan(byte[] from, byte @Nullable [] to, Visitor visitor);
 
@@ -91,9 +83,7 @@ public interface KvEngine extends AutoCloseable {
     scans.run();
   }
 
-  /**
-   * Returns the number of tombstones that scans have skipped so far. May be called from a visitor.
-   */
+  /** Returns the number of tombstones that scans have skipped. A visitor may call this. */
   default long skippedTombstones() {
     return 0;
   }
@@ -148,10 +138,8 @@ public interface KvEngine extends AutoCloseable {
   void flush();
 
   /**
-   * Makes all previous writes durable, without blocking if possible.
-   *
-   * @param onDurable called on an arbitrary thread once the writes are durable, and not called if
-   *     the disk is full
+   * Makes all previous writes durable, without blocking if possible. {@code onDurable} is then
+   * called on an arbitrary thread, but not if the disk is full.
    */
   default void flushAsync(Runnable onDurable) {
     flush();
@@ -159,10 +147,8 @@ public interface KvEngine extends AutoCloseable {
   }
 
   /**
-   * Writes the current content into an existing, empty directory. On return, the files and their
-   * directory entries are durable. No subdirectories are created.
-   *
-   * @param directory a path on the node's disk
+   * Writes the current content into an existing, empty directory on the node's disk. On return, the
+   * files and their directory entries are durable. No subdirectories are created.
    */
   void checkpoint(String directory);
 
@@ -185,10 +171,7 @@ public interface KvEngine extends AutoCloseable {
    */
   void install(String directory);
 
-  /**
-   * Releases memory and files without flushing, so that the next start sees the same state as after
-   * a crash.
-   */
+  /** Releases memory and files without flushing, so that the next start is as after a crash. */
   @Override
   void close();
 
@@ -203,18 +186,14 @@ public interface KvEngine extends AutoCloseable {
      */
     void replay(BiConsumer<byte[], byte[]> sink);
 
-    /**
-     * Returns the size of the records that are known to overwrite nothing, and therefore create no
-     * garbage.
-     */
+    /** Returns the size of the records known to overwrite nothing, which create no garbage. */
     default long newBytes() {
       return 0;
     }
 
     /**
-     * Returns whether the key is new to the engine and will probably be deleted soon.
-     *
-     * @param key the same array instance that {@link #replay} passed to the sink
+     * Returns whether the key, the very array that {@link #replay} passed to the sink, is new to
+     * the engine and will probably be deleted soon.
      */
     default boolean isShortLived(byte[] key) {
       return false;

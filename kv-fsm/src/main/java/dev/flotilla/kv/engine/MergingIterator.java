@@ -39,9 +39,7 @@ public final class MergingIterator {
     scan(upper, lower, visitor, () -> {});
   }
 
-  /**
-   * Visits the merged entries, and calls {@code onTombstone} for each tombstone in the upper layer.
-   */
+  /** Also calls {@code onTombstone} for each tombstone in the upper layer. */
   static void scan(
       Iterator<Map.Entry<byte[], byte[]>> upper,
       Consumer<KvEngine.Visitor> lower,
@@ -52,10 +50,7 @@ public final class MergingIterator {
     merge.drainUpper();
   }
 
-  /**
-   * Returns a view of the entries in {@code [from, to)}, which has no upper bound if {@code to} is
-   * null.
-   */
+  /** Returns a view of the entries in {@code [from, to)}. A null {@code to} means no bound. */
   public static NavigableMap<byte[], byte[]> range(
       NavigableMap<byte[], byte[]> entries, byte[] from, byte @Nullable [] to) {
     if (to == null) {

@@ -46,11 +46,7 @@ public final class ReadPool {
 
   private volatile int readsLeft;
 
-  /**
-   * Creates a pool.
-   *
-   * @param threads rejects reads when too many are queued, which are then skipped
-   */
+  /** The executor rejects reads when too many are queued, and those are skipped. */
   public ReadPool(Executor threads, LongSupplier nanoTime) {
     this.threads = threads;
     this.nanoTime = nanoTime;
@@ -103,8 +99,7 @@ public final class ReadPool {
     if (bytes <= MAX_TIMED_BYTES) {
       double sample = nanoTime.getAsLong() - startedNanos > SLOW_NANOS ? 1 : 0;
       double before = slowFraction;
-      // The cut-off keeps the average from reaching denormal numbers, with which arithmetic is
-      // slow.
+      // The cut-off keeps the average from reaching denormal numbers, which are slow.
       if (sample > 0 || before > WEIGHT / 2) {
         slowFraction = before + WEIGHT * (sample - before);
       }

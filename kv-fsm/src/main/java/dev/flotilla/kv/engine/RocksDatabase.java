@@ -28,8 +28,7 @@ import org.rocksdb.WriteOptions;
  *
  * <p>The Raft log makes writes durable, and RocksDB's own {@linkplain RocksDbLog log} only shortens
  * a restart. There is only one column family, so that a flush persists the data and the applied
- * index atomically (H36 in docs/internals/hazards.md). Separate column families are flushed at
- * different times, and a crash would leave them at different log positions.
+ * index atomically (H36). Separate ones could be left at different log positions by a crash.
  */
 final class RocksDatabase implements AutoCloseable {
   private static final int BLOOM_BITS_PER_KEY = 10;
@@ -56,19 +55,13 @@ final class RocksDatabase implements AutoCloseable {
   /** Number of level-0 files at which writes stop until a compaction ends. */
   private static final int LEVEL_0_STOP = 48;
 
-  /**
-   * The maximum size of the level below level 0, which is about the input of one level-0
-   * compaction.
-   */
+  /** The maximum size of the level below level 0: about the input of one level-0 compaction. */
   private static final long BASE_LEVEL_BYTES = 256L << 20;
 
   /** The size of an SST file in the top two levels. The size doubles with each further level. */
   private static final long TABLE_BYTES = 16L << 20;
 
-  /**
-   * The limit of open SST files, which suffices for a group of more than 100 GB. Reopening a file
-   * costs several reads.
-   */
+  /** Enough open SST files for a group of over 100 GB. Reopening a file costs several reads. */
   private static final int MAX_OPEN_TABLES = 4_096;
 
   private static final long BYTES_PER_SYNC = 512 << 10;
@@ -125,10 +118,7 @@ final class RocksDatabase implements AutoCloseable {
     return new RocksDatabase(directory, /* create= */ true, resources, staggerIndex);
   }
 
-  /**
-   * Opens an existing database only. An empty database in place of a lost one would drop
-   * acknowledged writes.
-   */
+  /** Never creates a database, which in place of a lost one would drop acknowledged writes. */
   static RocksDatabase openExisting(Path directory, RocksDbResources resources, int staggerIndex)
       throws RocksDBException, IOException {
     return new RocksDatabase(directory, /* create= */ false, resources, staggerIndex);
@@ -188,8 +178,7 @@ final class RocksDatabase implements AutoCloseable {
         .setBlockCache(resources.cache())
         .setFilterPolicy(register(new BloomFilter(BLOOM_BITS_PER_KEY, false)))
         // A record that does not fit starts a new block. Otherwise, reading the small records
-        // before a large value, such as the deduplication records stored with each slot, would also
-        // read that value.
+        // before a large value, such as a slot's retry sessions, would also read that value.
         .setBlockSizeDeviation(99)
         .setIndexType(IndexType.kTwoLevelIndexSearch)
         // Delta encoding roughly halves the size of an index.
@@ -197,8 +186,7 @@ final class RocksDatabase implements AutoCloseable {
         .setCacheIndexAndFilterBlocks(true)
         .setCacheIndexAndFilterBlocksWithHighPriority(true)
         .setPinTopLevelIndexAndFilter(true)
-        // Only some of a node's databases may pin, because hundreds would overfill the shared
-        // cache.
+        // Only some of a node's databases may pin, because hundreds would overfill the cache.
         .setPinL0FilterAndIndexBlocksInCache(resources.canPinLevel0());
   }
 

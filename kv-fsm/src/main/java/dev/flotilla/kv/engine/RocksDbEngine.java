@@ -179,10 +179,7 @@ public final class RocksDbEngine implements KvEngine {
     }
   }
 
-  /**
-   * Returns the shared iterator, and recreates it if another thread has written since it was
-   * opened, because a scan must see those writes.
-   */
+  /** Recreates the iterator if another thread has written since, as a scan must see that. */
   private RocksDbSharedIterator sharedIterator() {
     long writes = writeCount.get();
     if (shared == null || writes != writeCountAtIteratorOpen) {
@@ -218,8 +215,7 @@ public final class RocksDbEngine implements KvEngine {
   @Override
   public Usage usage() {
     RocksDbReclaimer reclaimer = database.reclaimer;
-    // The 0 is the number of records that reads have visited, which this class does not count. A
-    // caching engine that wraps this one supplies it.
+    // This class does not count read steps (0). A caching engine that wraps it supplies them.
     return new Usage(
         reclaimer.diskBytes(), reclaimer.isCompactionRequested(), 0, reclaimer.writeStats());
   }
@@ -235,8 +231,6 @@ public final class RocksDbEngine implements KvEngine {
       writes.replay((key, value) -> add(target, key, value));
       writeWhenPossible(target, database.nextWriteOptions(mayLog.getAsBoolean()));
       writeCount.incrementAndGet();
-      // The reclaimer estimates garbage to schedule compactions. newBytes() is the size of the
-      // records that are known to overwrite nothing, and so create no garbage.
       database.reclaimer.recordWrite(target.getDataSize(), writes.newBytes());
     } catch (RocksDBException e) {
       if (isOutOfSpace(e)) {
@@ -246,10 +240,7 @@ public final class RocksDbEngine implements KvEngine {
     }
   }
 
-  /**
-   * Waits until flushes and compactions have caught up. If one of them fails, the next attempt
-   * throws its error.
-   */
+  /** Waits for flushes and compactions to catch up. If one fails, the next attempt throws. */
   private void writeWhenPossible(WriteBatch target, WriteOptions options) throws RocksDBException {
     for (boolean first = true; ; first = false) {
       try {
@@ -269,9 +260,8 @@ public final class RocksDbEngine implements KvEngine {
   }
 
   /**
-   * Returns whether the error means that the disk is full. RocksDB recovers from that
-   * automatically: every five seconds it checks whether the free space can hold its memtables. It
-   * does not detect file system quotas.
+   * Returns whether the disk is full. RocksDB recovers from that automatically: every five seconds
+   * it checks whether the free space can hold its memtables. It does not detect file system quotas.
    */
   private static boolean isOutOfSpace(RocksDBException e) {
     Status status = e.getStatus();

@@ -34,9 +34,7 @@ public final class RocksDbLibrary {
 
   /**
    * Loads the library, once per process, from the first usable directory, and returns that
-   * directory.
-   *
-   * @throws IOException if no directory is usable. The message gives the reason for each
+   * directory. If none is usable, the exception's message gives the reason for each.
    */
   public static synchronized Path load(List<Path> directories) throws IOException {
     if (loadedFrom != null) {
@@ -59,10 +57,7 @@ public final class RocksDbLibrary {
             + String.join("; ", problems));
   }
 
-  /**
-   * Returns the library's file in the directory, after extracting it from the jar if it is missing
-   * or corrupt.
-   */
+  /** Returns the library's file, after extracting it from the jar if it is missing or corrupt. */
   static synchronized Path ensureExtracted(Path directory) throws IOException {
     String name = Environment.getJniLibraryFileName("rocksdb");
     // RocksDB.loadLibrary expects a different file name than the one in the jar.

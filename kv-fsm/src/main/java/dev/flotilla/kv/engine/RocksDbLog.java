@@ -32,11 +32,7 @@ final class RocksDbLog {
   private final @Nullable String bootId;
   private volatile boolean isComplete = true;
 
-  /**
-   * Creates the log of a database.
-   *
-   * @param bootId changes when the machine restarts; null disables the log
-   */
+  /** {@code bootId} changes when the machine restarts. Null disables the log. */
   RocksDbLog(Path directory, @Nullable String bootId) {
     this.directory = directory;
     this.bootId = bootId;

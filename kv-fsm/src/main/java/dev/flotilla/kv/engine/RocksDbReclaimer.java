@@ -29,9 +29,8 @@ final class RocksDbReclaimer implements AutoCloseable {
   private static final long MIN_GARBAGE_BYTES = 1 << 20;
 
   /**
-   * For this many calls of {@link #run} after a full compaction, about four minutes, small amounts
-   * of overwritten data start no further one. Otherwise a small, busy database would be rewritten
-   * after every flush.
+   * For this many runs after a full compaction, about four minutes, a little overwritten data
+   * starts no further one. Otherwise a small, busy database would be rewritten after every flush.
    */
   static final int COOLDOWN_RUNS = 20;
 
@@ -76,8 +75,7 @@ final class RocksDbReclaimer implements AutoCloseable {
   RocksDbReclaimer(RocksDB db, Path directory) throws RocksDBException {
     this.db = db;
     this.directory = directory;
-    // The space freed before startup is unknown, so assume that each tombstone hides a large
-    // record.
+    // The space freed before startup is unknown, so assume a large record per tombstone.
     long tombstones = 0;
     long recordBytes = 0;
     // Right after opening, the counts in LiveFileMetaData are zero for all but the first few files.
@@ -186,9 +184,7 @@ final class RocksDbReclaimer implements AutoCloseable {
         : (long) (Double.parseDouble(gibibytes.replaceFirst("\\D+", ".")) * (1L << 30));
   }
 
-  /**
-   * Returns whether the disk has space for a compaction. Filling the disk would stop all writes.
-   */
+  /** Returns whether the disk has space for a compaction. Filling it would stop all writes. */
   private boolean hasSpaceFor(long liveBytes) throws IOException {
     return Files.getFileStore(directory).getUsableSpace()
         > Math.clamp(liveBytes, MIN_GARBAGE_BYTES, MAX_STEP_BYTES);

@@ -33,9 +33,7 @@ public final class RocksDbResources implements AutoCloseable {
       long memtableBytesPerEngine,
       int flushThreads,
       int compactionThreads) {
-    /**
-     * The defaults, with which nine nodes in one process use less than 100 MB of RocksDB memory.
-     */
+    /** The defaults, with which nine nodes in one process use under 100 MB of RocksDB memory. */
     public static final Options DEFAULT =
         new Options(
             /* cacheBytes= */ 80L << 20,
@@ -45,10 +43,7 @@ public final class RocksDbResources implements AutoCloseable {
             /* compactionThreads= */ 1);
   }
 
-  /**
-   * The cache's high-priority fraction, from which data blocks that are read once cannot evict
-   * indexes and filters.
-   */
+  /** The cache's high-priority fraction, where data blocks cannot evict indexes and filters. */
   private static final double INDEX_SHARE = 0.7;
 
   /** The minimum size of a cache shard, which must hold many filters of up to a megabyte each. */
@@ -68,10 +63,7 @@ public final class RocksDbResources implements AutoCloseable {
   private final Cache cache;
   private final WriteBufferManager writeBufferManager;
 
-  /**
-   * One reclaimer for each open engine, which compacts the engine to free the space of deleted
-   * records.
-   */
+  /** One reclaimer for each open engine. */
   private final Set<RocksDbReclaimer> reclaimers = ConcurrentHashMap.newKeySet();
 
   public RocksDbResources() {
@@ -82,12 +74,7 @@ public final class RocksDbResources implements AutoCloseable {
     this(options, /* bootId= */ null);
   }
 
-  /**
-   * Creates the resources.
-   *
-   * @param bootId an id that changes when the machine restarts, which enables the engines' {@link
-   *     RocksDbLog logs}
-   */
+  /** A {@code bootId}, which changes on each reboot, enables the {@link RocksDbLog}. */
   public RocksDbResources(Options options, @Nullable String bootId) {
     this.bootId = bootId;
     this.options = options;
@@ -106,17 +93,13 @@ public final class RocksDbResources implements AutoCloseable {
     return Long.numberOfTrailingZeros(Long.highestOneBit(shards));
   }
 
-  /**
-   * Compacts each engine that has enough deleted records, and blocks until done. Should be called
-   * every few seconds.
-   */
+  /** Compacts each engine with enough deleted records, blocking. Call every few seconds. */
   public void reclaimSpace() {
     runEach(List.copyOf(reclaimers));
   }
 
   /**
-   * Runs the compactions requested by {@link KvEngine#reclaimSpace}, and blocks until done. The
-   * call is cheap if there are none.
+   * Runs the compactions that {@link KvEngine#reclaimSpace} requested. Blocks, if there are any.
    */
   public void reclaimRequestedSpace() {
     runEach(reclaimers.stream().filter(RocksDbReclaimer::isCompactionRequested).toList());

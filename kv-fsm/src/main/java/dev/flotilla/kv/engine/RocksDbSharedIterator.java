@@ -19,19 +19,15 @@ import org.rocksdb.Status;
  */
 final class RocksDbSharedIterator implements AutoCloseable {
   /**
-   * The maximum number of tombstones and overwritten versions that the iterator steps over to reach
-   * the next key. At this limit, {@link #scan} stops and returns where to continue. Skipping this
-   * many costs about as much as a new iterator.
+   * The most tombstones and overwritten versions that the iterator steps over to reach the next
+   * key, before {@link #scan} stops. Skipping this many costs about as much as a new iterator.
    */
   static final int MAX_SKIPPED = 512;
 
   private final ReadOptions options = new ReadOptions().setMaxSkippableInternalKeys(MAX_SKIPPED);
   private final RocksIterator iterator;
 
-  /**
-   * The upper bound of the previous scan if the iterator is at the first key at or after it, and
-   * null otherwise.
-   */
+  /** The previous scan's upper bound if the iterator is at the first key from there, or null. */
   private byte @Nullable [] previousEnd;
 
   /** The iterator's current key, or null if the iterator is exhausted or has hit the skip limit. */
@@ -42,10 +38,8 @@ final class RocksDbSharedIterator implements AutoCloseable {
   }
 
   /**
-   * Scans a range like {@link KvEngine#scan}.
-   *
-   * @return the key from which the caller must continue with another iterator, or null if the scan
-   *     is complete
+   * Scans a range like {@link KvEngine#scan}. Returns the key from which the caller must continue
+   * with another iterator, or null if the scan is complete.
    */
   byte @Nullable [] scan(byte[] from, byte[] to, KvEngine.Visitor visitor) throws RocksDBException {
     if (!isPositionedAt(from)) {

@@ -32,10 +32,7 @@ final class ShortLivedRecords {
     this.maxBytes = maxBytes;
   }
 
-  /**
-   * Adds a record whose key is absent in all layers. Returns false if the size limit would be
-   * exceeded.
-   */
+  /** Adds a record whose key is absent in all layers. Returns false if there is no room. */
   boolean offer(byte[] key, byte[] value) {
     if (bytes + sizeOf(key, value) > maxBytes) {
       return false;

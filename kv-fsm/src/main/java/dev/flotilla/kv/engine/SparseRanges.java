@@ -97,9 +97,7 @@ final class SparseRanges {
     bytes = 0;
   }
 
-  /**
-   * Scans a range like {@link KvEngine#scan}, except that the visitor must not start another scan.
-   */
+  /** Scans like {@link KvEngine#scan}, except that the visitor must not start another scan. */
   void scan(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
     byte[] at = from;
     while (at != null && isBefore(at, to)) {
@@ -108,10 +106,7 @@ final class SparseRanges {
     }
   }
 
-  /**
-   * Visits a cached range by point lookups. Returns the key at which the scan continues, or null if
-   * the scan is finished.
-   */
+  /** Visits a cached range by point lookups. Returns where to continue, or null if finished. */
   private byte @Nullable [] lookUp(
       Range range, byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
     // The keys are copied, because a read may make the source apply buffered writes, whose onWrite
@@ -125,10 +120,7 @@ final class SparseRanges {
     return end;
   }
 
-  /**
-   * Scans the source up to the next cached range. Returns the key at which the scan continues, or
-   * null if the scan is finished.
-   */
+  /** Scans the source up to the next cached range. Returns where to continue, or null if done. */
   private byte @Nullable [] scanSource(
       byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
     byte[] next = ranges.higherKey(from);
@@ -175,10 +167,7 @@ final class SparseRanges {
     }
   }
 
-  /**
-   * Caches a range, by extending the range that ends at {@code start} if that has capacity for the
-   * keys.
-   */
+  /** Caches a range, by extending the one that ends at {@code start} if that has capacity. */
   private void addRange(byte[] start, byte[] end, List<byte[]> keys) {
     Map.Entry<byte[], Range> before = ranges.lowerEntry(start);
     Range range;

@@ -76,9 +76,7 @@ final class WriteBackCache {
   /** The positions of dirty records that were dropped from a full bucket. Nearly always empty. */
   private final Map<byte[], Long> overflow = new TreeMap<>(Arrays::compareUnsigned);
 
-  /**
-   * Position of the last record per key prefix of two bytes; several prefixes may share a chain.
-   */
+  /** The last record's position per two-byte key prefix. Several prefixes may share a chain. */
   private final long[] chains;
 
   private BitSet activePrefixes = new BitSet();
@@ -90,12 +88,7 @@ final class WriteBackCache {
   /** The number of dirty records in the active segment. */
   private int dirtyCount;
 
-  /**
-   * Creates an empty cache.
-   *
-   * @param capacityBytes the size of the buffer. The index and the chains take up to a quarter of
-   *     that in addition
-   */
+  /** Creates an empty cache. The index and the chains add up to a quarter of the capacity. */
   WriteBackCache(int capacityBytes) {
     if (capacityBytes < MIN_CAPACITY || capacityBytes > MAX_CAPACITY) {
       throw new IllegalArgumentException(
@@ -112,10 +105,7 @@ final class WriteBackCache {
     activeFrom = frozenFrom = head;
   }
 
-  /**
-   * Returns the cached value, {@link KvEngine#ABSENT} if the key is known to be absent, or null if
-   * the key is not cached.
-   */
+  /** Returns the value, {@link KvEngine#ABSENT} if known to be absent, or null if not cached. */
   byte @Nullable [] get(byte[] key) {
     long hash = XXH3.hashBytesToLong(key);
     long position = locate(key, hash);
@@ -133,11 +123,7 @@ final class WriteBackCache {
     return locate(key, XXH3.hashBytesToLong(key)) != NOT_FOUND;
   }
 
-  /**
-   * Caches a record that was read from the engine.
-   *
-   * @return false if the active segment is full and dirty records must be written back first
-   */
+  /** Caches a record from the engine. Returns false if dirty records must be written back first. */
   boolean putClean(byte[] key, byte[] value) {
     return putClean(key, XXH3.hashBytesToLong(key), value);
   }
@@ -176,9 +162,7 @@ final class WriteBackCache {
     return bytes <= segmentBytes;
   }
 
-  /**
-   * Returns an upper bound of the space that the records need, even if each is put several times.
-   */
+  /** Returns an upper bound of the records' space, even if each is put several times. */
   static long maxBytes(int records, long keyAndValueBytes) {
     return keyAndValueBytes * 3 / 2 + (long) records * (CacheRecord.HEADER_BYTES + 16);
   }
@@ -263,8 +247,7 @@ final class WriteBackCache {
 
   /**
    * Iterates over all dirty records, and some clean ones, in {@code [from, to)} in key order.
-   * Deleted keys have the value {@link KvEngine#ABSENT}. The buffer must not change during the
-   * iteration.
+   * Deleted keys have the value {@link KvEngine#ABSENT}. The buffer must not change meanwhile.
    */
   Iterator<Map.Entry<byte[], byte[]>> dirtyRecords(byte[] from, byte @Nullable [] to) {
     return new SortedIterator(from, to);

@@ -36,10 +36,7 @@ public final class WriteBackEngine implements KvEngine {
   /** Approximate overhead of an entry in {@link #tree}. */
   private static final int TREE_ENTRY_BYTES = 100;
 
-  /**
-   * Deletes that free this many bytes are written back immediately, because an idle group would
-   * otherwise buffer them forever.
-   */
+  /** Deletes that free this much are written back at once, as an idle group would keep them. */
   private static final int FREED_BYTES_THRESHOLD = 1 << 20;
 
   /**
@@ -50,8 +47,7 @@ public final class WriteBackEngine implements KvEngine {
 
   /**
    * The total memory divided by the limit for short-lived records. Before a scan or a batch, these
-   * records move to the active segment even if it is full, so they must fit into the cache's spare
-   * capacity.
+   * move to the active segment even if it is full, so they must fit into the spare capacity.
    */
   private static final int SHORT_LIVED_DIVISOR = 16;
 
@@ -71,7 +67,6 @@ public final class WriteBackEngine implements KvEngine {
 
   private long treeBytes;
 
-  /** The key ranges known to consist mostly of tombstones, which scans jump over. */
   private final SparseRanges sparseRanges;
 
   /** The bytes that the dirty records will free in the engine. */
@@ -190,7 +185,6 @@ public final class WriteBackEngine implements KvEngine {
     readSteps.add(1 + skippedTombstones() - tombstonesBefore);
   }
 
-  /** Runs several scans together, which the engine makes cheaper if they ascend in key order. */
   @Override
   public void scanSeries(Runnable scans) {
     engine.scanSeries(scans);
@@ -275,8 +269,7 @@ public final class WriteBackEngine implements KvEngine {
     }
     writes.replay((key, value) -> {
       boolean wasShortLived = shortLived.remove(key);
-      // An absorbed write creates or deletes a short-lived record, and so need not be buffered for
-      // the engine.
+      // An absorbed write creates or deletes a short-lived record, and so need not be buffered.
       boolean isAbsorbed =
           KvEngine.isAbsent(value)
               ? wasShortLived || writes.isShortLived(key)
@@ -360,7 +353,6 @@ public final class WriteBackEngine implements KvEngine {
       // Kept for a retry, in case the install fails and the old content stays.
       backgroundWrite = backgroundWrite.retry();
     }
-    // Replace the whole content with the checkpoint in the directory.
     engine.install(directory);
     backgroundWrite = null;
     flushCallback = null;
@@ -397,10 +389,7 @@ public final class WriteBackEngine implements KvEngine {
     var _ = startBackgroundWrite(/* checkpoint= */ null);
   }
 
-  /**
-   * Freezes the dirty records and starts writing them in the background. No other background write
-   * may be in progress.
-   */
+  /** Freezes the dirty records and starts their background write. No other may be in progress. */
   private BackgroundFlush startBackgroundWrite(@Nullable String checkpoint) {
     shortLived.drain(this::buffer);
     DirtySegment segment = cache.freeze();
@@ -431,9 +420,8 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   /**
-   * Waits for the background write.
-   *
-   * @throws NoSpaceException when the disk is full; the write is kept and retried later
+   * Waits for the background write. If the disk is full, throws {@link NoSpaceException}, and keeps
+   * the write for a retry.
    */
   private void awaitBackgroundWrite() {
     if (backgroundWrite == null) {

@@ -21,14 +21,10 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Executes one Resolve step, which follows the commit or abort of a large transaction (one that
- * does not fit into a single log entry). The step applies or drops as many write intents as the
- * budget of one log entry allows. An intent is a stored lock on a key together with its pending
- * write, and a header record describes the intents of one transaction attempt in one slot. An
- * intent may own staged parts, which are the new B+tree pages of a collection.
+ * Executes one Resolve step, which follows the commit or abort of a large transaction. The step
+ * applies or drops as many write intents as the budget of one log entry allows.
  */
 public final class IntentResolution {
-  /** The state machine of the Raft group in which the step runs. */
   private final TxnGroup group;
 
   private final RecordStore records;
@@ -46,9 +42,8 @@ public final class IntentResolution {
   }
 
   /**
-   * Runs the step, and returns how many leading slots of its list are fully resolved.
-   *
-   * @param resolve a valid step, all of whose slots this group serves
+   * Runs a valid step, all of whose slots this group serves. Returns how many leading slots of its
+   * list are fully resolved.
    */
   public static int run(TxnGroup group, RecordStore records, Resolve resolve) {
     IntentResolution step = new IntentResolution(group, records, resolve);
@@ -69,11 +64,10 @@ public final class IntentResolution {
     if (header == null || isBudgetExhausted()) {
       return header == null;
     }
-    // The header's intents commit only if the request carries the header's lock number. That number
-    // is the slot's revision (a counter that each write or change of locks raises) when the header
-    // was created. The request carries the number that the commit decision recorded, or 0 to roll
-    // back. If a delayed duplicate of a lock request recreates a resolved header, the new header
-    // has a higher number and is rolled back, so no write is applied twice.
+    // The header's intents commit only if the request carries the header's lock number, as the
+    // commit decision recorded it; 0 rolls back. If a delayed duplicate of a lock request recreates
+    // a resolved header, the new header has a higher number and is rolled back, so no write is
+    // applied twice.
     header = header.withOutcome(decidedLock.getNumber() == header.lockNumber());
     for (SlotRecord intent : nextIntents(slot, header)) {
       if (isBudgetExhausted()
@@ -105,10 +99,7 @@ public final class IntentResolution {
     return found;
   }
 
-  /**
-   * Applies or drops one intent. Returns false if the intent remains, because some of its staged
-   * pages have not been copied yet.
-   */
+  /** Applies or drops one intent. Returns false if it remains, with staged pages to copy. */
   private boolean resolveIntent(int slot, SlotRecord stored, boolean commits) {
     IntentRecord intent = IntentRecord.parse(Objects.requireNonNull(stored.value()));
     byte[] recordKey = KeyCodec.dataKey(slot, KeyCodec.keyOfIntent(stored.key()));
@@ -121,8 +112,7 @@ public final class IntentResolution {
         records.parts().drop(slot, staged);
       } else if (root.parts() == null) {
         PendingWrite withStagedParts = new PendingWrite.Value(root.withParts(staged), List.of());
-        // A new collection adopts the staged pages. The note is an opaque attachment that the key's
-        // watchers receive with the write.
+        // A new collection adopts the staged pages.
         entry =
             new LockRecord.Entry(
                 entry.key(), entry.expiresAtMillis(), withStagedParts, entry.note());
@@ -158,8 +148,7 @@ public final class IntentResolution {
         next = pages.get(i).getNumber();
       }
     }
-    // Record the page at which the next step resumes. stagedRevision is the id under which the
-    // staged pages are stored.
+    // Record the page at which the next step resumes.
     records.replace(intentKey, intent, intent.withStaged(intent.stagedRevision(), next));
     return false;
   }

@@ -37,12 +37,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes the steps that precede the commit of a large transaction (one that does not fit into a
- * single log entry), using two-phase locking with wait-die. Begin and Renew maintain the
- * transaction's lease in its primary slot ("anchor" on the wire), which later stores the commit
- * decision. Lock stores an intent (a durable lock on one key), Stage stores a collection's new
- * B+tree pages as parts (sub-records of the key), and Prepare adds the pending write to the intent.
- * A header record describes the intents of one transaction attempt in one slot.
+ * Executes the steps that precede the commit of a large transaction, using two-phase locking with
+ * wait-die. Begin and Renew maintain the transaction's lease in its primary slot. Lock stores an
+ * intent, Stage stores a collection's new B+tree pages as parts, and Prepare adds the pending write
+ * to the intent.
  */
 public final class IntentSteps {
   private static final int MAX_LEASE_MILLIS = 60_000;
@@ -51,7 +49,6 @@ public final class IntentSteps {
   private static final CommandResult LOCKS_LOST =
       CommandResult.newBuilder().setStatus(Status.STATUS_FENCED).build();
 
-  /** The clock, slots and quotas of this Raft group's state machine. */
   private final TxnGroup group;
 
   private final RecordStore records;
@@ -68,8 +65,7 @@ public final class IntentSteps {
     if (problem != null) {
       return StepChecks.invalid(problem);
     }
-    // Part is the wire name of a subtransaction: the operations that one group executes.
-    // KEEP_OUTCOME means that only its status, and not each result, is stored for retries.
+    // KEEP_OUTCOME stores only the subtransaction's status for retries, and not each result.
     Part subTxnMessage = Part.newBuilder().addAllOps(step.getOpsList()).setLarge(true).build();
     SubTransaction subTxn =
         new SubTransaction(group, records, subTxnMessage, Keep.KEEP_OUTCOME, group.clockMillis())
@@ -125,9 +121,8 @@ public final class IntentSteps {
   }
 
   /**
-   * Raises the slot's revision (each slot has its own counter), and returns the attempt's header or
-   * a new one. A new header takes that revision as its lock number, by which the commit decision
-   * later identifies it.
+   * Raises the slot's revision, and returns the attempt's header or a new one. A new header takes
+   * that revision as its lock number, by which the commit decision later identifies it.
    */
   private IntentHeader openHeader(int slot, LargeStep step) {
     group.raiseRevision(slot);
@@ -156,8 +151,7 @@ public final class IntentSteps {
         continue;
       }
       addedBySlot.merge(slot, ownIntent == null ? 1 : 0, Integer::sum);
-      // The intent queues behind the lock of an ordinary (not large) transaction, and is granted by
-      // a later Lock step.
+      // The intent queues behind an ordinary lock, and is granted by a later Lock step.
       if (records.locks().hasOrdinaryLock(key)) {
         records.replace(KeyCodec.intent(slot, attempt, key), ownIntent, IntentRecord.QUEUED);
         result.addWaitingOps(i);
@@ -168,8 +162,7 @@ public final class IntentSteps {
             IntentRecord.granted(readAndPurgeExpired(slot, key)));
       }
     }
-    // Update each header's intent count. After the outcome, intents are applied or dropped over
-    // several log entries; the empty key makes that work start at the first intent.
+    // Update each header's intent count. The empty key starts resolution at the first intent.
     addedBySlot.forEach((slot, added) -> {
       IntentHeader header = openHeader(slot, step);
       records.setHeader(
@@ -224,13 +217,11 @@ public final class IntentSteps {
     IntentRecord before = Objects.requireNonNull(intents.get(slot, attempt, put.getKey()));
     IntentRecord intent = before;
     if (before.stagedParts() == null) {
-      // The staged pages are stored under this revision. The 0 is the page number at which applying
-      // them to the key starts after the commit.
+      // The pages are staged under this revision, and applying them starts at page 0.
       intent = before.withStaged(group.revision(slot), 0);
       records.replace(KeyCodec.intent(slot, attempt, put.getKey()), before, intent);
     }
-    // With keepParts, the edits apply to the existing pages, and an empty staged page marks a
-    // deletion.
+    // With keepParts, the edits apply to existing pages, and an empty page marks a deletion.
     DataRecord stored =
         put.getKeepParts() ? records.data(KeyCodec.dataKey(slot, put.getKey())) : null;
     List<PartEdit> pages = new ArrayList<>();
@@ -268,7 +259,6 @@ public final class IntentSteps {
               records.replace(
                   KeyCodec.intent(slot, attempt, write.key()),
                   intent,
-                  // The note is the write's payload for watchers.
                   intent.withPreparedWrite(group.revision(slot), write.write(), write.note()));
             }
           }

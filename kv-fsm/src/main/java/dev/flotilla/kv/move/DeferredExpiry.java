@@ -10,23 +10,17 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Stores the entries of the expiry index (the records sorted by expiry time) that became due while
- * their slot was in a move (slot migration). A move copies records to another group and checks that
- * both copies are equal, so neither group may expire them meanwhile. The index is processed in
- * order, and these entries would block all later ones. They are therefore set aside, and reinserted
- * after the move.
+ * Stores the entries of the expiry index that became due while their slot was in a move. A move
+ * checks that both groups' copies are equal, so neither may expire records meanwhile. The index is
+ * processed in order, and these entries would block all later ones. They are therefore set aside,
+ * and reinserted after the move.
  *
- * <p>A deferred entry is never updated. It is dropped instead of reinserted if its record's expiry
- * has changed.
+ * <p>A deferred entry is never updated. It is dropped if its record's expiry has changed.
  */
 public final class DeferredExpiry {
   /** The maximum number of entries reinserted per log entry. */
   private static final int MAX_ENTRIES_PER_STEP = 256;
 
-  /**
-   * The group's replicated state, whose {@code stagedWrites()} buffers the writes of the log
-   * entries being applied.
-   */
   private final MovableState state;
 
   /** The slots that have deferred entries. */
@@ -69,10 +63,7 @@ public final class DeferredExpiry {
     return nextSlotToReinsert() >= 0;
   }
 
-  /**
-   * Reinserts a limited number of entries, of slots that are no longer moving, into the expiry
-   * index.
-   */
+  /** Reinserts a limited number of entries of slots that are no longer moving. */
   public void reinsert(ExpiryIndex expiry) {
     int remaining = MAX_ENTRIES_PER_STEP;
     for (int slot = nextSlotToReinsert(); slot >= 0 && remaining > 0; slot = nextSlotToReinsert()) {

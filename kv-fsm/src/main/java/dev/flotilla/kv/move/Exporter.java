@@ -33,10 +33,7 @@ final class Exporter {
   /** The approximate memory overhead of tracking one changed key. */
   private static final int ENTRY_BYTES = 128;
 
-  /**
-   * The minimum size charged per record. This limits the records in a page, since even a small
-   * record costs the target time.
-   */
+  /** The minimum size charged per record, since even a small record costs the target time. */
   private static final int MIN_RECORD_BYTES = 128;
 
   private final long moveId;
@@ -54,10 +51,7 @@ final class Exporter {
 
   private boolean scanned;
 
-  /**
-   * The sum of the hashes of the current records behind the cursor, against which the target
-   * verifies its copy.
-   */
+  /** The sum of the hashes of the current records behind the cursor, which the target verifies. */
   private long digest;
 
   private Page lastPage = Page.getDefaultInstance();
@@ -72,9 +66,8 @@ final class Exporter {
   }
 
   /**
-   * Tracks a changed record if it is in an exported slot and has already been scanned.
-   *
-   * @param digestChange the record's new hash minus its old one
+   * Tracks a changed record if it is in an exported slot and has already been scanned. {@code
+   * digestChange} is the record's new hash minus its old one.
    */
   void onReplaced(SlotRecord record, long digestChange) {
     byte[] key = record.key();
@@ -98,10 +91,7 @@ final class Exporter {
     return overrun;
   }
 
-  /**
-   * Returns the page that {@link #advance} produced last, or a page with number 0 before the first
-   * call.
-   */
+  /** Returns the page that {@link #advance} produced last, or initially one with number 0. */
   Page page() {
     return lastPage;
   }

@@ -19,10 +19,7 @@ public abstract class MovableState extends ReplicatedState {
 
   private MoveStates slotMigrations = MoveStates.NONE;
 
-  /**
-   * Produces the records that an outgoing move copies to its target, or null if no export is
-   * running.
-   */
+  /** Produces the records of an outgoing move, or is null if no export is running. */
   private @Nullable Exporter exporter;
 
   protected MovableState(KvEngine engine) {
@@ -32,41 +29,25 @@ public abstract class MovableState extends ReplicatedState {
   /** Returns the version of the slot assignment, or 0 before the first assignment. */
   protected abstract long slotTableEpoch();
 
-  /**
-   * Returns whether the group owns the slot. A move's source owns a slot until {@link
-   * #releaseSlots}, even after it has stopped serving the slot.
-   */
+  /** A move's source owns a slot until {@link #releaseSlots}, even after it stops serving it. */
   protected abstract boolean owns(int slot);
 
   /** Returns the owned slots with one bit per slot, in the format of {@link BitSet#toByteArray}. */
   protected abstract byte[] ownedBitmap();
 
-  /**
-   * Takes ownership of the slots of an incoming move, and sends watchers the {@code arrival} event,
-   * which names the source group.
-   */
+  /** Takes ownership of an incoming move's slots, and sends watchers the {@code arrival} event. */
   protected abstract void acquireSlots(BitSet slots, MovedIn arrival);
 
-  /**
-   * Gives up ownership of the slots of an outgoing move.
-   *
-   * @param moveEpoch the version of the slot assignment that the move created
-   */
+  /** Gives up ownership of the slots of an outgoing move, which created {@code moveEpoch}. */
   protected abstract void releaseSlots(BitSet slots, long moveEpoch);
 
   /** Returns the index of the log entry that is being applied. */
   protected abstract long entryIndex();
 
-  /**
-   * Returns the number of client requests, including the reads that balancers report having served
-   * from their caches. Moves take smaller steps while it grows.
-   */
+  /** Returns the number of client requests, including the reads that balancers' caches served. */
   protected abstract long requestCount();
 
-  /**
-   * Called when a move has replaced a record of a kind that replicas {@linkplain
-   * RecordKind#isCached cache in memory}.
-   */
+  /** Called when a move has replaced a {@linkplain RecordKind#isCached cached} kind of record. */
   protected abstract void invalidateCaches(int slot);
 
   /** Called when a move has replaced a tombstone, which changes which stored keys count. */
@@ -87,12 +68,7 @@ public abstract class MovableState extends ReplicatedState {
     deferredExpiry.load();
   }
 
-  /**
-   * Reports a changed record to the running export.
-   *
-   * @param digestChange the resulting change of the state's digest, which is the sum of all
-   *     records' hashes
-   */
+  /** Reports a changed record, and the change of the state's digest, to the running export. */
   @Override
   protected final void onReplaced(byte[] key, byte @Nullable [] after, long digestChange) {
     if (exporter != null) {
@@ -104,10 +80,7 @@ public abstract class MovableState extends ReplicatedState {
     return slotMigrations;
   }
 
-  /**
-   * Updates the progress of moves, and adds it to the staged writes (the next batch for the storage
-   * engine).
-   */
+  /** Updates the progress of moves, and adds it to the staged writes. */
   public final void setSlotMigrations(MoveStates changed) {
     if (changed.outgoing().awaitsCommitOrAbort() != slotMigrations.outgoing().awaitsCommitOrAbort()
         || changed.incoming().awaitsCommitOrAbort()
@@ -118,10 +91,7 @@ public abstract class MovableState extends ReplicatedState {
     stagedWrites().put(KeyCodec.MOVE_STATES, changed.encode());
   }
 
-  /**
-   * Returns the expired keys whose removal is postponed until their slot's move ends, because
-   * removing them would make the two groups' copies of the slot differ.
-   */
+  /** Returns the expired keys whose removal is postponed until their slot's move ends. */
   public final DeferredExpiry deferredExpiry() {
     return deferredExpiry;
   }

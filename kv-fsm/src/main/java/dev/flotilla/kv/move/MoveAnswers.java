@@ -7,10 +7,7 @@ import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Builds the responses, and parses the slot lists, of the commands and queries of a move (slot
- * migration).
- */
+/** Builds the responses, and parses the slot lists, of a move's commands and queries. */
 final class MoveAnswers {
   private MoveAnswers() {}
 

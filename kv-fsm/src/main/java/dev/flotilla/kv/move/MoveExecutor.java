@@ -116,17 +116,14 @@ public final class MoveExecutor {
     if (store.flushes().isLocked()) {
       return lockedByFlush();
     }
-    // Client sessions, which deduplicate retries, are records of their slots, but their changes are
-    // buffered until the end of the apply batch. Write the changes now. Otherwise a Trim later in
-    // this batch could delete the sessions, and the buffer would then recreate them.
+    // The sessions' changes are buffered until the end of the apply batch. Write them now, or a
+    // Trim later in this batch could delete the sessions, and the buffer would recreate them.
     sessions.flush();
     setOutgoing(MoveState.of(id, Phase.FROZEN, slots, state.entryIndex()));
     return ok();
   }
 
-  /**
-   * Gives up the frozen slots, and drops the exporter (the in-memory scan that produced the pages).
-   */
+  /** Gives up the frozen slots, and drops the exporter. */
   private MoveResult.Builder release(long id, Release release) {
     MoveState outgoing = state.slotMigrations().outgoing();
     if (!outgoing.isInPhase(id, Phase.FROZEN)) {
@@ -177,9 +174,7 @@ public final class MoveExecutor {
     return incoming.isInPhase(id, Phase.COPYING) ? importPage(incoming, page) : outdatedStep();
   }
 
-  /**
-   * Returns whether the group owns the slot, is migrating it, or still stores its revision counter.
-   */
+  /** Returns whether the group owns the slot, is migrating it, or stores its revision counter. */
   private boolean isInUse(int slot) {
     return state.owns(slot)
         || state.slotMigrations().isMoving(slot)
@@ -304,9 +299,8 @@ public final class MoveExecutor {
   }
 
   /**
-   * Replaces a record of any kind and its index entries, without notifying watchers.
-   *
-   * @return the change of the digest
+   * Replaces a record of any kind and its index entries, without notifying watchers. Returns the
+   * change of the digest.
    */
   private long replace(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {
     RecordKind kind = RecordKind.of(key);

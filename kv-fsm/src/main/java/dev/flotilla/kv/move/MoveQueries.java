@@ -22,19 +22,16 @@ import dev.flotilla.proto.kv.v1.Survey;
 import java.util.BitSet;
 
 /**
- * Answers the queries of a move (slot migration). <i>Export</i> returns the next page of records;
- * once the source has frozen (stopped serving) the slots, the last page carries a seal with the
- * digest that the target verifies. <i>Survey</i> returns the sizes and digest of slots, including
- * those that the source has released (handed over) but not yet deleted. <i>Report</i> returns
- * ownership and progress. Only nodes may send these queries, because the results reveal client
- * sessions.
+ * Answers the queries of a move. <i>Export</i> returns the next page of records, and after the
+ * freeze the seal. <i>Survey</i> returns the sizes and digest of slots, including those that the
+ * source has released but not yet deleted. <i>Report</i> returns ownership and progress. Only nodes
+ * may send these queries, because the results reveal client sessions.
  */
 public final class MoveQueries {
   private static final int MAX_PAGE_BYTES = 1 << 20;
   private static final int MAX_SURVEY_RECORDS = 4_096;
   private static final int SURVEY_BYTES_PER_RECORD = 1 << 10;
 
-  /** The group's replicated state, including its slot migrations. */
   private final MovableState state;
 
   public MoveQueries(MovableState state) {
@@ -42,8 +39,7 @@ public final class MoveQueries {
   }
 
   public MoveResult execute(MoveQuery query, long groupMillis) {
-    // The state's clock is the group's time as of the applied log; groupMillis is its time at the
-    // query.
+    // The state's clock is the time as of the applied log; groupMillis is the time of the query.
     long nowMillis = Math.max(state.clockMillis(), groupMillis);
     MoveResult.Builder result =
         switch (query.getOpCase()) {
@@ -52,14 +48,10 @@ public final class MoveQueries {
           case REPORT -> ok().setReport(report());
           case OP_NOT_SET -> refused("no query this version knows");
         };
-    // The node that drives the move takes smaller steps while this count of client requests grows.
     return result.setClockMillis(nowMillis).setRequests(state.requestCount()).build();
   }
 
-  /**
-   * Returns the group's slots, the version (epoch) of its slot table, and its last move in each
-   * direction.
-   */
+  /** Returns the group's slots, its epoch, and its last move in each direction. */
   public SlotReport report() {
     return SlotReport.newBuilder()
         .setEpoch(state.slotTableEpoch())
@@ -72,8 +64,7 @@ public final class MoveQueries {
 
   private MoveResult.Builder export(long id, Export export, long nowMillis) {
     MoveState outgoing = state.slotMigrations().outgoing();
-    // The exporter holds the progress of the running export, only in this replica's memory. Later
-    // moves have higher ids.
+    // The exporter exists only in this replica's memory. Later moves have higher ids.
     Exporter exporter = state.exporter();
     if ((id <= outgoing.id() && !outgoing.isInPhase(id, Phase.FROZEN))
         || (exporter != null && id < exporter.moveId())) {

@@ -8,17 +8,15 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * The state of a group's latest move (slot migration) in one direction: either as the source, which
- * gives slots away, or as the target, which receives them. Instances are immutable, so {@code
- * slots} must not be modified.
+ * The state of a group's latest move in one direction: either as the source or as the target.
+ * Instances are immutable, so {@code slots} must not be modified.
  *
  * @param id the move's id, or 0 if there has been no move
  * @param slots the slots whose records the group stores but does not serve
  * @param pages the number of pages of records imported so far
  * @param digest the digest of the imported records
  * @param frozenIndex the index in the source's log at which the source stopped serving the slots
- * @param cursor the highest imported key, or the key at which trimming (deleting the obsolete copy)
- *     continues
+ * @param cursor the highest imported key, or the key at which trimming continues
  */
 public record MoveState(
     long id,
@@ -35,13 +33,9 @@ public record MoveState(
     DONE,
     /** The target is importing pages. */
     COPYING,
-    /**
-     * The target has a complete, verified copy, and waits for the move to be committed or aborted.
-     */
+    /** The target has a complete, verified copy, and waits for the commit or abort. */
     READY,
-    /**
-     * The source has stopped serving the slots, and waits for the move to be committed or aborted.
-     */
+    /** The source has stopped serving the slots, and waits for the commit or abort. */
     FROZEN,
     /** The source has handed the slots over to the target, but has not deleted any record yet. */
     RELEASED,
@@ -68,10 +62,7 @@ public record MoveState(
     return id == moveId && phase == expected;
   }
 
-  /**
-   * Returns whether the group is waiting for the metadata group to decide who serves the slots
-   * next.
-   */
+  /** Returns whether the group waits for the metadata group to decide who serves the slots. */
   boolean awaitsCommitOrAbort() {
     return phase == Phase.FROZEN || phase == Phase.READY;
   }

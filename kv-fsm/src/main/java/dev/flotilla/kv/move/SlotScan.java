@@ -29,9 +29,8 @@ final class SlotScan {
   }
 
   /**
-   * Reads records up to the limits, but always makes progress.
-   *
-   * @param from the result of {@link #next} for the previous step, or empty for the first step
+   * Reads records up to the limits, but always makes progress. {@code from} is the previous step's
+   * {@link #next}, or empty for the first step.
    */
   static SlotScan of(
       ReplicatedState state, BitSet slots, ByteString from, int maxRecords, int maxBytes) {
@@ -39,8 +38,6 @@ final class SlotScan {
     // The key of a slot's revision counter is the slot's lowest key.
     byte[] resumeAt =
         from.size() < KeyCodec.PREFIX_BYTES ? KeyCodec.slotRevisionKey(0) : from.toByteArray();
-    // The staged writes are buffered changes, through which the stored records are read. scanSeries
-    // runs the action once, and makes each scan in it cheaper if it begins after the previous one.
     state.stagedWrites().scanSeries(() -> scan.read(state, slots, resumeAt));
     return scan;
   }

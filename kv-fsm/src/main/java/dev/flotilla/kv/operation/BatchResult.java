@@ -7,9 +7,8 @@ import dev.flotilla.proto.kv.v1.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the results of a batch of independent writes for the client's session, which stores them
- * to deduplicate retries. The format is {@code 0xFF { length result }*}, where each result is a
- * {@link KeyResult}, or is empty for a skipped write.
+ * Encodes the results of a batch of independent writes for the client's retry session. The format
+ * is {@code 0xFF { length result }*}; a result is a {@link KeyResult}, or empty if skipped.
  */
 public final class BatchResult {
   /** The first byte of the encoding. No {@link KeyResult} begins with this byte. */
@@ -24,12 +23,7 @@ public final class BatchResult {
     writer = new RecordWriter(1 + 5 * writes).writeByte(MARKER);
   }
 
-  /**
-   * Appends the result of the next write.
-   *
-   * @param result the result, or null if the write was skipped and must be resent separately, for
-   *     example because this group does not serve its slot
-   */
+  /** Appends the next write's result, which is null if it was skipped and must be resent. */
   public void add(@Nullable KeyResult result) {
     if (result == null) {
       writer.writeNumber(0);

@@ -20,10 +20,7 @@ public final class CommandFingerprint {
 
   private CommandFingerprint() {}
 
-  /**
-   * Returns the fingerprint of a single-key operation, a batch of such operations, or a Commit (the
-   * request that decides a transaction).
-   */
+  /** Returns the fingerprint of a single-key operation, a batch of them, or a Commit. */
   public static int of(Command command) {
     CommandFingerprint fingerprint = new CommandFingerprint();
     fingerprint.addOperation(command);
@@ -32,8 +29,7 @@ public final class CommandFingerprint {
     }
     if (command.hasCommit()) {
       // A Commit carries only one group's operations, which may differ between attempts, so the
-      // transaction's coordinator supplies a fingerprint of all operations. The keep field says how
-      // much of the response the session stores.
+      // transaction's coordinator supplies a fingerprint of all operations.
       fingerprint.add(command.getCommit().getFingerprint()).add(command.getCommit().getKeepValue());
     }
     return (int) fingerprint.hash.getAsLong();
@@ -66,7 +62,6 @@ public final class CommandFingerprint {
 
   CommandFingerprint add(Condition condition) {
     hash.putInt(condition.getTestCase().getNumber()).putLong(condition.getRevisionIs());
-    // The change revision is that of the key's last change of value or expiry.
     if (condition.hasChangeRevisionIs()) {
       hash.putLong(condition.getChangeRevisionIs());
     }

@@ -8,15 +8,9 @@ import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.DecimalCounter;
 import java.util.OptionalLong;
 
-/**
- * The operations that treat a key's value as a {@link DecimalCounter}, a 64-bit integer stored as
- * decimal text. A command's fingerprint is a hash that distinguishes a retry from a different
- * command with the same sequence number.
- */
+/** The operations that treat a key's value as a {@link DecimalCounter}. */
 enum CounterOperation implements KeyOperation {
-  /**
-   * Adds a delta to the counter. A 64-bit overflow is reported in the same way as a violated bound.
-   */
+  /** Adds a delta to the counter. A 64-bit overflow is reported like a violated bound. */
   ADD {
     @Override
     public CommandOperation metadata() {
@@ -44,14 +38,12 @@ enum CounterOperation implements KeyOperation {
       }
     }
 
-    /** Computes the write and the response, without storing anything. */
     @Override
     public Evaluation evaluate(Command command, KeyState key) {
       Add add = command.getAdd();
       if (!key.satisfies(add.getCondition())) {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
       }
-      // Null if the key is absent or has expired.
       DataRecord current = key.live();
       if (current != null && current.isCollection()) {
         return Evaluation.wrongType(current);

@@ -7,8 +7,7 @@ import dev.flotilla.proto.operation.CommandOperation;
 
 /**
  * The operations that change when a key expires. The value and its revision stay the same; only the
- * key's change revision, which tracks changes of any kind, advances. A command's fingerprint is the
- * hash by which its retries are recognized.
+ * key's change revision advances.
  */
 enum ExpiryOperation implements KeyOperation {
   TOUCH {
@@ -41,8 +40,6 @@ enum ExpiryOperation implements KeyOperation {
     public Evaluation evaluate(Command command, KeyState key) {
       Touch touch = command.getTouch();
       long expiresAtMillis = key.expiresAt(touch.getTtlMillis(), touch.getExpiresAtMillis());
-      // Compute the write and the response. Nothing changes if the key is absent or fails the
-      // condition.
       return Evaluation.ifPresent(
           key,
           touch.getCondition(),

@@ -9,47 +9,32 @@ import org.jspecify.annotations.Nullable;
  * command of that kind.
  */
 public interface KeyOperation {
-  /**
-   * Returns the accessors and properties of this kind of command, such as its key and value size.
-   */
+  /** Returns the accessors and properties of this kind of command, such as its key. */
   CommandOperation metadata();
 
-  /**
-   * Runs the state-independent checks specific to this operation. Returns an error message, or null
-   * if the checks pass.
-   */
+  /** Runs this operation's state-independent checks. Returns an error message, or null. */
   default @Nullable String validate(Command command) {
     return null;
   }
 
-  /**
-   * Returns the requested time to live, or 0 if there is none. {@code OperationChecks} checks its
-   * range.
-   */
+  /** Returns the requested time to live, or 0. {@code OperationChecks} checks its range. */
   default long ttlMillis(Command command) {
     return 0;
   }
 
-  /**
-   * Returns the requested absolute expiry time, or 0 if there is none. {@code OperationChecks}
-   * checks its range.
-   */
+  /** Returns the requested expiry time, or 0. {@code OperationChecks} checks its range. */
   default long expiresAtMillis(Command command) {
     return 0;
   }
 
-  /**
-   * Returns the size of the largest value that the command may store. {@code OperationChecks}
-   * compares it with the group's limit on value sizes.
-   */
+  /** Returns the size of the largest value that the command may store, for the size limit. */
   default int maxValueBytes(Command command) {
     return metadata().valueBytes(command);
   }
 
   /**
-   * Adds every field of the command to its fingerprint, a hash that the client's session stores to
-   * recognize retries. A field introduced in a later release must be added only if it is set, so
-   * that stored hashes stay valid.
+   * Adds every field of the command to its fingerprint. A field introduced in a later release must
+   * be added only if it is set, so that stored hashes stay valid.
    */
   void fingerprint(Command command, CommandFingerprint fingerprint);
 

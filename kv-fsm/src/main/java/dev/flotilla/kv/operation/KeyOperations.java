@@ -6,10 +6,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Maps a command to the {@link KeyOperation} that implements it. Each implementation's {@code
- * metadata()} is the kind of command ({@link CommandOperation}) that it handles.
- */
+/** Maps a command to the {@link KeyOperation} that implements it. */
 public final class KeyOperations {
   private static final Map<CommandOperation, KeyOperation> ALL =
       byCommandKind(ValueOperation.values(), CounterOperation.values(), ExpiryOperation.values());

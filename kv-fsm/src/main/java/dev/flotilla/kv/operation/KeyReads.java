@@ -12,10 +12,8 @@ public final class KeyReads {
   private KeyReads() {}
 
   /**
-   * Returns the operation's result. A read may also request pages of the B+tree that stores a Redis
-   * collection, which this result does not include.
-   *
-   * @param command a {@linkplain CommandOperation#isReadOnly read-only} operation
+   * Returns the result of a {@linkplain CommandOperation#isReadOnly read-only} operation, without
+   * any pages of a collection that it requests.
    */
   public static CommandResult evaluate(Command command, KeyState key) {
     CommandOperation operation = CommandOperation.of(command);
@@ -25,10 +23,7 @@ public final class KeyReads {
     if (!operation.returnsValue(command)) {
       return key.result(KeyResult.Code.OK, 0).toProto();
     }
-    // A read with anyType accepts Redis collections as well as strings, and also returns the type,
-    // the expiry time and the group's clock.
     Read read = command.getRead();
-    // The record is null if the key is absent or has expired.
     DataRecord record = key.live();
     CommandResult.Builder result = CommandResult.newBuilder();
     if (read.getAnyType()) {
@@ -52,7 +47,6 @@ public final class KeyReads {
         .setStatus(Status.STATUS_OK)
         .setExisted(true)
         .setRevision(record.revision())
-        // Unlike the revision, the change revision also covers expiry changes.
         .setChangeRevision(record.changeRevision())
         .setExpiresInMillis(expiresAtMillis == 0 ? 0 : expiresAtMillis - key.clockMillis())
         .build();

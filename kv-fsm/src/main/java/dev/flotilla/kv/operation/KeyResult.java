@@ -20,16 +20,10 @@ import dev.flotilla.proto.operation.ValueTypes;
  * @param value the returned bytes, or empty if the code has no value
  */
 public record KeyResult(Code code, long revision, boolean existed, long number, ByteString value) {
-  /**
-   * The maximum size of a returned value. The limit is low, because a session stores results and is
-   * rewritten on each command of its client.
-   */
+  /** A returned value must be small, because a session is rewritten on each client command. */
   public static final int MAX_VALUE_BYTES = 16 << 10;
 
-  /**
-   * The kind of result, which determines the status and the payload. Ordinals are stored, so new
-   * codes must be appended.
-   */
+  /** The kind of result. Ordinals are stored, so new codes must be appended. */
   public enum Code {
     OK(Status.STATUS_OK, /* hasNumber= */ false),
     CONDITION_FAILED(Status.STATUS_CONDITION_FAILED, /* hasNumber= */ false),
@@ -40,10 +34,7 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
     VALUE_TOO_LARGE(Status.STATUS_VALUE_TOO_LARGE, /* hasNumber= */ true),
     /** The key is not a string. The result's number identifies the key's type. */
     WRONG_TYPE(Status.STATUS_INVALID, /* hasNumber= */ true),
-    /**
-     * A storage quota is full, and the result's value is the quota's key prefix. Requires feature
-     * level 6 (the cluster-wide format version).
-     */
+    /** A quota is full, and the result's value is its key prefix. Requires feature level 6. */
     OVER_QUOTA(Status.STATUS_INVALID, /* hasNumber= */ false);
 
     private static final Code[] ALL = values();
@@ -78,11 +69,7 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
         Code.WRONG_TYPE, record.revision(), /* existed= */ true, record.type().getNumber());
   }
 
-  /**
-   * Decodes a result written by {@link #encode}.
-   *
-   * @throws IllegalStateException if the code is unknown
-   */
+  /** Decodes {@link #encode}. Throws {@code IllegalStateException} if the code is unknown. */
   public static KeyResult decode(byte[] bytes) {
     RecordReader reader = new RecordReader(bytes);
     int packed = reader.readByte();

@@ -7,8 +7,7 @@ import dev.flotilla.proto.kv.v1.ValueType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a key, against which an operation is evaluated. A key's revision is that of its
- * value, while its change revision also covers expiry changes.
+ * The state of a key, against which an operation is evaluated.
  *
  * @param stored the key's record, which may have expired, or null if there is none
  * @param nextRevision the next revision of the key's slot
@@ -32,10 +31,7 @@ public record KeyState(@Nullable DataRecord stored, long nextRevision, long cloc
     };
   }
 
-  /**
-   * Converts a TTL to an expiry time on the replicated clock. A TTL of 0 yields 0, which means no
-   * expiry.
-   */
+  /** Converts a TTL to a time on the replicated clock. A TTL of 0 yields 0, for no expiry. */
   long expiresAt(long ttlMillis) {
     return ttlMillis == 0 ? 0 : clockMillis + ttlMillis;
   }
@@ -45,12 +41,7 @@ public record KeyState(@Nullable DataRecord stored, long nextRevision, long cloc
     return atMillis != 0 ? atMillis : expiresAt(ttlMillis);
   }
 
-  /**
-   * Returns a result that reports the key's current revision.
-   *
-   * @param number the numeric payload of the result code, such as a counter's value, or 0 if it has
-   *     none
-   */
+  /** Returns a result with the key's current revision, and the code's numeric payload or 0. */
   KeyResult result(KeyResult.Code code, long number) {
     DataRecord current = live();
     return new KeyResult(code, current == null ? 0 : current.revision(), current != null, number);
@@ -63,12 +54,8 @@ public record KeyState(@Nullable DataRecord stored, long nextRevision, long cloc
   }
 
   /**
-   * Returns the record that results from writing a value of any type.
-   *
-   * @param keepsParts whether the key keeps its parts (sub-records, such as the pages of a
-   *     collection)
-   * @param restoredRevision the original revision that a key imported from an export should keep,
-   *     or 0 if there is none
+   * Returns the record that results from writing a value of any type. {@code restoredRevision} is
+   * the original revision that an imported key should keep, or 0 if there is none.
    */
   DataRecord withValue(
       ByteString value,

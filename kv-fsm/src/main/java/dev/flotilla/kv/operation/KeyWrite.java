@@ -4,12 +4,10 @@ import dev.flotilla.kv.record.DataRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change to a key that has been computed but not yet stored. A record's change revision is that
- * of its last change of value or expiry.
+ * A change to a key that has been computed but not yet stored.
  *
  * @param record the key's new record, or null to delete the key
  * @param slotRevision the value of the slot's revision counter after the change
- * @param notifiesWatchers whether watchers are notified of the change
  */
 public record KeyWrite(@Nullable DataRecord record, long slotRevision, boolean notifiesWatchers) {
   static KeyWrite ofValue(DataRecord record) {

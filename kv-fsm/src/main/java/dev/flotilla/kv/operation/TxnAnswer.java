@@ -17,10 +17,7 @@ import dev.flotilla.proto.kv.v1.CommandResult;
  * </pre>
  */
 public final class TxnAnswer {
-  /**
-   * The first byte of the encoding. Neither a {@link KeyResult} nor a {@link BatchResult} begins
-   * with this byte.
-   */
+  /** The first byte, with which no {@link KeyResult} or {@link BatchResult} begins. */
   private static final int MARKER = 0xFE;
 
   private static final int EXISTED = 1;
@@ -30,9 +27,7 @@ public final class TxnAnswer {
 
   private static final int FAILED_OP = 4;
 
-  /**
-   * The result has the revision of the key's last change of value or expiry, and the remaining TTL.
-   */
+  /** The result has the key's change revision and the remaining TTL. */
   private static final int CHANGE_REVISION = 8;
 
   private static final int VALUE = 16;
@@ -52,10 +47,7 @@ public final class TxnAnswer {
     return (response[0] & 0xFF) == MARKER;
   }
 
-  /**
-   * Returns whether this format can represent a result that a transaction coordinator has sent. The
-   * format has no place for parts (a collection's sub-records), nested results or locks.
-   */
+  /** Returns whether the format, which has no parts, nested results or locks, fits the result. */
   public static boolean isStorable(CommandResult result) {
     return result.getStatusValue() > 0
         && result.getRevision() >= 0

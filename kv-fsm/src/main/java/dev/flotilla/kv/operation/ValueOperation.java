@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The operations that put or delete a key's whole value. A put of a Redis collection may also keep
- * or edit the key's parts (sub-records, such as the pages of its B+tree). A command's fingerprint
- * is a hash that distinguishes a retry from a different command with the same sequence number.
+ * or edit the key's parts.
  */
 enum ValueOperation implements KeyOperation {
   PUT {
@@ -67,7 +66,6 @@ enum ValueOperation implements KeyOperation {
       if (!key.satisfies(put.getCondition())) {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
       }
-      // The key's record, or null if the key is absent or has expired.
       DataRecord current = key.live();
       if (put.getKeepParts() && current != null && current.type() != put.getType()) {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
@@ -115,10 +113,7 @@ enum ValueOperation implements KeyOperation {
     }
   };
 
-  /**
-   * The highest restored revision (the original revision that an imported key keeps). The limit
-   * keeps a slot's later revisions far from overflow.
-   */
+  /** The limit on an imported key's revision keeps a slot's later revisions from overflowing. */
   private static final long MAX_RESTORED_REVISION = (1L << 53) - 1;
 
   private static boolean usesParts(Put put) {

@@ -18,18 +18,12 @@ final class AccessTimeTable {
   /** The number of entries in a bucket, which fills one CPU cache line. */
   private static final int BUCKET_SIZE = 8;
 
-  /**
-   * After every interval of this many accesses, older entries are removed, before their timestamps
-   * wrap around.
-   */
+  /** Every this many accesses, older entries are removed, before their timestamps wrap around. */
   private static final int MAX_AGE = 1 << 30;
 
   private final int buckets;
 
-  /**
-   * The entries, each packed into the bits {@code quota(8) fingerprint(24) time(32)}, or 0 if
-   * empty.
-   */
+  /** Each entry is packed as {@code quota(8) fingerprint(24) time(32)}, or is 0 if empty. */
   private long[] entries = NONE;
 
   private final int[] sizes = new int[QuotaLimits.MAX_QUOTAS];
@@ -66,10 +60,7 @@ final class AccessTimeTable {
     tick();
   }
 
-  /**
-   * Records an access to a key whose quota the caller does not know, provided that the key is in
-   * the table.
-   */
+  /** Records an access to a key of an unknown quota, provided that the key is in the table. */
   void refreshIfPresent(long hash) {
     int index = isActive() ? find(hash) : -1;
     if (index >= 0) {
@@ -103,10 +94,7 @@ final class AccessTimeTable {
     return sizes[quota];
   }
 
-  /**
-   * Returns the ages of a sample of the quota's keys, in ascending order. The sample is taken in
-   * hash order, and is therefore effectively random.
-   */
+  /** Returns the ascending ages of a sample of the quota's keys, which is effectively random. */
   long[] sampleAges(int quota, int maxSamples) {
     long[] ages = new long[Math.min(maxSamples, sizes[quota])];
     for (int found = 0; found < ages.length; sampleFrom = (sampleFrom + 1) % entries.length) {

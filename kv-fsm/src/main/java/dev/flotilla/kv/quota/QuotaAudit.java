@@ -15,10 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/**
- * Verifies the usage counters of storage quotas (limits on the bytes under a key prefix) against a
- * scan of all records, for each measure (way of counting sizes). Slow.
- */
+/** Verifies the quotas' usage counters against a scan of all records, for each measure. Slow. */
 public final class QuotaAudit {
   private record SlotQuota(int slot, int quota) {}
 
@@ -32,11 +29,7 @@ public final class QuotaAudit {
 
   private QuotaAudit() {}
 
-  /**
-   * Returns a description of each counter that is wrong. All writes must have reached the engine.
-   *
-   * @param ledger the group's quotas, with their counters in total and per slot
-   */
+  /** Describes each counter that is wrong. All writes must have reached the engine. */
   public static List<String> findMismatches(KvEngine engine, QuotaLedger ledger, QuotaGroup group) {
     // The record is empty if the group has never had a quota.
     if (ledger.rulesRecord().length == 0) {
@@ -99,10 +92,7 @@ public final class QuotaAudit {
     return mismatches;
   }
 
-  /**
-   * Returns whether the counter covers the key yet. A new counter is initialized by an incremental
-   * scan in key order, and covers only the keys that the scan has passed.
-   */
+  /** Returns whether the counter's initial scan has passed the key. */
   private static boolean isCounted(UsageCounter counter, ByteString name) {
     byte[] next = counter.scanCursor;
     return next == null || Arrays.compareUnsigned(name.toByteArray(), next) < 0;

@@ -2,10 +2,7 @@ package dev.flotilla.kv.quota;
 
 /** The view of a Raft group's slots that storage quotas need. */
 public interface QuotaGroup {
-  /**
-   * Returns whether the group owns the slot. During a slot migration, the source owns the slot
-   * until the handover completes, even after it has stopped serving the slot.
-   */
+  /** A move's source owns the slot until the handover completes, even if it stops serving it. */
   boolean owns(int slot);
 
   /** Returns whether clients may read and write the slot in this group. */
@@ -17,8 +14,6 @@ public interface QuotaGroup {
   /** Returns the slot's revision, which increases with every write to the slot. */
   long revision(int slot);
 
-  /**
-   * Returns the version of the group's slot assignment, which changes with every slot migration.
-   */
+  /** Returns the version of the group's slot assignment, which changes with every move. */
   long slotTableEpoch();
 }

@@ -29,19 +29,14 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks a group's storage quotas, with the bytes and keys under each quota's key prefix, and
- * determines which writes are subject to a full quota. Usage is counted separately for each measure
- * that a quota needs: legacy sizes (which, as in release 0.5, omit the entries of streams with
- * consumer groups), exact sizes, or exact sizes of volatile keys (keys with a TTL). The ledger does
- * no work while there are no quotas.
+ * Tracks a group's storage quotas, with a {@link UsageCounter} for each measure that a quota needs,
+ * and determines which writes are subject to a full quota. The ledger does no work while there are
+ * no quotas.
  */
 public final class QuotaLedger implements KeyListener {
   private static final QuotaState[] NONE = {};
   private static final byte[] NO_RULES = {};
 
-  /**
-   * The group's storage, whose staged writes buffer the changes of the log entries being applied.
-   */
   private final ReplicatedState state;
 
   private final QuotaGroup group;
@@ -56,27 +51,15 @@ public final class QuotaLedger implements KeyListener {
 
   private final @Nullable QuotaState[] byId = new QuotaState[QuotaLimits.MAX_QUOTAS];
 
-  /**
-   * The version of the rules (the quotas' definitions): the revision at which they were read from
-   * the metadata group.
-   */
+  /** The revision at which the rules were read from the metadata group. */
   private long revision;
 
   private byte[] rulesRecord = NO_RULES;
 
-  /**
-   * The latest time until which any quota is full. The metadata group's leader sums the usage of
-   * all groups, and sends rules that declare a quota full for a limited time, which only later
-   * rules extend.
-   */
+  /** The latest time until which any quota is full. Only later rules extend it. */
   private long latestFullMillis;
 
-  /**
-   * Creates an empty ledger.
-   *
-   * @param memoryBytes the memory for the access times of keys, which is allocated only while a
-   *     quota has eviction enabled
-   */
+  /** {@code memoryBytes} is for access times, and is allocated only while a quota evicts. */
   public QuotaLedger(ReplicatedState state, QuotaGroup group, int memoryBytes) {
     this.state = state;
     this.group = group;
@@ -102,7 +85,6 @@ public final class QuotaLedger implements KeyListener {
             new QuotaState(reader.readByte(), ByteString.copyFrom(reader.readBytes()));
         quota.setFlags(reader.readByte());
         quota.fullUntilMillis = reader.readNumber();
-        // The statistics count the evicted keys and rejected writes.
         quota.loadStatistics(state);
         stored.add(quota);
       }
@@ -120,10 +102,7 @@ public final class QuotaLedger implements KeyListener {
     accessTimes.setActive(next.stream().anyMatch(quota -> quota.rule.getEvicts()));
   }
 
-  /**
-   * Returns the encoded rules, for the hash by which replicas compare their states, or an empty
-   * array if the group has never had a quota.
-   */
+  /** Returns the encoded rules for the state hash, which are empty if there never was a quota. */
   public byte[] rulesRecord() {
     return rulesRecord;
   }
@@ -145,7 +124,6 @@ public final class QuotaLedger implements KeyListener {
       if (!rule.getEvicts() || (rule.getOnlyVolatile() && !quota.rule.getOnlyVolatile())) {
         accessTimes.removeAll(quota.id);
       }
-      // The flags are the rule's boolean options, packed into one byte.
       int flags = QuotaState.flagsOf(rule);
       quota.setFlags(flags);
       syncCounters(quota, quota.neededMeasures());
@@ -185,10 +163,7 @@ public final class QuotaLedger implements KeyListener {
     state.stagedWrites().delete(quota.statisticsKey());
   }
 
-  /**
-   * Makes the quota have counters for exactly these measures. A new counter is initialized by an
-   * incremental scan of the quota's keys.
-   */
+  /** Makes the quota have counters for exactly these measures. */
   private void syncCounters(QuotaState quota, Set<QuotaMeasure> measures) {
     for (UsageCounter counter : List.copyOf(quota.counters)) {
       if (!measures.contains(counter.measure)) {
@@ -229,11 +204,7 @@ public final class QuotaLedger implements KeyListener {
     return quota != null && quota.prefix.size() == prefix.size() ? quota : null;
   }
 
-  /**
-   * Returns the quota that covers the user key starting at {@code offset}, or null if there is
-   * none. In a stored key, the user key follows the slot and record type ({@link
-   * KeyCodec#PREFIX_BYTES}).
-   */
+  /** Returns the quota that covers the user key starting at {@code offset}, or null. */
   @Nullable QuotaState findCovering(byte[] key, int offset) {
     int low = 0;
     int high = quotas.length - 1;
@@ -330,10 +301,7 @@ public final class QuotaLedger implements KeyListener {
 
   // ---- reads ----
 
-  /**
-   * Returns whether reads must be recorded, because a quota has eviction enabled. May be called
-   * from any thread.
-   */
+  /** Returns whether reads must be recorded, because a quota evicts. Thread-safe. */
   public boolean tracksReads() {
     return accessTimes.isActive();
   }

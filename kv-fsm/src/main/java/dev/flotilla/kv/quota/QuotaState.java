@@ -21,11 +21,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group's state for one storage quota on a key prefix: the rule, the usage counters and the
- * eviction progress. The quota has one counter for each measure (way of counting) that it needs:
- * legacy sizes (release 0.5's, which miss the entries of Redis streams with consumer groups), exact
- * sizes, or exact sizes of volatile keys (keys with a TTL). A new counter is initialized by an
- * incremental scan of the keys.
+ * A group's state for one storage quota: the rule, the eviction progress, and a {@link
+ * UsageCounter} for each measure that the quota needs.
  */
 final class QuotaState {
   // The stored bits for the flags of QuotaRule. RECOUNTS means that exact sizes are being counted
@@ -46,10 +43,7 @@ final class QuotaState {
   /** The quota's rule, in which only the prefix and the flags are set. */
   QuotaRule rule = QuotaRule.getDefaultInstance();
 
-  /**
-   * The time until which the quota rejects writes as full, on the clock that log entries'
-   * timestamps advance.
-   */
+  /** The time on the group's clock until which the quota rejects writes as full. */
   long fullUntilMillis;
 
   /** The usage counters, one for each measure that the rule needs. */
@@ -129,16 +123,12 @@ final class QuotaState {
     return rule.getEvicts() && evictableCounter().includes(record);
   }
 
-  /**
-   * Returns whether a counter that determines rejections or evictions is still being initialized.
-   */
+  /** Returns whether a counter that decides rejections or evictions is still initializing. */
   boolean isInitializingCounters() {
     return !enforcedCounter().isComplete() || !evictableCounter().isComplete();
   }
 
-  /**
-   * Returns the exclusive upper bound of the quota's keys in the group's sorted index of key names.
-   */
+  /** Returns the exclusive upper bound of the quota's keys in the ordered index. */
   byte @Nullable [] indexEnd() {
     ByteString end = KeyInterval.ofPrefix(prefix).end();
     return end == null
@@ -146,10 +136,7 @@ final class QuotaState {
         : KeyCodec.orderedIndexKey(end);
   }
 
-  /**
-   * Stores the numbers of evicted keys and rejected writes. The staged writes buffer the changes of
-   * the log entries being applied.
-   */
+  /** Stores the numbers of evicted keys and rejected writes. */
   void saveStatistics(ReplicatedState state) {
     RecordWriter writer =
         new RecordWriter(16)
@@ -179,10 +166,7 @@ final class QuotaState {
     }
   }
 
-  /**
-   * Loads the statistics, and creates the usage counters with totals of 0. The flags must already
-   * be set.
-   */
+  /** Loads the statistics, and creates the usage counters at 0. The flags must already be set. */
   void loadStatistics(ReplicatedState state) {
     RecordReader reader =
         new RecordReader(Objects.requireNonNull(state.get(statisticsKey())), RecordFormat.VERSION);

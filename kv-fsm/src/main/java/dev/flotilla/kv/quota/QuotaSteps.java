@@ -32,28 +32,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes a group's commands and queries for storage quotas on key prefixes (quota.proto): setting
- * the rules, counting existing keys, evicting keys and reporting usage. The {@link QuotaLedger}
- * holds the quotas' state.
- *
- * <p>A quota has one usage counter for each measure (way of counting sizes) that it needs, and each
- * counter is initialized by an incremental scan. The limit applies to the <i>enforced</i> counter,
- * and the <i>evictable</i> counter covers the keys that may be evicted. Eviction has two steps: a
- * query searches for victims, and a command deletes them.
+ * Executes a group's commands and queries for storage quotas (quota.proto): setting the rules,
+ * counting existing keys, evicting keys and reporting usage. The {@link QuotaLedger} holds the
+ * quotas' state. Eviction has two steps: a query searches for victims, and a command deletes them.
  */
 public final class QuotaSteps {
-  /**
-   * The maximum number of keys per scan step. Each key costs a read, so a step delays clients about
-   * as long as a write batch does.
-   */
+  /** Each key costs a read, so a scan step delays clients about as long as a write batch does. */
   private static final int MAX_SCAN_KEYS = 256;
 
   private static final int MAX_SCAN_BYTES = 4 << 20;
 
-  /**
-   * Executes a write in the same way as a client's write. The key must be served by this group and
-   * not be locked.
-   */
+  /** Executes a write like a client's. The key must be served by this group and not be locked. */
   public interface Writer {
     CommandResult execute(Command write, int slot);
   }
@@ -61,7 +50,6 @@ public final class QuotaSteps {
   private final KvEngine engine;
   private final ReplicatedState state;
 
-  /** Reports which slots this Raft group serves. */
   private final QuotaGroup group;
 
   private final QuotaLedger ledger;
@@ -83,9 +71,7 @@ public final class QuotaSteps {
     this.writer = writer;
   }
 
-  /**
-   * Parses a quota command, or returns null if the bytes are not a command that this version knows.
-   */
+  /** Parses a quota command, or returns null if this version does not know it. */
   public static @Nullable QuotaCommand parse(byte[] bytes) {
     QuotaCommand command = Messages.parse(QuotaCommand.parser(), bytes);
     return command == null || command.getStepCase() == QuotaCommand.StepCase.STEP_NOT_SET
@@ -169,9 +155,8 @@ public final class QuotaSteps {
   // ---- eviction ----
 
   /**
-   * Returns the goal's quota if usage exceeds the goal (the bytes that may remain after eviction),
-   * and null otherwise. A goal is void once the measure or the epoch (slot assignment version) has
-   * changed.
+   * Returns the goal's quota if usage exceeds the goal, and null otherwise. A goal is void once the
+   * measure or the epoch has changed.
    */
   private @Nullable QuotaState quotaAboveGoal(EvictionGoal goal) {
     QuotaState quota = ledger.findByPrefix(goal.getPrefix());
@@ -201,9 +186,8 @@ public final class QuotaSteps {
   }
 
   /**
-   * Deletes a victim unless it has changed, and returns the revision of the delete, or 0 if the key
-   * remains. Removing a TTL counts as a change, so a key that has become persistent since the
-   * search is kept.
+   * Deletes a victim unless it has changed, and returns the revision of the delete, or 0. Removing
+   * a TTL counts as a change, so a key that has become persistent since the search is kept.
    */
   private long delete(Victim victim) {
     int slot = Slots.of(victim.getKey());
@@ -242,7 +226,6 @@ public final class QuotaSteps {
           new ServedSlotsUsage(ledger, group, quota.evictableCounter().measure).bytes(quota)
               - find.getGoal().getBytes();
       if (excess > 0) {
-        // Add victims to the result, chosen by approximate LRU.
         new VictimSearch(engine, group, records, ledger.accessTimes(), quota, find, excess)
             .run(nowMillis, result);
       }
@@ -270,8 +253,6 @@ public final class QuotaSteps {
         if (counter.measure == quota.enforcedCounter().measure) {
           usage.setBytes(counts.bytes(quota)).setKeys(counts.keys(quota));
         }
-        // The exact measure covers all data, unlike that of release 0.5, which misses some stream
-        // entries. The volatile measure covers only keys with a TTL.
         if (counter.isComplete() && counter.measure == QuotaMeasure.QUOTA_MEASURE_EXACT) {
           usage.setExactBytes(counts.bytes(quota));
         }

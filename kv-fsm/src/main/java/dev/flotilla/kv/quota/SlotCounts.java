@@ -9,11 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
 
-/**
- * Stores the usage, in bytes and keys, of each storage quota in each slot. There is no record for a
- * quota that has no keys in a slot. Updates join the state's staged writes, which buffer the
- * changes of the log entries being applied.
- */
+/** Stores the bytes and keys of each quota in each slot, with no record where there are no keys. */
 final class SlotCounts {
 
   interface Visitor {
@@ -58,10 +54,7 @@ final class SlotCounts {
     }
   }
 
-  /**
-   * Visits the counts in these slots, with one scan per run of adjacent slots. {@code scanSeries}
-   * lets the scans share one storage iterator. The visitor must not read records.
-   */
+  /** Visits the counts, with one scan per run of slots. The visitor must not read records. */
   void forEach(IntPredicate slots, Visitor visitor) {
     state
         .stagedWrites()

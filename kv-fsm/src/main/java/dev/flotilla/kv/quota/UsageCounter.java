@@ -32,11 +32,7 @@ final class UsageCounter {
     return scanCursor == null;
   }
 
-  /**
-   * Returns whether the initial scan has passed a key that the quota covers.
-   *
-   * @param key the key, after {@code PREFIX_BYTES} that hold its slot and record type
-   */
+  /** Returns whether the initial scan has passed a record key that the quota covers. */
   boolean hasScanned(byte[] key) {
     byte[] next = scanCursor;
     return next == null

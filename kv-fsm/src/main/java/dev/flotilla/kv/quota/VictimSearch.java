@@ -47,10 +47,8 @@ final class VictimSearch {
   private static final int MAX_READ_BYTES = 8 << 20;
 
   /**
-   * A key that may be evicted.
-   *
-   * @param writesSince the number of writes to the key's slot since the key last changed, which
-   *     orders keys without a known access time
+   * A key that may be evicted. {@code writesSince} counts the writes to its slot since it last
+   * changed, and orders keys without a known access time.
    */
   private record Candidate(Victim victim, long bytes, long age, long writesSince) {}
 
@@ -59,7 +57,6 @@ final class VictimSearch {
 
   private final KvEngine engine;
 
-  /** The slots of the Raft group in which the search runs. */
   private final QuotaGroup group;
 
   private final RecordStore records;
@@ -81,10 +78,7 @@ final class VictimSearch {
 
   private long minAge;
 
-  /**
-   * The maximum age of a candidate. {@code UNKNOWN}, the age of keys that are not in the table,
-   * exceeds all others.
-   */
+  /** The maximum age of a candidate. {@code UNKNOWN} exceeds all other ages. */
   private long maxAge = AccessTimeTable.UNKNOWN;
 
   /** The fraction of the candidates that are selected as victims. */
@@ -110,8 +104,7 @@ final class VictimSearch {
     this.excessBytes = excessBytes;
     evictable = quota.evictableCounter();
     double needed = Math.max(OLDEST_SHARE, (double) excessBytes / evictable.bytes);
-    // Double the fraction after each failed search, because the oldest keys may be locked or
-    // migrating to another group.
+    // Double the fraction after each failed search, as the oldest keys may be locked or moving.
     oldShare = Math.min(1, Math.scalb(needed, quota.failedSearches));
   }
 
@@ -122,8 +115,6 @@ final class VictimSearch {
     int maxKeys = Math.clamp(request.getMaxKeys(), 1, MAX_KEYS);
     int wanted = (int) Math.min(maxKeys, Math.ceil(neededKeys / selectedShare));
     namesLeft = (long) SCANNED_NAMES_PER_VICTIM * maxKeys;
-    // The enforced counter, to which the quota's limit applies, also counts the keys that may not
-    // be evicted.
     boolean hasPersistentKeys = evictable.keys < quota.enforcedCounter().keys;
     boolean sawAll = collectNames(hasPersistentKeys ? maxKeys : wanted);
     List<Candidate> candidates = readCandidates(nowMillis, wanted);
@@ -173,10 +164,7 @@ final class VictimSearch {
     }
   }
 
-  /**
-   * Collects the names of old keys, starting at the cursor and wrapping around. Returns whether
-   * every key was examined.
-   */
+  /** Collects old keys' names, circularly from the cursor. Returns whether it examined all keys. */
   private boolean collectNames(int wanted) {
     byte[] cursor = KeyCodec.orderedIndexKey(quota.searchFrom);
     return collectNames(cursor, quota.indexEnd(), wanted)

@@ -12,21 +12,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The stored record of a user key, which is either a string or a Redis collection. A collection may
- * have parts (sub-records, such as the pages of its B+tree). Revisions come from a counter that all
- * keys of a slot share.
+ * have {@linkplain PartRecord parts}. Revisions come from a counter that a slot's keys share.
  *
  * @param revision the slot's revision at the last write of the value
  * @param createRevision the slot's revision at the write that created the key
  * @param changeRevision the slot's revision at the last change, including TTL updates
- * @param expiresAtMillis when the key expires on the clock that log entries' timestamps advance, or
- *     0 if it never does. A hash may expire with its last field, before its {@link
- *     #keyExpiryMillis}
+ * @param expiresAtMillis when the key expires on the group's clock, or 0 if it never does. A hash
+ *     may expire with its last field, before its {@link #keyExpiryMillis}
  * @param parts the id of the key's parts, or null if it has none
- * @param loadedBytes the encoded record, or only the metadata before the value if the value is
- *     loaded lazily
+ * @param loadedBytes the encoded record, or only the metadata if the value is loaded lazily
  * @param valueOffset the offset of the value in the encoded record
- * @param lazyRecord the loader of the whole record if only its metadata has been read, and null
- *     otherwise
+ * @param lazyRecord the loader of the whole record if only its metadata has been read, or null
  */
 public record DataRecord(
     long revision,
@@ -82,7 +78,6 @@ public record DataRecord(
         lazyRecord);
   }
 
-  /** Returns a copy with a different expiry time. */
   public DataRecord withExpiry(long changeRevision, long expiresAtMillis) {
     return of(revision, createRevision, changeRevision, expiresAtMillis, type, parts, value());
   }
@@ -93,9 +88,8 @@ public record DataRecord(
   }
 
   /**
-   * Returns this record with its expiry times postponed, for a restore from a backup. The fields of
-   * a hash are postponed too, unless the last one had already expired ({@code emptyAt}) at the time
-   * of the backup.
+   * Returns this record with its expiry times postponed, for a restore. A hash's fields are
+   * postponed too, unless the last one had already expired at the time of the backup.
    */
   DataRecord withShiftedExpiry(TtlShift shift) {
     long shifted = shift.apply(keyExpiryMillis());
@@ -175,20 +169,14 @@ public record DataRecord(
         null);
   }
 
-  /**
-   * Returns the value's header that summarizes the expiry times of a hash's fields, or null unless
-   * the key is a hash with expiring fields.
-   */
+  /** Returns the summary of a hash's field expiry times, or null if it has no expiring fields. */
   @Nullable FieldExpiry fieldExpiry() {
     return lazyRecord == null && type == ValueType.VALUE_TYPE_HASH
         ? FieldExpiry.of(type, value())
         : null;
   }
 
-  /**
-   * Returns the expiry time that was set on the key itself rather than on hash fields, or 0 if
-   * there is none.
-   */
+  /** Returns the expiry time of the key itself rather than of hash fields, or 0 if it has none. */
   public long keyExpiryMillis() {
     FieldExpiry fields = expiresAtMillis == 0 ? null : fieldExpiry();
     return fields == null ? expiresAtMillis : fields.keyExpiresAt();
@@ -198,10 +186,7 @@ public record DataRecord(
     return expiresAtMillis == 0 || clockMillis < expiresAtMillis;
   }
 
-  /**
-   * Returns whether the key is a Redis collection rather than a string. A collection's value must
-   * not be returned to clients that expect only strings.
-   */
+  /** A collection's value must not be returned to clients that expect only strings. */
   public boolean isCollection() {
     return type != ValueType.VALUE_TYPE_STRING;
   }
@@ -222,18 +207,12 @@ public record DataRecord(
     return (lazyRecord == null ? loadedBytes.length : lazyRecord.hash().bytes()) - valueOffset;
   }
 
-  /**
-   * Returns the logical (uncompressed) size of the value and its parts. A string's value is not
-   * loaded.
-   */
+  /** Returns the uncompressed size of the value and its parts, without loading a string. */
   public long contentBytes() {
     return isCollection() ? KeyBytes.ofCollection(type, value()) : valueBytes();
   }
 
-  /**
-   * Returns the value. Must be called before the stored record is replaced, because the value may
-   * be loaded lazily.
-   */
+  /** The value may be loaded lazily, so call this before the stored record is replaced. */
   public ByteString value() {
     return UnsafeByteOperations.unsafeWrap(bytes(), valueOffset, valueBytes());
   }

@@ -6,10 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 
-/**
- * Maps stored keys to the 16 Redis databases, which use the key prefixes {@code redis/0/} to {@code
- * redis/15/}.
- */
+/** Maps stored keys to the 16 Redis databases, under {@code redis/0/} to {@code redis/15/}. */
 public final class Databases {
   public static final int COUNT = 16;
   public static final int NONE = -1;
@@ -48,11 +45,7 @@ public final class Databases {
     return ByteString.copyFromUtf8("redis/" + database + "/");
   }
 
-  /**
-   * Returns the database of a stored key, or {@link #NONE}. Every write calls this method.
-   *
-   * @param recordKey the key, after {@code PREFIX_BYTES} that hold its slot and record type
-   */
+  /** Returns the database of a record key, or {@link #NONE}. Every write calls this method. */
   public static int of(byte[] recordKey) {
     int at = KeyCodec.PREFIX_BYTES + ROOT.length;
     if (recordKey.length < at + 2

@@ -8,8 +8,7 @@ import java.util.List;
 
 /**
  * The commit record of a two-phase commit. The record states that a transaction attempt has
- * committed, and lists the locks whose writes must be applied. Each lock is identified by its slot
- * and its number, which is the value of the slot's revision counter when the lock was taken.
+ * committed, and lists the locks whose writes must be applied, by slot and lock number.
  */
 public record DecisionRecord(long decidedAtMillis, List<SlotLock> locks, byte[] bytes)
     implements RecordValue {

@@ -15,10 +15,9 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An index of Redis hashes by the time at which they are due, meaning that they have expired fields
- * to remove ({@link FieldExpiry#dueAt}). The balancers implement Redis's hashes, so the group
- * merely lists these keys, and the balancers poll that list and remove the fields. The index is
- * derived from the records, and is not part of the hash by which replicas' states are compared.
+ * An index of Redis hashes by the time at which they have expired fields to remove ({@link
+ * FieldExpiry#dueAt}). The balancers implement Redis's hashes, so they poll this list and remove
+ * the fields. The index is derived from the records, and is not part of the state hash.
  */
 public final class DueKeyIndex implements KeyListener {
   private static final int MAX_PAGE_ENTRIES = 128;
@@ -27,9 +26,6 @@ public final class DueKeyIndex implements KeyListener {
   private static final byte[] EMPTY = new byte[0];
   private static final byte[] END = entry(Long.MAX_VALUE, EMPTY);
 
-  /**
-   * The group's storage, whose staged writes buffer the changes of the log entries being applied.
-   */
   private final ReplicatedState state;
 
   /** A lower bound of all entries, so that a scan need not pass the tombstones of removed ones. */
@@ -44,10 +40,7 @@ public final class DueKeyIndex implements KeyListener {
     floor = KeyCodec.DUE_KEYS;
   }
 
-  /**
-   * Returns the index entry of a data record, or null if it has none. Keys outside Redis's numbered
-   * databases are not indexed.
-   */
+  /** Returns a data record's index entry, or null. Only Redis's databases are indexed. */
   static byte @Nullable [] entryOf(byte[] key, @Nullable DataRecord record) {
     FieldExpiry fields = record == null ? null : record.fieldExpiry();
     return fields == null || fields.dueAt() == 0 || Databases.of(key) == Databases.NONE

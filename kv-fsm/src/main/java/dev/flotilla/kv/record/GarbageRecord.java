@@ -4,12 +4,10 @@ import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 
 /**
- * Marks a set of parts (numbered sub-records of a key, such as the pages of a collection) that no
- * key refers to any longer. The record is stored as already expired, so that the sweep that removes
- * expired keys finds it and deletes the parts incrementally.
+ * Marks a set of parts that no key refers to any longer. The record is stored as already expired,
+ * so that the sweep that removes expired keys finds it and deletes the parts incrementally.
  *
- * @param expiresAtMillis the time that orders the record among the expired keys, which is never in
- *     the future
+ * @param expiresAtMillis the time, never in the future, that orders it among the expired keys
  * @param nextPart the part number at which deletion resumes. A scan from the first number would
  *     have to skip the tombstones of all deleted parts
  */

@@ -5,10 +5,9 @@ import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 
 /**
- * Describes the write intents (stored per-key locks with their pending writes) that one attempt of
- * a large, multi-step transaction has in one slot. The header in the slot that stores the commit
- * decision is the transaction's primary lock, and carries a renewable lease during which others
- * cannot abort the attempt.
+ * Describes the {@linkplain IntentRecord write intents} that one attempt of a large transaction has
+ * in one slot. The header in the slot that stores the commit decision is the transaction's primary
+ * lock, and carries a renewable lease during which others cannot abort the attempt.
  *
  * @param lockNumber the value of the slot's revision counter when the header was created, which
  *     identifies the locks in the commit decision
@@ -16,7 +15,6 @@ import dev.flotilla.kv.state.RecordWriter;
  * @param leaseUntilMillis the end of the primary lock's lease, or 0 for any other header
  * @param writtenAtMillis when the first intent received its pending write, or 0 if none has
  * @param databases a bit mask of the Redis databases that the pending writes affect
- * @param intents the number of intents
  * @param cursor the key at which the stepwise commit or rollback of the intents resumes, which
  *     avoids scanning the tombstones of the finished ones
  */

@@ -17,10 +17,8 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks up the write intents of large transactions, which do not fit into one log entry. An intent
- * is a stored lock on one key, with its pending write. A header describes the intents of one
- * transaction attempt in one slot. The table keeps the headers in memory, and reads the intents
- * from storage.
+ * Looks up the {@linkplain IntentRecord write intents} of large transactions. The table keeps the
+ * {@link IntentHeader}s in memory, and reads the intents from storage.
  */
 public final class IntentTable {
   private final ReplicatedState state;
@@ -66,8 +64,7 @@ public final class IntentTable {
   }
 
   /**
-   * Returns the key's intent as a lock, or null if there is none. The lock's number, which orders a
-   * slot's locks by age, is the value of the slot's revision counter when the header was created. A
+   * Returns the key's intent as a lock with its header's lock number, or null if there is none. A
    * key in a slot that the group serves has at most one intent.
    */
   public @Nullable KeyLock findLock(int slot, ByteString key) {
@@ -83,9 +80,7 @@ public final class IntentTable {
     return null;
   }
 
-  /**
-   * Returns whether the key has both a TTL and an intent. A key does not expire while it is locked.
-   */
+  /** Returns whether the key has both a TTL and an intent. A locked key does not expire. */
   public boolean suspendsExpiry(int slot, ByteString key) {
     KeyLock lock = findLock(slot, key);
     return lock != null && lock.expiresAtMillis() != 0;

@@ -13,20 +13,14 @@ import java.util.Arrays;
 /**
  * Encodes and decodes the storage keys of a key-value group, whose layout {@link RecordFormat}
  * defines. The first two bytes of a key are its area: a slot, an index, or the group's metadata.
- *
- * <p>Besides user keys, a slot contains client sessions, parts (sub-records of a key, such as the
- * pages of a collection), and the records of transaction attempts: locks, intents (the per-key
- * locks of large transactions) and commit decisions. A decision is stored in the transaction's
- * primary slot, which is called "anchor" on the wire.
+ * Besides user keys, a slot contains client sessions, parts, and the locks, intents and commit
+ * decisions of transaction attempts.
  */
 public final class KeyCodec {
   /** Key prefix of the index that lists the user keys of all slots in key order. */
   public static final int ORDERED_INDEX = 0xFFFD;
 
-  /**
-   * Key prefix of the entries that are withheld from the index of expiry times until their slot's
-   * migration ends.
-   */
+  /** Key prefix of the entries that are withheld from the expiry index until their move ends. */
   public static final int DEFERRED_EXPIRY = 0xFFFC;
 
   /** Key prefix of the index of locks, decisions and tombstones. */
@@ -38,10 +32,7 @@ public final class KeyCodec {
    */
   public static final int PENDING_KEYS = 0xFFFA;
 
-  /**
-   * The size of an attempt's id: its ballot (priority by age), a random number and the primary
-   * slot.
-   */
+  /** The size of an attempt's id: its ballot, a random number and the primary slot. */
   private static final int ATTEMPT_BYTES = 18;
 
   private static final int AREA_BYTES = 2;
@@ -49,10 +40,7 @@ public final class KeyCodec {
   /** The length of the prefix of a record key, which consists of the slot and the record type. */
   public static final int PREFIX_BYTES = 3;
 
-  /**
-   * The size of the id that a key's parts share: the revision of the transaction that created them,
-   * and the key's ordinal in that transaction.
-   */
+  /** The size of a {@link PartsId}: a revision and an ordinal. */
   private static final int PARTS_ID_BYTES = Long.BYTES + Short.BYTES;
 
   public static final byte[] SLOT_TABLE = RecordKeys.group(0x01);
@@ -60,10 +48,7 @@ public final class KeyCodec {
   /** The key of the state of slot migrations. */
   public static final byte[] MOVE_STATES = RecordKeys.group(0x02);
 
-  /**
-   * The key of the record that holds the state digest (the hash of all records) for which the
-   * {@link #SUMMARIES} are valid.
-   */
+  /** The key of the state digest for which the {@link #SUMMARIES} are valid. */
   static final byte[] SUMMARIES_DIGEST = RecordKeys.group(0x03);
 
   /**
@@ -75,10 +60,8 @@ public final class KeyCodec {
 
   public static final byte[] QUOTA_RULES = RecordKeys.group(0x05);
 
-  // The following key prefixes belong to the storage quotas. The first holds their statistics, and
-  // the progress of the scans that count a new quota's existing keys. The others hold per-slot byte
-  // counts: release 0.5's count, which misses the entries of streams with consumer groups; the
-  // exact count; and the count of only the keys with a TTL.
+  // The key prefixes of the quotas. The first holds their statistics and scan progress. The others
+  // hold per-slot byte counts, by the legacy, the exact and the volatile measure.
   public static final byte[] QUOTA_PROGRESS = RecordKeys.group(0x06);
   public static final byte[] QUOTA_COUNTS = RecordKeys.group(0x07);
   public static final byte[] QUOTA_EXACT_COUNTS = RecordKeys.group(0x10);
@@ -143,10 +126,7 @@ public final class KeyCodec {
     return key;
   }
 
-  /**
-   * Returns the exclusive upper bound of an attempt's intents, by incrementing the last field of
-   * its id.
-   */
+  /** Returns the exclusive upper bound of an attempt's intents, by incrementing its id. */
   static byte[] afterIntents(int slot, Attempt attempt) {
     return attemptKey(
         slot,
@@ -158,10 +138,7 @@ public final class KeyCodec {
     return UnsafeByteOperations.unsafeWrap(intentKey).substring(PREFIX_BYTES + ATTEMPT_BYTES);
   }
 
-  /**
-   * Returns the prefix of a user key's entries in the index of pending keys. Each 0x00 is escaped
-   * as 0x00 0xFF.
-   */
+  /** Returns the prefix of a key's entries among the pending keys. 0x00 becomes 0x00 0xFF. */
   static byte[] pendingKey(ByteString userKey) {
     RecordWriter key =
         new RecordWriter(AREA_BYTES + userKey.size())
@@ -201,10 +178,7 @@ public final class KeyCodec {
     return attemptKey(attempt.getAnchorSlot(), RecordKind.DECISION, attempt);
   }
 
-  /**
-   * Returns the lower bound of a slot's decisions. The upper bound is the key returned by {@link
-   * #fence}.
-   */
+  /** Returns the lower bound of a slot's decisions. The upper bound is {@link #fence}. */
   public static byte[] firstDecision(int slot) {
     return allocateKey(slot, RecordKind.DECISION, PREFIX_BYTES);
   }
@@ -262,9 +236,7 @@ public final class KeyCodec {
     return RecordKeys.getLong(key, PREFIX_BYTES + PARTS_ID_BYTES);
   }
 
-  /**
-   * Returns the ordered-index key for a user key, which is also the start of a scan from that key.
-   */
+  /** Returns a user key's ordered-index key, which is also the start of a scan from that key. */
   public static byte[] orderedIndexKey(ByteString userKey) {
     byte[] key = RecordKeys.allocateWithPrefix(ORDERED_INDEX, userKey.size());
     userKey.copyTo(key, AREA_BYTES);
@@ -313,9 +285,7 @@ public final class KeyCodec {
     return key;
   }
 
-  /**
-   * Extracts the record key from a key returned by {@link #deferredExpiryKey} or {@link #txnIndex}.
-   */
+  /** Extracts the record key from a {@link #deferredExpiryKey} or a {@link #txnIndex} key. */
   public static byte[] recordOf(byte[] indexKey) {
     return Arrays.copyOfRange(indexKey, AREA_BYTES, indexKey.length);
   }

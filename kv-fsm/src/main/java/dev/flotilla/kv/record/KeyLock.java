@@ -8,7 +8,6 @@ import dev.flotilla.proto.kv.v1.SlotLock;
 /**
  * The in-memory form of a transaction's lock on one key.
  *
- * @param attempt identifies the two-phase commit attempt that holds the lock
  * @param lock the key's slot and the lock number, which is the value of the slot's revision counter
  *     when the lock was taken
  * @param writes whether the lock has a pending write

@@ -4,10 +4,7 @@ import dev.flotilla.kv.state.RecordHash;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A large record whose hash and size are known from a separately stored summary, and whose bytes
- * are loaded on first use.
- */
+/** A large record that is loaded on first use, and whose hash and size come from its summary. */
 final class LazyRecord {
   private final RecordHash hash;
   private final Supplier<byte @Nullable []> loader;

@@ -9,8 +9,7 @@ import java.util.List;
 
 /**
  * The stored locks and pending writes that one attempt of a two-phase commit has in one slot. A
- * pending write may include edits of the key's parts (sub-records, such as the pages of a
- * collection).
+ * pending write may include edits of the key's parts.
  *
  * @param number the lock number: the slot's revision after the prepare step, which also becomes the
  *     revision of the writes
@@ -18,9 +17,7 @@ import java.util.List;
  */
 public record LockRecord(long number, long preparedAtMillis, List<Entry> entries, byte[] bytes)
     implements RecordValue {
-  /**
-   * The tag of a lock without a write. The next four tags denote the kinds of {@link PendingWrite}.
-   */
+  /** The tag of a lock without a write. The next four are the kinds of {@link PendingWrite}. */
   private static final int NONE = 0;
 
   private static final int VALUE = 1;
@@ -101,10 +98,7 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
     };
   }
 
-  /**
-   * Returns a copy for a restore from a backup, with the expiry times of the stored records and of
-   * the pending writes postponed.
-   */
+  /** Returns a copy for a restore, with the expiry times of records and writes postponed. */
   LockRecord withShiftedExpiry(TtlShift shift) {
     List<Entry> shifted = new ArrayList<>(entries.size());
     for (Entry entry : entries) {

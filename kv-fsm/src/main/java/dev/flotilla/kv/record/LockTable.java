@@ -27,12 +27,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The in-memory table of a group's transaction locks and commit decisions, without the values of
  * pending writes. The table mirrors the stored records, so it includes slots that are migrating in
- * or out. Each lock belongs to an {@link Attempt}, one try of a transaction.
- *
- * <p>An ordinary transaction takes its locks in one log entry, and the table has an entry for each
- * locked key. A large transaction spans several log entries, and stores each key's lock as a
- * separate record, called an intent. Only a header, which summarizes its intents in one slot, is
- * kept in memory.
+ * or out. It has an entry for each key that an ordinary transaction has locked, but only the {@link
+ * IntentHeader}s of a large transaction.
  */
 public final class LockTable {
   private static final Comparator<KeyLock> BY_KEY =
@@ -71,10 +67,7 @@ public final class LockTable {
    */
   private @Nullable NavigableSet<KeyLock> ordered;
 
-  /**
-   * The number of further changes after which maintaining the sorted set costs as much as
-   * rebuilding it.
-   */
+  /** The further changes after which maintaining the sorted set costs as much as a rebuild. */
   private int orderedUpdatesLeft;
 
   private int lockedKeys;
@@ -241,10 +234,7 @@ public final class LockTable {
     }
   }
 
-  /**
-   * Returns the key's lock, or null if there is none. In a slot without locks, this costs only a
-   * bit test.
-   */
+  /** Returns the key's lock, or null. In a slot without locks, this costs only a bit test. */
   public @Nullable KeyLock findLock(int slot, ByteString key) {
     if (!lockedSlots.get(slot)) {
       return flushes.findLock(key);

@@ -12,9 +12,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies edits to parts (sub-records of a key, such as the pages of a collection), and encodes the
- * edits for a transaction's lock record. An edit deletes a part, replaces it, or splices byte
- * ranges in it.
+ * Applies edits to {@linkplain PartRecord parts}, and encodes the edits for a transaction's lock
+ * record. An edit deletes a part, replaces it, or splices byte ranges in it.
  */
 public final class PartEdits {
   private static final int DELETE = 0;
@@ -37,10 +36,8 @@ public final class PartEdits {
   }
 
   /**
-   * Returns the part's content after an edit, or null if the edit deletes the part.
-   *
-   * @param before the old content, which is needed only for splices. These must satisfy {@link
-   *     #areValidSplices}
+   * Returns the part's content after an edit, or null if the edit deletes the part. The old content
+   * is needed only for splices, which must satisfy {@link #areValidSplices}.
    */
   public static @Nullable ByteString apply(PartEdit edit, @Nullable ByteString before) {
     if (edit.getSplicesCount() == 0) {

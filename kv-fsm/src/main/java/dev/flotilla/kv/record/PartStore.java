@@ -13,19 +13,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores parts, the numbered sub-records of a Redis collection's key, such as the pages of its
- * B+tree. Dropping all parts of a key writes a single, already expired marker (a garbage record),
- * however many parts there are. The sweep that removes expired records with each applied log entry
- * then deletes a limited number of the parts at a time.
+ * Stores {@linkplain PartRecord parts}. Dropping all parts of a key writes a single {@link
+ * GarbageRecord}, however many parts there are. The sweep that removes expired records with each
+ * applied log entry then deletes a limited number of the parts at a time.
  */
 public final class PartStore {
   /** The maximum number of parts that the sweep deletes per log entry, across all keys. */
   private static final int SWEEP_PARTS = 256;
 
-  /**
-   * The sweep's byte limit per log entry. Deleting a part requires reading it, in order to subtract
-   * its hash from the state digest (the sum of all records' hashes).
-   */
+  /** The sweep's byte limit per log entry. Deleting a part reads it, to update the digest. */
   private static final int SWEEP_BYTES = 4 << 20;
 
   /** The limit of a tick in {@link SweepMode#PACED}, which takes about two milliseconds. */
@@ -45,12 +41,7 @@ public final class PartStore {
     this.records = records;
   }
 
-  /**
-   * Returns a part's content, or null if the part does not exist.
-   *
-   * @param id identifies the parts of one key, by the revision of the transaction that created them
-   *     and the key's ordinal in that transaction
-   */
+  /** Returns a part's content, or null if the part does not exist. */
   public @Nullable ByteString get(int slot, PartsId id, long number) {
     PartRecord part = stored(KeyCodec.part(slot, id, number));
     return part == null ? null : part.content();
@@ -104,9 +95,8 @@ public final class PartStore {
   }
 
   /**
-   * Replaces a target part with the part of the same number that a transaction has staged (written
-   * under a separate id before its commit). An empty staged part deletes the target part. Returns
-   * the combined size of both parts.
+   * Replaces a target part with the staged part of the same number. An empty staged part deletes
+   * the target part. Returns the combined size of both parts.
    */
   public int move(int slot, PartsId staged, PartsId target, StoredPart part) {
     PartRecord record = PartRecord.of(part.getContent());

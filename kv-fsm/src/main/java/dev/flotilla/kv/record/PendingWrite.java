@@ -13,11 +13,7 @@ public sealed interface PendingWrite {
   PendingWrite NONE = new None();
   PendingWrite REMOVAL = new Removal();
 
-  /**
-   * Returns the key's record after the write, or null if the key is then absent.
-   *
-   * @param revision the revision of the write; each slot counts its revisions separately
-   */
+  /** Returns the key's record after the write at this revision, or null if it is then absent. */
   @Nullable DataRecord applyTo(@Nullable DataRecord stored, long revision);
 
   /** The transaction only reads the key. */
@@ -29,11 +25,8 @@ public sealed interface PendingWrite {
   }
 
   /**
-   * The transaction writes a new value.
-   *
-   * @param edits the edits of the key's parts (sub-records, such as the pages of a collection).
-   *     They are applied only at the commit, so that the lock record is no larger than the request
-   *     that created it
+   * The transaction writes a new value. The edits of the key's parts are applied only at the
+   * commit, so that the lock record is no larger than the request that created it.
    */
   record Value(DataRecord record, List<PartEdit> edits) implements PendingWrite {
     @Override

@@ -112,10 +112,7 @@ import dev.flotilla.kv.state.StateDigest;
 public final class RecordFormat {
   public static final int VERSION = 2;
 
-  /**
-   * The format version of a collection's record. Strings keep the encoding that every release
-   * writes.
-   */
+  /** The format version of a collection's record. Strings keep every release's encoding. */
   static final int COLLECTION_VERSION = 3;
 
   /** The maximum time to live, which keeps sums of times far from overflow. */

@@ -6,11 +6,7 @@ import dev.flotilla.kv.state.Session;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The kinds of record that are stored in a slot, and how each is counted, indexed and expired. The
- * expiry index orders records by the time at which they are due, and the lock table is an in-memory
- * view of the records of transactions.
- */
+/** The kinds of record that are stored in a slot, and how each is counted, indexed and expired. */
 public enum RecordKind {
   /** The counter from which the slot's keys get their revisions. */
   SLOT_REVISION(0x00) {
@@ -64,8 +60,6 @@ public enum RecordKind {
 
     @Override
     void expire(ExpiryIndex.DueEntry due, RecordStore store) {
-      // Deletes the session if it has been unused for long enough, and otherwise schedules another
-      // check.
       store.sessions().sweep(due);
     }
   },
@@ -105,9 +99,7 @@ public enum RecordKind {
           .withShiftedExpiry(new TtlShift(oldClockMillis, ttlShiftMillis));
     }
 
-    /**
-     * Deletes an expired key. No revision changes, because reads already treat the key as absent.
-     */
+    /** Deletes an expired key. No revision changes, because reads already treat it as absent. */
     @Override
     void expire(ExpiryIndex.DueEntry due, RecordStore store) {
       if (store.removeIfFlushed(due.recordKey())) {
@@ -149,8 +141,7 @@ public enum RecordKind {
     /**
      * Reports keys as changed as soon as they are locked for a write, so that balancers stop
      * serving them from their caches. Reporting them when they are written would be too late: the
-     * commit is decided in another group, and may be acknowledged to the client before this group
-     * learns of it. {@code locks.number()} is the revision that the writes will have.
+     * commit is decided in another group, and may be acknowledged before this group learns of it.
      */
     @Override
     void reportChangedKeys(
@@ -171,10 +162,7 @@ public enum RecordKind {
     }
   },
 
-  /**
-   * A lock on one key, with its pending write, of a transaction too large for one log entry. If the
-   * write will create the key, the key is entered in an index of such pending keys.
-   */
+  /** An {@link IntentRecord}. A key that it will create is in the index of pending keys. */
   INTENT(0x31) {
     @Override
     public RecordValue parse(byte[] bytes) {
@@ -289,7 +277,6 @@ public enum RecordKind {
 
     @Override
     void expire(ExpiryIndex.DueEntry due, RecordStore store) {
-      // Deletes a limited number of the parts, and leaves the rest to later log entries.
       store.parts().sweep(due.recordKey());
     }
   };
@@ -309,11 +296,7 @@ public enum RecordKind {
     this.type = type;
   }
 
-  /**
-   * Returns the kind of the slot record with the given key.
-   *
-   * @throws IllegalStateException if the type byte is unknown
-   */
+  /** Returns a slot record's kind, or throws {@code IllegalStateException} if it is unknown. */
   public static RecordKind of(byte[] key) {
     RecordKind kind = BY_TYPE[KeyCodec.typeOf(key)];
     if (kind == null) {
@@ -339,18 +322,12 @@ public enum RecordKind {
     return 0;
   }
 
-  /**
-   * Returns the key of the record's entry in an index other than the expiry index, or null if it
-   * has none.
-   */
+  /** Returns the key of the record's entry in an index other than the expiry index, or null. */
   byte @Nullable [] indexKey(byte[] key, RecordValue value) {
     return null;
   }
 
-  /**
-   * Visits the keys of the record's entries in all indexes, including the {@link DueKeyIndex} of
-   * Redis hashes with expiring fields.
-   */
+  /** Visits the keys of the record's entries in all indexes, including {@link DueKeyIndex}. */
   public final void forEachIndexKey(byte[] key, RecordValue value, Consumer<byte[]> action) {
     byte[] indexKey = indexKey(key, value);
     if (indexKey != null) {
@@ -365,41 +342,27 @@ public enum RecordKind {
     }
   }
 
-  /**
-   * Updates the lock table when a record is replaced. A null value means that the record is absent.
-   */
+  /** Updates the lock table when a record is replaced. Null stands for an absent record. */
   void updateLockTable(
       byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {}
 
   /**
    * Reports the user keys that balancers must drop from their read caches when a record is
-   * replaced. {@code after} is null for a delete. Each key is reported with the revision of the
-   * last change to its value or expiry, or 0 if it is deleted.
+   * replaced, each with its change revision, or 0 if it is deleted ({@code after} is null).
    */
   void reportChangedKeys(byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {}
 
-  /**
-   * Returns whether such a record and its index entry usually exist only during one two-phase
-   * commit.
-   */
+  /** Returns whether such a record and its index entry usually last only one two-phase commit. */
   final boolean isShortLived() {
     return this == LOCKS || this == DECISION;
   }
 
-  /**
-   * Returns whether replicas cache information about such records, which a slot migration must
-   * invalidate when it replaces one.
-   */
+  /** Returns whether replicas cache information about such records, which a move must drop. */
   public boolean isCached() {
     return false;
   }
 
-  /**
-   * Returns the record's value for a group that is restored from a backup.
-   *
-   * @param oldClockMillis the group's time when it was backed up
-   * @param ttlShiftMillis the time added to the expiry of keys that were live then
-   */
+  /** Returns the record's value for a restored group; see {@link TtlShift}. */
   public RecordValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
     return parse(bytes);
   }

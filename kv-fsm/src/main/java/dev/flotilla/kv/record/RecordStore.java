@@ -11,19 +11,15 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads, replaces and expires the records of a group's slots, and keeps the counters and indexes
- * consistent with them. Besides user keys, the records include parts (sub-records of a key, such as
- * the pages of a collection), client sessions, transaction locks, and intents (the per-key locks of
- * transactions that span many log entries).
+ * Reads, replaces and expires the records of every {@link RecordKind} in a group's slots, and keeps
+ * the counters and indexes consistent with them.
  */
 public final class RecordStore {
   /** A listener for every change that can affect the result of reading a user key. */
   public interface KeyChanges {
     /**
-     * Called when a key changes or is locked for a write.
-     *
-     * @param changeRevision the revision of the change or of the pending write, or 0 if the key was
-     *     removed
+     * Called when a key changes or is locked for a write, with the revision of the change or of the
+     * pending write, or 0 if the key was removed.
      */
     void changed(ByteString key, long changeRevision);
   }
@@ -92,19 +88,13 @@ public final class RecordStore {
     return bytes == null ? null : DataRecord.parse(bytes);
   }
 
-  /**
-   * Returns a transaction attempt's locks and pending writes in a slot, or null if there are none.
-   */
+  /** Returns an attempt's locks and pending writes in a slot, or null if there are none. */
   public @Nullable LockRecord lockRecord(byte[] key) {
     return locks.locks().containsKey(key)
         ? LockRecord.parse(Objects.requireNonNull(state.get(key)))
         : null;
   }
 
-  /**
-   * Returns the slot's fence: the record of the newest transaction attempt that was aborted there,
-   * which keeps a delayed commit of that attempt from succeeding.
-   */
   public FenceRecord fence(int slot) {
     byte[] bytes = state.get(KeyCodec.fence(slot));
     return bytes == null ? FenceRecord.NONE : FenceRecord.parse(bytes);
@@ -149,11 +139,8 @@ public final class RecordStore {
   }
 
   /**
-   * Replaces a record without creating an event for clients' watches.
-   *
-   * @param before the current value, or null if the record is absent
-   * @param after the new value, or null to delete the record
-   * @return the change of the state digest (the sum of all records' hashes)
+   * Replaces a record without creating an event for clients' watches, and returns the change of the
+   * state digest. Null stands for an absent record.
    */
   public long replace(byte[] key, @Nullable RecordValue before, @Nullable RecordValue after) {
     RecordKind kind = RecordKind.of(key);
@@ -172,8 +159,7 @@ public final class RecordStore {
         expiry.add(after.expiresAtMillis(), key);
       }
     }
-    // Update the index, if any, that lists this kind of record, such as the ordered index of user
-    // keys. Most records keep their entry for as long as they exist. An intent has one only if its
+    // Most records keep their index entry for as long as they exist. An intent has one only if its
     // write creates the key, so an update may add or remove the entry.
     if (before == null || after == null || kind == RecordKind.INTENT) {
       reindex(
@@ -194,8 +180,7 @@ public final class RecordStore {
 
   private void reindex(RecordKind kind, byte @Nullable [] before, byte @Nullable [] after) {
     if (before == null && after != null) {
-      // Locks and commit decisions are short-lived. Given that hint, the storage engine keeps the
-      // entry in memory, where it is usually deleted before it reaches the disk.
+      // With this hint, the engine keeps the entry in memory, where it is usually deleted.
       if (kind.isShortLived()) {
         state.stagedWrites().putShortLived(after, EMPTY);
       } else {
@@ -206,10 +191,7 @@ public final class RecordStore {
     }
   }
 
-  /**
-   * Stores the header that describes an attempt's intents in a slot, or deletes it if {@code
-   * header} is null.
-   */
+  /** Stores an attempt's intent header in a slot, or deletes it if {@code header} is null. */
   public void setHeader(int slot, Attempt attempt, @Nullable IntentHeader header) {
     IntentHeader before = intents().header(slot, attempt);
     if (!Objects.equals(before, header)) {

@@ -16,29 +16,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * An index that stores a <i>summary</i> of each large user record: its metadata and hash, without
  * the value. A delete, an expiry or an overwrite can then subtract the record from the state digest
- * (the sum of all records' hashes, by which replicas are compared) without reading it.
+ * without reading it.
  *
  * <p>A summary may be missing, and no result depends on one. The index therefore needs no
  * cluster-wide format upgrade, and is not part of the digest. Releases before 0.5 ignore the index,
- * and may change records without updating it. Each commit (atomic write of applied log entries to
- * storage) therefore stores the digest for which the summaries are valid. A replica that loads a
- * state with a different digest starts a new <i>generation</i> of summaries, and ignores those of
- * earlier generations.
+ * and may change records without updating it. Each commit therefore stores the digest for which the
+ * summaries are valid. A replica that loads a state with a different digest starts a new
+ * <i>generation</i> of summaries, and ignores those of earlier generations.
  */
 public final class RecordSummaries {
   /**
    * The minimum size of a summarized value. A smaller value costs little more to read than its
-   * summary. This minimum also excludes the B+tree roots of Redis hashes. A summary would not help
-   * there, because a root must be read anyway for its {@link FieldExpiry} header, which says when
-   * its fields expire.
+   * summary. This minimum also excludes the B+tree roots of Redis hashes, which must be read anyway
+   * for their {@link FieldExpiry} header.
    */
   private static final int MIN_VALUE_BYTES = FieldExpiry.ROOT_LIMIT_BYTES;
 
   private final ReplicatedState state;
 
-  /**
-   * The slots that have been checked for summaries. Caching the result saves most reads a lookup.
-   */
+  /** The slots that have been checked for summaries, which saves most reads a lookup. */
   private final BitSet searchedSlots = new BitSet();
 
   private final BitSet slotsWithSummaries = new BitSet();
@@ -62,10 +58,7 @@ public final class RecordSummaries {
     }
   }
 
-  /**
-   * Stores the digest for which the summaries are valid. Must be called in each commit, once the
-   * digest is final.
-   */
+  /** Stores the digest for which the summaries are valid. Call in each commit, once it is final. */
   public void saveDigest() {
     if (generation != 0) {
       state
@@ -96,7 +89,6 @@ public final class RecordSummaries {
 
   private boolean mayHaveSummaries(int slot) {
     if (generation != 0 && !searchedSlots.get(slot)) {
-      // The key of a slot's revision counter is the lowest key of that slot.
       searchedSlots.set(slot);
       state.scanWithinPrefix(
           KeyCodec.summary(KeyCodec.slotRevisionKey(slot)),
@@ -109,10 +101,7 @@ public final class RecordSummaries {
     return slotsWithSummaries.get(slot);
   }
 
-  /**
-   * Updates the index when a record is replaced. Only a {@link DataRecord}, which holds a user's
-   * key, can have a summary. A null value means that the record is absent.
-   */
+  /** Updates the index when a record is replaced. Null stands for an absent record. */
   void replace(byte[] key, @Nullable RecordValue before, @Nullable RecordValue after) {
     if (isLarge(before)) {
       state.stagedWrites().delete(KeyCodec.summary(key));
@@ -120,10 +109,7 @@ public final class RecordSummaries {
     add(key, after, state.stagedWrites()::put);
   }
 
-  /**
-   * Passes the key and value of the record's summary to the sink, if the record is large enough to
-   * have one.
-   */
+  /** Passes the record's summary to the sink, if the record is large enough to have one. */
   public void add(byte[] key, @Nullable RecordValue value, BiConsumer<byte[], byte[]> sink) {
     if (value instanceof DataRecord record && isLarge(record)) {
       generation = Math.max(1, generation);

@@ -24,9 +24,7 @@ public record SlotRecord(byte[] key, byte @Nullable [] value) {
     return FRAME_BYTES + key.length + (value == null ? 0 : value.length);
   }
 
-  /**
-   * Returns the record's contribution to the state's hash, which is the sum of all records' hashes.
-   */
+  /** Returns the record's contribution to the state digest. */
   public long digest() {
     return StateDigest.change(key, null, value);
   }

@@ -27,10 +27,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   /** The most records that a client's entry removes beyond as many as it has added. */
   private static final int MAX_EXTRA_SWEEP = 256;
 
-  /**
-   * The minimum interval between expiry ticks in an idle group. An expired record may remain stored
-   * until the next tick.
-   */
+  /** The minimum interval between expiry ticks in an idle group. Expired records await a tick. */
   private static final long MIN_TICK_INTERVAL_MILLIS = 100;
 
   private final KvEngine engine;
@@ -82,9 +79,8 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   protected abstract void sweep(ExpiryIndex.DueEntry due);
 
   /**
-   * Executes a command. Never throws for any client input, because an exception stops the replica.
-   * Throws for a node's command that this version does not know, because a replica that skipped it
-   * would diverge.
+   * Executes a command. Never throws for client input, because that stops the replica. Throws for a
+   * node's command that this version does not know, because skipping it would cause divergence.
    */
   protected abstract byte[] execute(byte[] command, boolean fromClient);
 
@@ -132,8 +128,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     try {
       state.commit(position);
     } catch (NoSpaceException e) {
-      // The batch's writes are only staged (buffered in memory), so drop them and reload the
-      // engine's state. The node applies these entries again.
+      // The batch's writes are only staged, so drop them. The node applies these entries again.
       state.discardStaged();
       expiry.load();
       failed = false;
@@ -296,10 +291,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     engine.close();
   }
 
-  /**
-   * Throws if an earlier apply or install has failed, because the in-memory state is then
-   * inconsistent and must not be read (H30 in docs/internals/hazards.md).
-   */
+  /** Throws if an earlier apply or install failed and left the state inconsistent (H30). */
   protected final void checkUsable() {
     if (failed) {
       throw new IllegalStateException("the state machine failed at " + state.applied());

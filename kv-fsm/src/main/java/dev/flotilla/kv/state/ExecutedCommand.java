@@ -11,10 +11,7 @@ package dev.flotilla.kv.state;
  * session.
  */
 public record ExecutedCommand(int fingerprint, byte[] response) {
-  /**
-   * The fingerprint of commands migrated from storage format 1, which had no fingerprints. This
-   * value matches every command.
-   */
+  /** The fingerprint of commands from storage format 1, which had none. It matches any command. */
   public static final int NO_FINGERPRINT = 0;
 
   boolean matches(int other) {

@@ -9,10 +9,8 @@ import java.util.TreeSet;
 
 /**
  * An index of records by expiry time. The index is derived from the records, so it is not part of
- * the hash by which replicas are compared.
- *
- * <p>A cached lower bound of the earliest entry avoids a read when nothing is due, and lets scans
- * skip the tombstones of removed entries.
+ * the state hash. A cached lower bound of the earliest entry avoids a read when nothing is due, and
+ * lets scans skip the tombstones of removed entries.
  */
 public final class ExpiryIndex {
   private static final byte[] EMPTY = new byte[0];
@@ -28,7 +26,6 @@ public final class ExpiryIndex {
     void beforeChange(byte[] indexKey, boolean present);
   }
 
-  /** The stored records, overlaid with the buffered writes of the log entries being applied. */
   private final WriteBatch staged;
 
   private Listener listener = (_, _) -> {};
@@ -57,9 +54,7 @@ public final class ExpiryIndex {
     this.listener = listener;
   }
 
-  /**
-   * Resets the cached bound. Must be called when the stored state is replaced, as by a snapshot.
-   */
+  /** Resets the cached bound. Call when the stored state is replaced, as by a snapshot. */
   public void load() {
     backlog.clear();
     floorMillis = 0;

@@ -10,10 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class Messages {
   private Messages() {}
 
-  /**
-   * Returns null if the bytes are malformed. The message aliases the array, so the array must not
-   * change.
-   */
+  /** Returns null if the bytes are malformed. The message aliases the array: do not change it. */
   public static <M> @Nullable M parse(Parser<M> parser, byte[] bytes) {
     CodedInputStream input = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
     input.enableAliasing(true);

@@ -2,8 +2,7 @@ package dev.flotilla.kv.state;
 
 /**
  * The hash and size of a stored record. When the record is replaced, these suffice to update the
- * replica's digest (the sum of all records' hashes) and its count of freed bytes, so the record
- * need not be read.
+ * state digest and the count of freed bytes, so the record need not be read.
  */
 public record RecordHash(long hash, int bytes) {
   public static RecordHash of(byte[] record) {

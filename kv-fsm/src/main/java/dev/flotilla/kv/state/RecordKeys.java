@@ -21,9 +21,8 @@ public final class RecordKeys {
   public static final int GROUP_METADATA = 0xFFFF;
 
   /**
-   * The key of the header: the applied log position, the replicated clock, the sum of all records'
-   * hashes, the number and size of the user's entries, and optional derived data of the state
-   * machine (the extension).
+   * The key of the header: the applied log position, the replicated clock, the state digest, the
+   * number and size of the user's entries, and optional derived data (the extension).
    */
   static final byte[] HEADER = group(0x00);
 

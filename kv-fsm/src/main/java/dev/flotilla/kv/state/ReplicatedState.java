@@ -33,10 +33,7 @@ public abstract class ReplicatedState {
     staged = new WriteBatch(engine);
   }
 
-  /**
-   * Reloads the values in memory from the header, a record in which each commit stores them. Must
-   * be called when the engine's content is replaced, as by a snapshot.
-   */
+  /** Reloads the values from the header. Call when the engine's content is replaced. */
   public void load() {
     byte[] header = staged.get(RecordKeys.HEADER);
     if (header == null) {
@@ -95,38 +92,24 @@ public abstract class ReplicatedState {
   }
 
   /**
-   * Reads a client's session record (its recent responses, which deduplicate retries), or returns
-   * null if there is none. Must be called before a session is created, so that a subclass can add
-   * the key to its Bloom filter of sessions.
+   * Reads a client's session record, or returns null if there is none. Must be called before a
+   * session is created, so that a subclass can add the key to its Bloom filter of sessions.
    */
   protected byte @Nullable [] session(byte[] key) {
     return get(key);
   }
 
-  /**
-   * Visits the records from a key (inclusive) to the end of its area, which comprises all keys with
-   * the same first two bytes.
-   */
+  /** Visits the records from a key (inclusive) on that share its first two bytes, its area. */
   public final void scanWithinPrefix(byte[] from, KvEngine.Visitor visitor) {
     staged.scanArea(from, null, visitor);
   }
 
-  /**
-   * Visits the records in {@code [from, to)}, which must be within one area.
-   *
-   * @param to the exclusive upper bound, or null for the end of the area
-   */
+  /** Visits {@code [from, to)} within one area. A null {@code to} means the end of the area. */
   public final void scanWithinPrefix(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
     staged.scanArea(from, to, visitor);
   }
 
-  /**
-   * Replaces a replicated record.
-   *
-   * @param before the current record, null when absent
-   * @param after null to delete
-   * @return the change of the digest
-   */
+  /** Replaces a replicated record, and returns the digest's change. Null stands for absent. */
   public final long replace(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {
     return replaceHashed(key, before == null ? null : RecordHash.of(before), after);
   }
@@ -154,8 +137,7 @@ public abstract class ReplicatedState {
 
   /**
    * Like {@link #replace}, for a record that is usually deleted before it reaches the disk. The
-   * deletion is not counted as freed space, because that would cause needless flushes and
-   * compactions.
+   * deletion is not counted as freed space, which would cause needless flushes and compactions.
    */
   public final long replaceShortLived(
       byte[] key, @Nullable RecordHash before, byte @Nullable [] after) {
@@ -179,10 +161,7 @@ public abstract class ReplicatedState {
     return digest;
   }
 
-  /**
-   * Updates the digest for records that were written directly to the engine, which only a restore
-   * from a backup does.
-   */
+  /** Updates the digest for records that a restore has written directly to the engine. */
   public final void addToDigest(long change) {
     digest += change;
   }
@@ -216,8 +195,7 @@ public abstract class ReplicatedState {
 
   /**
    * Writes the staged changes and their log position in one atomic batch. The in-memory position
-   * advances only after the engine has accepted the batch (H36 and H9 in
-   * docs/internals/hazards.md).
+   * advances only after the engine has accepted the batch (H36 and H9).
    */
   public final void commit(AppliedPosition position) {
     beforeCommit.forEach(Runnable::run);

@@ -18,8 +18,7 @@ public final class Session {
 
   /**
    * The limit on the total size of the stored responses, although the newest is always kept. The
-   * window limits their number, so only large responses, which contain keys and values, can reach
-   * this size.
+   * window limits their number, so only responses with keys and values can reach this size.
    */
   private static final int MAX_BYTES = 1 << 20;
 
@@ -76,9 +75,8 @@ public final class Session {
   }
 
   /**
-   * Returns the time under which the session is listed in the state machine's index of expiring
-   * records. That time may be earlier than the actual expiry, because commands do not update the
-   * index.
+   * Returns the time under which the session is listed in the expiry index. That time may be
+   * earlier than the actual expiry, because commands do not update the index.
    */
   public long indexedAtMillis() {
     return indexedAtMillis;
@@ -99,8 +97,7 @@ public final class Session {
 
   /**
    * Stores a response. When the window overflows, the oldest response is dropped and the floor
-   * rises above it. A client avoids this by acknowledging responses or by having fewer commands in
-   * flight.
+   * rises above it. A client avoids this by acknowledging responses or sending fewer at once.
    */
   public void addResponse(
       long seq, byte[] response, long ackedBelow, int window, long clockMillis) {

@@ -11,9 +11,6 @@ public interface SessionLimits {
   /** Returns how long responses are kept after a client's last command. */
   long sessionTtlMillis();
 
-  /**
-   * Returns how long a session stays retired after its responses are dropped. A retired session
-   * still recognizes and rejects old commands.
-   */
+  /** Returns how long a session still rejects old commands after its responses are dropped. */
   long sessionRetiredMillis();
 }

@@ -34,10 +34,6 @@ import org.jspecify.annotations.Nullable;
 public final class SessionTable {
   private static final Answer OUT_OF_RANGE = new Invalid("the sequence number is out of range");
 
-  /**
-   * The stored records, and the replicated clock (the latest timestamp in the applied log). {@code
-   * replace} takes a record's old and new value, each null if absent.
-   */
   private final ReplicatedState state;
 
   private final ExpiryIndex expiry;
@@ -49,11 +45,7 @@ public final class SessionTable {
    */
   private final SequencedMap<ByteBuffer, CachedSession> cache = new LinkedHashMap<>();
 
-  /**
-   * Creates the table.
-   *
-   * @param limits supplies the current limits for each command
-   */
+  /** {@code limits} supplies the current limits for each command. */
   public SessionTable(
       ReplicatedState state, ExpiryIndex expiry, Supplier<? extends SessionLimits> limits) {
     this.state = state;
@@ -101,17 +93,13 @@ public final class SessionTable {
     return new Completed(response);
   }
 
-  /**
-   * Returns the response that {@link #executeOnce} would give without executing the command, or
-   * null if the command is new.
-   */
+  /** Returns what {@link #executeOnce} would without executing, or null if the command is new. */
   public @Nullable Answer findPrevious(NumberedCommand command) {
     return command.isInRange() ? findPrevious(command, find(command.session())) : OUT_OF_RANGE;
   }
 
   private static @Nullable Answer findPrevious(NumberedCommand command, CachedSession found) {
     long seq = command.seq();
-    // The responses below the session's floor have been acknowledged or dropped.
     if (seq < command.ackedBelow() || found.session.isBelowFloor(seq)) {
       return new Expired();
     }
@@ -173,7 +161,6 @@ public final class SessionTable {
 
   private void storeResponse(CachedSession found, NumberedCommand command, byte[] response) {
     Session session = found.session;
-    // The window is the maximum number of responses that a session keeps.
     session.addResponse(
         command.seq(),
         response,
@@ -192,10 +179,7 @@ public final class SessionTable {
     }
   }
 
-  /**
-   * Adds the changed sessions to the pending write batch. This also happens automatically before
-   * each commit.
-   */
+  /** Stages the changed sessions. This also happens automatically before each commit. */
   public void flush() {
     while (!cache.isEmpty()) {
       Map.Entry<ByteBuffer, CachedSession> first = cache.pollFirstEntry();
@@ -205,8 +189,7 @@ public final class SessionTable {
 
   /**
    * Handles a session whose entry in the expiry index is due. Commands do not update that entry,
-   * because doing so would double their writes. An entry may therefore be due early, and is then
-   * rescheduled.
+   * which would double their writes. An entry may therefore be due early, and is then rescheduled.
    */
   public void sweep(ExpiryIndex.DueEntry due) {
     stage(due.recordKey(), cache.remove(ByteBuffer.wrap(due.recordKey())));
@@ -231,9 +214,8 @@ public final class SessionTable {
   }
 
   /**
-   * Adds the session to the expiry index, and records the entry's time in the session ({@code
-   * indexedAtMillis}). The time is rounded up to a multiple of an eighth of {@code sessionTtl}, so
-   * that one log entry sweeps many sessions.
+   * Adds the session to the expiry index, and records the entry's time in the session. The time is
+   * rounded up to an eighth of {@code sessionTtl}, so that one log entry sweeps many sessions.
    */
   private void scheduleExpiry(byte[] key, Session session, long dueMillis) {
     long step = Math.max(1, limits.get().sessionTtlMillis() / 8);

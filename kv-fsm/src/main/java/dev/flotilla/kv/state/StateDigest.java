@@ -14,10 +14,7 @@ public final class StateDigest {
 
   private StateDigest() {}
 
-  /**
-   * Returns the change of the digest when a record is replaced. A null value means that the record
-   * is absent.
-   */
+  /** Returns the digest's change when a record is replaced. Null stands for an absent record. */
   public static long change(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {
     return changeFromHash(key, before == null ? null : RecordHash.of(before), after);
   }
@@ -38,10 +35,7 @@ public final class StateDigest {
     return XXH3.hashBytesToLong(record);
   }
 
-  /**
-   * Returns the hash of a replica's whole state: the digest of its records, its clock (the latest
-   * log entry timestamp), and the encoded group-wide settings and counters.
-   */
+  /** Returns the hash of a replica's whole state: its digest, clock and group-wide record. */
   static long ofState(long digest, long clockMillis, byte[] groupRecord) {
     return XXH3.hashLongLongLongToLong(digest, clockMillis, XXH3.hashBytesToLong(groupRecord));
   }

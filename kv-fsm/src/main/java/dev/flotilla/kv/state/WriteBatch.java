@@ -16,9 +16,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stages (buffers) the changes of a batch of log entries on top of the storage engine. Each command
- * reads the writes of earlier commands in the batch, so two compare-and-sets on one key cannot both
- * succeed (H37 in docs/internals/hazards.md).
+ * Stages the changes of a batch of log entries on top of the storage engine. Each command reads the
+ * batch's earlier writes, so two compare-and-sets on one key cannot both succeed (H37).
  */
 public final class WriteBatch implements KvEngine.KvWrites {
 
@@ -66,10 +65,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
     }
   }
 
-  /**
-   * Stages a record whose key is known to be absent. Its size counts towards {@link #newBytes},
-   * which tells the engine how much of the batch creates no garbage.
-   */
+  /** Stages a record whose key is known to be absent, and counts it in {@link #newBytes}. */
   public void putNew(byte[] key, byte[] value) {
     put(key, value);
     newBytes += key.length + value.length;
@@ -126,9 +122,8 @@ public final class WriteBatch implements KvEngine.KvWrites {
   }
 
   /**
-   * Visits the merged stored and staged entries in {@code [from, to)}.
-   *
-   * @param to the exclusive upper bound, or null for the end of the area of {@code from}
+   * Visits the merged stored and staged entries in {@code [from, to)}. A null {@code to} means the
+   * end of the area of {@code from}.
    */
   void scanArea(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
     byte[] end = to != null ? to : RecordKeys.endOfPrefix(RecordKeys.area(from));
@@ -138,10 +133,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
         visitor);
   }
 
-  /**
-   * Runs a task that makes several scans and no writes. The results are the same as for separate
-   * scans, but a scan is cheaper if its range follows that of the previous one.
-   */
+  /** See {@link KvEngine#scanSeries}. */
   public void scanSeries(Runnable scans) {
     engine.scanSeries(scans);
   }

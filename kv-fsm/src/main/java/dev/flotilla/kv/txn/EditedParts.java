@@ -12,11 +12,7 @@ import java.util.Map;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A transaction's view of one key's parts (numbered sub-records, such as the pages of a
- * collection): the stored parts, overlaid with the transaction's edits. An edit deletes a part,
- * replaces it, or splices it (replaces byte ranges within it).
- */
+/** A transaction's view of one key's parts: the stored parts, overlaid with its edits. */
 final class EditedParts {
   private final PartStore store;
   private final int slot;
@@ -43,9 +39,8 @@ final class EditedParts {
   }
 
   /**
-   * Adds an edit. Returns an error message if the edit is invalid, and null otherwise.
-   *
-   * @param rewritten receives the old size of the part if the edit splices it
+   * Adds an edit, and returns an error message if it is invalid, or else null. {@code rewritten}
+   * receives the old size of the part if the edit splices it.
    */
   @Nullable String add(PartEdit edit, IntConsumer rewritten) {
     ByteString before = null;

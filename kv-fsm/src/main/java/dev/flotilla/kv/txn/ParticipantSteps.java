@@ -17,8 +17,7 @@ import java.util.Map;
 
 /**
  * Executes a participant's steps of two-phase commit. Prepare evaluates this group's part of the
- * transaction, and stores its writes in locks. Prepare also releases the reservations ("claims" on
- * the wire) with which the transaction kept competitors from the keys that it had read. Resolve
+ * transaction, stores its writes in locks, and releases the transaction's reservations. Resolve
  * releases the locks, and applies the writes if the commit decision lists their lock number, which
  * is the value of the slot's revision counter at Prepare.
  */
@@ -39,8 +38,6 @@ public final class ParticipantSteps {
     if (problem != null) {
       return StepChecks.invalid(problem);
     }
-    // "Part" is this group's operations. "Keep" selects how much of the response is stored for the
-    // client's retries.
     SubTransaction subTxn =
         new SubTransaction(
             group, records, prepare.getPart(), prepare.getKeep(), group.clockMillis());
@@ -50,8 +47,7 @@ public final class ParticipantSteps {
     if (refusal != null) {
       return refusal;
     }
-    // Intents, the locks of transactions that span several log entries, do not count against the
-    // key limit.
+    // Intents do not count against the key limit.
     LockTable table = records.locks();
     if (table.lockedKeysExcludingIntents() + subTxn.keyCount() > TxnLimits.MAX_LOCKED_KEYS
         || table.lockedKeyBytes() + subTxn.keyBytes() > MAX_LOCKED_KEY_BYTES) {
@@ -98,8 +94,7 @@ public final class ParticipantSteps {
       byte[] key = KeyCodec.locks(listed.getSlot(), resolve.getAttempt());
       LockRecord locks = records.lockRecord(key);
       if (locks != null) {
-        // A lock taken by a delayed duplicate of the Prepare has a different number, and is
-        // dropped.
+        // A lock taken by a delayed duplicate of the Prepare has another number, and is dropped.
         boolean commits = listed.getNumber() == locks.number();
         resolveLocks(key, locks, commits);
         group.raiseRevision(listed.getSlot());
@@ -119,10 +114,7 @@ public final class ParticipantSteps {
     }
   }
 
-  /**
-   * Applies or drops the write of one key whose lock has been deleted. On commit, watchers also
-   * receive the note, an opaque payload that the writer may attach for them.
-   */
+  /** Applies or drops the write, and the note, of one key whose lock has been deleted. */
   public void resolveKey(
       byte[] recordKey, LockRecord locks, LockRecord.Entry entry, boolean commits) {
     if (commits && !entry.writes() && !entry.note().isEmpty()) {

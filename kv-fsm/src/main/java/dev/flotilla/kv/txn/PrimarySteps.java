@@ -19,11 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes the steps of two-phase commit in the group of the transaction's primary slot ("anchor"
- * on the wire), which decides the outcome. Commit executes this group's part of the transaction and
- * stores the decision, and Forget deletes the decision once it is no longer needed. Abort raises
- * the slot's fence, the highest ballot (the number that orders attempts by age) that can no longer
- * commit. A successful Commit also releases the reservations ("claims" on the wire) with which the
- * transaction kept competitors from the keys that it had read.
+ * on the wire), which decides the outcome. Commit executes this group's part of the transaction,
+ * stores the decision and releases the transaction's reservations. Forget deletes the decision once
+ * it is no longer needed. Abort raises the slot's fence.
  */
 public final class PrimarySteps {
   private static final CommandResult OK =
@@ -33,9 +31,7 @@ public final class PrimarySteps {
   private static final CommandResult OK_WITHOUT_RESULTS =
       OK.toBuilder().setResultsOmitted(true).build();
 
-  /**
-   * The entry for one Commit's sequence number in the client's session, which deduplicates retries.
-   */
+  /** The entry for one Commit's sequence number in the client's retry session. */
   public interface SessionEntry {
     /** Returns the response to give if the sequence number is not new, and null otherwise. */
     @Nullable CommandResult previousResponse();
@@ -43,7 +39,6 @@ public final class PrimarySteps {
     void storeResponse(CommandResult response);
   }
 
-  /** The state of this Raft group, including a revision counter for each slot. */
   private final TxnGroup group;
 
   private final RecordStore records;
@@ -81,9 +76,8 @@ public final class PrimarySteps {
       } else if (response.hasFailedOp()) {
         session.storeResponse(response);
         if (commit.getKeep() == Keep.KEEP_RESULTS) {
-          // Count a rejection by a storage quota in the quota's statistics. Transactions that keep
-          // no results are not counted here: they are batches of Redis commands, and the balancer
-          // counts each rejected command itself.
+          // Transactions that keep no results are not counted here: they are batches of Redis
+          // commands, and the balancer counts each rejected command itself.
           group.quotas().countIfRefusal(response);
         }
       }
@@ -128,7 +122,6 @@ public final class PrimarySteps {
     if (commit.getKeep() == Keep.KEEP_NOTHING) {
       return response;
     }
-    // Apply this group's writes, and collect their slots.
     Set<Integer> changed = subTxn.store();
     if (commit.getLocksCount() > 0) {
       records.replace(
@@ -143,10 +136,9 @@ public final class PrimarySteps {
   }
 
   /**
-   * Returns a rejection if the attempt may have lost its locks through an abort or a restore from a
-   * backup, and null otherwise. A restore drops all locks, and raises all slots' revisions to
-   * {@code restoreRevision}. A lock's number is its slot's revision when the lock was taken, and so
-   * shows whether the lock predates the restore.
+   * Returns a rejection if the attempt may have lost its locks through an abort or a restore, and
+   * null otherwise. A restore drops all locks, and raises all slots' revisions to {@code
+   * restoreRevision}, so a lock's number shows whether the lock predates the restore.
    */
   private @Nullable CommandResult checkFence(Commit commit) {
     Attempt attempt = commit.getAttempt();
@@ -182,11 +174,7 @@ public final class PrimarySteps {
                 SlotLock.newBuilder().setSlot(primarySlot).setNumber(primary.lockNumber()).build());
   }
 
-  /**
-   * Stores the outcome in the primary lock, if there is one. Only a large transaction, which writes
-   * its locks (intents) over several log entries, has a primary lock: the header record of its
-   * intents in the primary slot. That lock has a lease, during which Abort is refused.
-   */
+  /** Stores the outcome in the primary lock, which only a large transaction has. */
   private void decidePrimaryLock(Attempt attempt, boolean commits) {
     IntentHeader primary = records.intents().header(attempt.getAnchorSlot(), attempt);
     if (primary != null) {

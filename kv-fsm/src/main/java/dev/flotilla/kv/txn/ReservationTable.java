@@ -45,8 +45,7 @@ public final class ReservationTable {
     final Claim batch;
 
     /**
-     * The keys that the batch has reserved, including those that an older batch has since taken
-     * over.
+     * The keys that the batch has reserved, including those an older batch has since taken over.
      */
     final List<ByteString> keys = new ArrayList<>();
 
@@ -69,15 +68,11 @@ public final class ReservationTable {
   /** The oldest batch that has reserved each key. */
   private final Map<ByteString, Holder> byKey = new HashMap<>();
 
-  /**
-   * The holders in the order of their last reads. An expired holder may remain behind one that has
-   * not expired.
-   */
+  /** The holders in the order of their last reads. An expired one may remain behind a live one. */
   private final LinkedHashMap<Claim, Holder> holders = new LinkedHashMap<>();
 
   /**
-   * The time of each batch's first reservation, earliest first. An entry outlives the batch's
-   * reservations.
+   * The time of each batch's first reservation, earliest first, which outlives its reservations.
    */
   private final LinkedHashMap<Claim, Long> firstReservedMillis = new LinkedHashMap<>();
 
@@ -92,20 +87,15 @@ public final class ReservationTable {
     this.releaseBytes = releaseBytes;
   }
 
-  /**
-   * Returns whether there are no reservations. Takes no lock, because the leader calls it before
-   * every command.
-   */
+  /** Takes no lock, because the leader calls it before every command. */
   public boolean isEmpty() {
     return isEmpty;
   }
 
   /**
-   * Reserves the keys of the given operations, and renews the batch's other reservations.
-   *
-   * @param subTxn this group's part of the transaction: the operations that the batch has sent here
-   * @return whether the batch has priority on all the keys. If not, another batch will probably
-   *     change what it reads
+   * Reserves the keys of the batch's operations in this group, and renews its other reservations.
+   * Returns whether the batch has priority on all the keys. If not, another batch will probably
+   * change what it reads.
    */
   synchronized boolean reserve(Claim batch, Part subTxn, long nowMillis) {
     expire(nowMillis);
@@ -152,9 +142,8 @@ public final class ReservationTable {
   }
 
   /**
-   * Returns whether the command is a batch's Prepare or Commit (the steps of two-phase commit) that
-   * writes a key reserved by an older batch. A Prepare or Commit without such a conflict marks its
-   * batch as committing.
+   * Returns whether the command is a batch's Prepare or Commit that writes a key reserved by an
+   * older batch. A Prepare or Commit without such a conflict marks its batch as committing.
    */
   public synchronized boolean checkConflict(Command step, long nowMillis) {
     expire(nowMillis);
@@ -164,8 +153,7 @@ public final class ReservationTable {
     Claim writer = step.hasPrepare() ? step.getPrepare().getClaim() : step.getCommit().getClaim();
     for (Command op : CommandOperation.of(step).nestedCommands(step)) {
       CommandOperation operation = CommandOperation.of(op);
-      // isSingleKey() selects the writes: it is false for a transaction's reads and condition
-      // checks.
+      // isSingleKey() selects the writes: it is false for reads and condition checks.
       Holder holder = operation.isSingleKey() ? byKey.get(operation.key(op)) : null;
       if (holder != null && holder.expiresAtMillis > nowMillis && isOlder(holder.batch, writer)) {
         return true;

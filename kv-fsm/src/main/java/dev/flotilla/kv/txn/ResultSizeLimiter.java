@@ -10,10 +10,9 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the size limit of a transaction's response, counting values and parts (sub-records of a
- * key, such as the pages of a collection). A transaction normally fails when it exceeds the limit.
- * A read that allows a partial response omits the remainder instead, and returns its first value
- * and part regardless of the limit.
+ * Enforces the size limit of a transaction's response, counting values and parts. A transaction
+ * normally fails when it exceeds the limit. A read that allows a partial response omits the
+ * remainder instead, and returns its first value and part regardless of the limit.
  */
 final class ResultSizeLimiter {
   /** The result of an operation that is omitted from a partial response. */
@@ -31,9 +30,8 @@ final class ResultSizeLimiter {
   }
 
   /**
-   * Counts a result, and returns it with the requested parts attached.
-   *
-   * @param parts returns the content for a part number, or null if the part does not exist
+   * Counts a result, and returns it with the requested parts attached. {@code parts} returns a
+   * part's content by its number, or null if the part does not exist.
    */
   CommandResult add(
       CommandResult result, List<Long> partNumbers, LongFunction<@Nullable ByteString> parts) {
@@ -68,9 +66,7 @@ final class ResultSizeLimiter {
     return true;
   }
 
-  /**
-   * Returns whether a partial response has omitted data, after which no further values are read.
-   */
+  /** Returns whether a partial response has omitted data, after which no more values are read. */
   boolean isFull() {
     return isFull;
   }

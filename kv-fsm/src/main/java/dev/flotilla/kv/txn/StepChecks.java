@@ -24,11 +24,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Validates the steps of two-phase commit without reading any state. Each validation method returns
  * an error message, or null if its input is valid.
- *
- * <p>In the wire format, a {@link Part} holds one group's operations, whereas the parts of a key
- * are its sub-records, such as the pages of a collection. The "anchor" is the primary slot, which
- * stores the commit decision, and the ballot orders attempts by age. {@link Keep} selects how much
- * of the response the client's session stores for retries.
  */
 public final class StepChecks {
   private static final Set<Status> FAILURES =
@@ -50,10 +45,6 @@ public final class StepChecks {
     return problem != null ? problem : validate(prepare.getPart(), prepare.getKeep());
   }
 
-  /**
-   * Validates a step of a large transaction, which spans several log entries. Such a step locks
-   * keys, stages new pages of a collection, or prepares the writes.
-   */
   public static @Nullable String validate(LargeStep step) {
     int records = 0;
     for (Command op : step.getOpsList()) {
@@ -112,10 +103,7 @@ public final class StepChecks {
     return problem != null ? problem : validatePreparedResults(commit);
   }
 
-  /**
-   * Validates the results of the other groups' prepare steps, which the commit carries so that the
-   * session can store the whole response.
-   */
+  /** Validates the other groups' prepare results, which the commit carries for the session. */
   private static @Nullable String validatePreparedResults(Commit commit) {
     if (commit.getKeep() != Keep.KEEP_RESULTS) {
       return commit.getPreparedCount() == 0 ? null : "these results would not be kept";
@@ -135,10 +123,6 @@ public final class StepChecks {
         : "a prepared result is missing";
   }
 
-  /**
-   * Validates an attempt (one try of a transaction) and its locks. A lock's number is the value of
-   * its slot's revision counter after the prepare step.
-   */
   static @Nullable String validate(Attempt attempt, List<SlotLock> locks) {
     if (locks.size() > Slots.COUNT) {
       return "there are more locks than slots";
@@ -160,10 +144,9 @@ public final class StepChecks {
   }
 
   /**
-   * Returns the size limit of a step. Earlier releases had a lower (legacy) limit, and a log entry
-   * that they rejected must also be rejected when it is replayed. The higher limit therefore
-   * applies only if the coordinator has set the part's flag {@code large}. The flag of the same
-   * name on a {@link Commit} is unrelated: it marks a transaction that spans several log entries.
+   * Returns the size limit of a step. Earlier releases had a lower limit, and a log entry that they
+   * rejected must also be rejected on replay. The higher limit therefore applies only with the
+   * part's flag {@code large}, which is unrelated to the flag of that name on a {@link Commit}.
    */
   static int maxBytes(Part part) {
     return part.getLarge() ? TxnLimits.MAX_BYTES : TxnLimits.LEGACY_MAX_BYTES;
@@ -211,7 +194,6 @@ public final class StepChecks {
     if (keep == Keep.KEEP_NOTHING && !operation.isReadOnly()) {
       return "a snapshot cannot write";
     }
-    // A read of "any type" accepts Redis collections as well as strings.
     Read read = command.getRead();
     if (read.getAnyType() && keep == Keep.KEEP_RESULTS) {
       return "a session cannot keep the result of a read of any type";

@@ -38,20 +38,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evaluates a subtransaction: the operations of a transaction that belong to one group, called
- * {@link Part} on the wire. Writes are buffered until the caller stores them or turns them into the
- * locks of a two-phase commit. The <i>parts of a key</i> are unrelated to that wire name: they are
- * the key's sub-records, such as the pages of a collection. An operation's position is its index in
- * the whole transaction.
+ * Evaluates a subtransaction: a transaction's operations in one group, called {@link Part} on the
+ * wire (and unrelated to the parts of a key). Writes are buffered until the caller stores them or
+ * turns them into locks. An operation's position is its index in the whole transaction.
  */
 public final class SubTransaction {
-  /**
-   * The size limit of cached records. Further records are reread on demand, so that large values do
-   * not accumulate in memory.
-   */
+  /** Records beyond this size are reread on demand, so that large values do not fill memory. */
   private static final int MAX_CACHED_BYTES = TxnLimits.MAX_BYTES;
 
-  /** The state machine of the Raft group on which the operations run. */
   private final TxnGroup group;
 
   private final RecordStore records;
@@ -114,10 +108,7 @@ public final class SubTransaction {
       return new KeyState(write.applyTo(stored(), revision), revision, clockMillis());
     }
 
-    /**
-     * Returns the time at which the key is evaluated. A key does not expire for a large transaction
-     * (one that spans several log entries) that holds an intent (a stored lock) on it.
-     */
+    /** Returns the time at which the key is evaluated. The holder of an intent sees no expiry. */
     long clockMillis() {
       DataRecord record = inLargeTransaction ? stored() : null;
       return record != null
@@ -127,11 +118,6 @@ public final class SubTransaction {
           : nowMillis;
     }
 
-    /**
-     * Returns the transaction's view of the key's parts.
-     *
-     * @param id the id of the key's current parts
-     */
     EditedParts parts(PartsId id) {
       if (parts == null) {
         parts = new EditedParts(records.parts(), slot, id, TxnLimits.maxPartBytes(maxBytes));
@@ -176,12 +162,7 @@ public final class SubTransaction {
     }
   }
 
-  /**
-   * Creates the subtransaction for a command.
-   *
-   * @param part the operations, which {@link StepChecks} must have validated
-   * @param keep how much of the response the client's session stores for retries
-   */
+  /** Creates the subtransaction for a command, which {@link StepChecks} must have validated. */
   public SubTransaction(TxnGroup group, RecordStore records, Part part, Keep keep, long nowMillis) {
     this(group, records, part, keep, nowMillis, StepChecks.maxBytes(part));
   }
@@ -230,10 +211,9 @@ public final class SubTransaction {
   }
 
   /**
-   * Returns a rejection that names the oldest transaction (the one with the lowest ballot) holding
-   * a conflicting lock, or null if there is no conflict. Under wait-die, the rejected transaction
-   * may wait only if it is older than all lock holders, so it needs to know the oldest. A lock
-   * conflict shares the retryable status {@code STATUS_SLOT_MOVING} with slot migration.
+   * Returns a rejection that names the oldest holder of a conflicting lock, or null if there is
+   * none. Under wait-die, the rejected transaction may wait only if it is older than all holders. A
+   * conflict shares the retryable {@code STATUS_SLOT_MOVING} with slot migration.
    */
   @Nullable CommandResult checkLockConflicts(Predicate<KeyLock> blocks) {
     KeyLock oldest = null;
@@ -258,12 +238,7 @@ public final class SubTransaction {
     return evaluate(/* allowsPartial= */ false);
   }
 
-  /**
-   * Runs the operations in order.
-   *
-   * @param allowsPartial whether to omit values instead of failing when the response reaches its
-   *     size limit
-   */
+  /** With {@code allowsPartial}, a response at its size limit omits values instead of failing. */
   CommandResult evaluate(boolean allowsPartial) {
     CommandResult.Builder all = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
     int maxValueBytes = keep == Keep.KEEP_RESULTS ? TxnLimits.MAX_STORED_RESULT_BYTES : maxBytes;
@@ -325,9 +300,8 @@ public final class SubTransaction {
 
   /**
    * Returns whether the evaluated transaction counts as removing a key, which allows it despite a
-   * full quota. {@link Deletes} states whether the transaction's deletes are in this group or
-   * another. A delete with {@code passes_quota} does not count, because a balancer has already
-   * taken it into account when it checked the delete's Redis command against the quota.
+   * full quota. A delete with {@code passes_quota} does not count, because a balancer has already
+   * taken it into account when it checked the Redis command against the quota.
    */
   boolean removesKey() {
     if (part.getDeletes() != Deletes.DELETES_HERE) {
@@ -374,10 +348,7 @@ public final class SubTransaction {
         .build();
   }
 
-  /**
-   * Returns a version for each operation's key, which changes whenever the key changes. A record's
-   * change revision covers both its value and its TTL.
-   */
+  /** Returns a version for each operation's key, which changes with its value or its TTL. */
   List<Long> keyVersions() {
     List<Long> keyVersions = new ArrayList<>(operationKeys.size());
     for (Key key : operationKeys) {

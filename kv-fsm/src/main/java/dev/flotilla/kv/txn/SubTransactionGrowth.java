@@ -17,22 +17,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sums the bytes that a subtransaction (a transaction's operations in one group) adds under storage
- * quotas that are full.
+ * Sums the bytes that a {@link SubTransaction} adds under storage quotas that are full.
  *
  * <p>The transaction may free as many bytes in another group. So if possible, the growth is only
- * reported in the operations' results, and {@link TxnQuotaCheck} checks the total of all groups at
- * the commit. That requires feature level 7 (the cluster-wide format version), and a transaction
- * whose commit stores all results ({@code keepsResults}) rather than only its outcome. Any other
- * subtransaction is checked in isolation.
+ * reported in the results, for {@link TxnQuotaCheck}. That requires feature level 7 and a commit
+ * that stores all results ({@code keepsResults}). Any other subtransaction is checked in isolation.
  */
 final class SubTransactionGrowth {
   /** The growth under one quota, and the index of the operation whose result carries it. */
   private record Report(int op, QuotaGrowth growth) {
-    /**
-     * Combines two reports. Prefers an operation that adds bytes, because a rejection names the
-     * report's operation.
-     */
+    /** Combines two reports. Prefers an operation that adds bytes, as a rejection will name it. */
     Report plus(Report next) {
       return new Report(
           QuotaRules.addsBytes(growth) ? op : next.op, QuotaRules.sum(growth, next.growth));
@@ -42,9 +36,7 @@ final class SubTransactionGrowth {
   private final boolean keepsResults;
   private final Map<ByteString, Report> reports = new LinkedHashMap<>();
 
-  /**
-   * The first operation that adds bytes under each full quota, by quota prefix, in operation order.
-   */
+  /** The first operation that adds bytes under each full quota, by prefix, in operation order. */
   private final Map<ByteString, Integer> firstGrowing = new LinkedHashMap<>();
 
   private final Map<ByteString, Long> addedBytes = new HashMap<>();
@@ -84,11 +76,7 @@ final class SubTransactionGrowth {
     }
   }
 
-  /**
-   * Returns the net usage that a write adds, and whether the quota is overfull (at 1.5 times its
-   * limit). A full quota still admits growth by a transaction that also removes a key, but an
-   * overfull one does not.
-   */
+  /** Returns the net usage that a write adds, and whether the quota is overfull. */
   private static QuotaGrowth growthOf(
       QuotaRule rule, byte[] recordKey, @Nullable DataRecord before, PendingWrite write) {
     DataRecord after =
@@ -116,10 +104,7 @@ final class SubTransactionGrowth {
         .forEach(report -> results.getResultsBuilder(report.op).setQuotaGrowth(report.growth));
   }
 
-  /**
-   * Returns the quota rejection, with the operation's index in the subtransaction, or null if the
-   * writes are allowed.
-   */
+  /** Returns the quota rejection, with the operation's index in the subtransaction, or null. */
   @Nullable CommandResult refusal() {
     return firstGrowing.entrySet().stream()
         .filter(quota -> addedBytes.getOrDefault(quota.getKey(), 0L) > 0)

@@ -24,18 +24,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the queries that transactions send to one Raft group: snapshot reads, and listings of
- * unfinished two-phase commits. An {@link Attempt} identifies one try at committing a transaction.
- * Each public method fills in and builds the given result.
+ * Answers the queries that transactions send to one group: snapshot reads, and listings of
+ * unfinished two-phase commits. Each public method fills in and builds the given result.
  */
 public final class TxnQueries {
-  /**
-   * The number of locks after which a page of {@link #listUnfinished} ends. A single commit
-   * decision may list a lock in every slot.
-   */
+  /** The locks after which a page ends. A single decision may list a lock in every slot. */
   private static final int MAX_PAGE_LOCKS = 2 * Slots.COUNT;
 
-  /** The Raft group's state machine. */
   private final TxnGroup group;
 
   private final RecordStore records;
@@ -47,16 +42,11 @@ public final class TxnQueries {
 
   /**
    * Evaluates this group's part of a read-only transaction at one instant. The result has the keys'
-   * versions ("stamps"), which a second round of reads validates. A "loose" read has no second
-   * round, and gets no versions.
+   * versions ("stamps") for a second round of reads to validate, unless the read is "loose".
    *
-   * <p>The query may also take or release "claims", advisory reservations that ask younger
-   * transactions not to write the keys. With {@code awaits_turn}, the query fails while another
-   * transaction's reservation has priority on a key.
-   *
-   * <p>The "owner", if set, is the reading transaction: a large one, which spans several log
-   * entries and is not blocked by its own locks. {@code KEEP_NOTHING} means read-only, with no
-   * response stored for retries.
+   * <p>The query may also take or release claims. With {@code awaits_turn}, it fails while another
+   * transaction's reservation has priority on a key. The "owner", if set, is the large transaction
+   * that is reading, which its own locks do not block.
    */
   public QueryResult snapshot(Snapshot snapshot, long nowMillis, QueryResult.Builder result) {
     if (snapshot.getEndsClaims()) {
@@ -102,16 +92,12 @@ public final class TxnQueries {
     }
     if (!snapshot.getStampsOnly()) {
       result.setEvaluated(subTxn.evaluate(snapshot.getLoose()));
-      // Marks the keys as recently used, for LRU eviction.
       subTxn.recordReads();
     }
     return snapshot.getLoose() ? result.build() : result.addAllStamps(subTxn.keyVersions()).build();
   }
 
-  /**
-   * Reads a key's parts (the pages of a collection) for a large transaction. Fails with {@code
-   * STATUS_FENCED} unless the transaction still holds an intent (a stored lock) on the key.
-   */
+  /** Reads a key's parts, or fails with {@code STATUS_FENCED} if the owner lost its intent. */
   private QueryResult scan(ScanParts scan, Attempt owner, QueryResult.Builder result) {
     int slot = Slots.of(scan.getKey());
     if (!group.serves(slot)) {
@@ -129,10 +115,7 @@ public final class TxnQueries {
     return result.setEvaluated(page).build();
   }
 
-  /**
-   * Lists locks and commit decisions, so that the transactions of failed coordinators can be
-   * finished.
-   */
+  /** Lists locks and decisions, so that failed coordinators' transactions can be finished. */
   public QueryResult listUnfinished(
       ListUnfinished list, long nowMillis, QueryResult.Builder result) {
     if (list.getLimit() < 1 || list.getLimit() > TxnLimits.MAX_CLEANUP_BATCH_SIZE) {

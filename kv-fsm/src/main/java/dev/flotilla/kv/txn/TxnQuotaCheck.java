@@ -18,10 +18,7 @@ import java.util.Objects;
 final class TxnQuotaCheck {
   private TxnQuotaCheck() {}
 
-  /**
-   * Returns whether any result has a growth report: the net usage, possibly negative, that the
-   * transaction adds in one group under a full quota.
-   */
+  /** Returns whether any result has a report from {@link SubTransactionGrowth}. */
   static boolean hasGrowthReports(CommandResult response) {
     for (int op = 0; op < response.getResultsCount(); op++) {
       if (response.getResults(op).hasQuotaGrowth()) {

@@ -21,10 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Implements {@code flotilla access}, which manages the users, roles and tokens of role-based
- * access control.
- */
+/** Implements {@code flotilla access}, which manages users, roles and tokens. */
 @Command(
     name = "access",
     description = {

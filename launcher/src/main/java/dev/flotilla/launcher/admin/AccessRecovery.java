@@ -20,10 +20,7 @@ import java.util.concurrent.CompletionException;
 final class AccessRecovery {
   private AccessRecovery() {}
 
-  /**
-   * Enables access control, adds a token for {@code root} and returns the token. Existing users,
-   * roles and tokens are kept.
-   */
+  /** Enables access control, and adds and returns a token for {@code root}. Removes nothing. */
   static String newRootToken(ClusterConnection cluster) {
     Path file = cluster.config().balancer().access();
     if (file != null) {
@@ -32,7 +29,6 @@ final class AccessRecovery {
           "Add the hash of a new token there; see docs/operate/access.md.");
     }
     String token = Tokens.create(new SecureRandom());
-    // FileLayout reads the groups and their members from the cluster's configuration file.
     try (MetaConnection meta =
             new MetaConnection(FileLayout.of(cluster.config()), cluster.network());
         ClusterAccess access = new ClusterAccess(meta.store())) {

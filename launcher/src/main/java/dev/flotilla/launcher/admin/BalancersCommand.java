@@ -18,10 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Implements {@code flotilla balancers}, which lists the registered balancers and removes the
- * registrations of stopped ones.
- */
+/** Implements {@code flotilla balancers}, which lists balancers and deregisters stopped ones. */
 @Command(
     name = "balancers",
     description = {
@@ -56,10 +53,7 @@ public final class BalancersCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  /**
-   * Fetches the list of balancers. Queries the nodes where possible, because that works even if all
-   * balancers are down.
-   */
+  /** Lists the balancers, through the nodes if possible, which works with all balancers down. */
   private static List<BalancerSummary> fetch(ClientOptions options) {
     if (options.cluster().balancer().isPresent() || options.token() != null) {
       return ClusterCommands.readList(

@@ -33,8 +33,7 @@ import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code flotilla cert}, which manages the certificates in a cluster's TLS directory. A
- * holder is the process or person to whom a certificate is issued. {@link CertificateNames} has a
- * holder's file name, identity and addresses.
+ * holder is the process or person to whom a certificate is issued.
  */
 @Command(
     name = "cert",
@@ -71,10 +70,7 @@ public final class CertCommand implements Runnable {
     throw new ParameterException(spec.commandLine(), "Which command?");
   }
 
-  /**
-   * The cluster configuration and its certificate directory, which is either the configured or the
-   * default one.
-   */
+  /** The cluster configuration and its configured or default certificate directory. */
   private record Context(ClusterConfig config, CertificateDirectory certificates) {
     static Context of(ClusterOptions options) {
       ClusterConfig config = options.cluster().config();
@@ -336,10 +332,7 @@ public final class CertCommand implements Runnable {
     return ExitCode.DONE;
   }
 
-  /**
-   * Fails if a certificate in use was signed by an earlier CA, because distrusting that CA would
-   * lock out the holder.
-   */
+  /** Fails if an earlier CA signed a certificate in use, whose holder would be locked out. */
   private static void requireAllSignedByCurrentCa(CertificateDirectory certificates)
       throws IOException {
     X500Principal current = certificates.authorities().getFirst().getSubjectX500Principal();

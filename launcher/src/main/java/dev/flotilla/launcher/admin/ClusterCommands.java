@@ -48,8 +48,7 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * The commands {@code status}, {@code watch-cluster}, {@code health} and {@code verify}. Each
- * annotated method is one command and returns its exit code. In {@code verify}, a verdict lists
- * which of a group's replicas have the majority's state hash.
+ * annotated method is one command and returns its exit code.
  */
 public interface ClusterCommands {
   Terminal terminal();
@@ -105,12 +104,6 @@ public interface ClusterCommands {
     return serving ? ExitCode.DONE : ExitCode.NO_QUORUM;
   }
 
-  /**
-   * Prints the status that a balancer reports: the groups, followed by spare nodes (those without
-   * replicas), topology changes in progress, sites (data centers), backup targets (storage
-   * locations), the maximum age of stale Redis reads, balancers, transaction locks, storage quotas
-   * and findings (health problems).
-   */
   private int printBalancerStatus(JsonNode status, ClusterOptions options) {
     Table table = new Table("GROUP", "KIND", "LEADER", "ADDRESS", ">TERM", ">SLOTS", "MEMBERS");
     List<String> leaderless = new ArrayList<>();
@@ -175,10 +168,7 @@ public interface ClusterCommands {
     return exitCode(leaderless.isEmpty());
   }
 
-  /**
-   * Deserializes a list-valued field of a balancer's status. Returns an empty list if the field is
-   * absent, as in responses from older releases.
-   */
+  /** Deserializes a list in a balancer's status, which is empty if an older release omits it. */
   static <T> List<T> readList(JsonNode status, String field, Class<T> type) {
     return Json.MAPPER
         .readerForListOf(type)

@@ -23,9 +23,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches cluster views that combine the nodes' status with the records of the metadata group, such
- * as the desired state and the running slot migrations. While the metadata group is unavailable, a
- * view contains only what the nodes report.
+ * Fetches cluster views that combine the nodes' status with the records of the metadata group.
+ * While that group is unavailable, a view contains only what the nodes report.
  */
 final class ClusterViewFetcher implements AutoCloseable {
   private final ClusterConnection cluster;
@@ -41,9 +40,8 @@ final class ClusterViewFetcher implements AutoCloseable {
 
   ClusterView fetch() {
     ClusterView view = cluster.fetchView();
-    // Refusals are Redis commands that a balancer rejected for exceeding a limit, such as that on
-    // memory. Balancers report them to aggregators on the metadata group's nodes, which keep them
-    // only in memory. Query all voters, because one that has just restarted has lost its list.
+    // The metadata group's nodes keep the balancers' refusals only in memory. Query all voters,
+    // because one that has just restarted has lost its list.
     List<CompletableFuture<LoadOfBalancers>> reads =
         metaGroup(view)
             .flatMap(group -> group.voters().stream())
@@ -79,7 +77,6 @@ final class ClusterViewFetcher implements AutoCloseable {
 
   private MetaConnection connectToMeta() {
     if (connection == null) {
-      // FileLayout reads the groups and their members from the cluster's configuration file.
       connection = new MetaConnection(FileLayout.of(cluster.config()), cluster.network());
     }
     return connection;

@@ -95,9 +95,7 @@ public final class InitCommand implements Callable<Integer> {
       // leader. Waiting makes the command fail instead of reporting success.
       awaitLeaders(nodes, isNew);
       if (isNew) {
-        // Wait until every node has read the layout (groups, members and slot assignment) from the
-        // metadata group. The common level is the feature level (cluster-wide format version) that
-        // all nodes support.
+        // Wait until every node has read the layout from the metadata group.
         nodes.awaitLayout(
             new UpgradeReport(cluster.fetchView()).commonLevel(),
             "See: flotilla status" + options.cluster().commandSuffix());
@@ -135,9 +133,8 @@ public final class InitCommand implements Callable<Integer> {
   }
 
   /**
-   * Fails if a restore from a backup has started on any node, which then reports a non-zero
-   * generation (the id that a restore gives the cluster's new history). Bootstrapping would create
-   * empty groups alongside the restored ones.
+   * Fails if a restore has started on any node, which then reports a non-zero generation.
+   * Bootstrapping would create empty groups alongside the restored ones.
    */
   static void requireNoRestore(ClusterView view) {
     if (view.nodes().stream().anyMatch(node -> node.status().getGeneration() != 0)) {
@@ -159,9 +156,8 @@ public final class InitCommand implements Callable<Integer> {
 
   /**
    * Finds a group whose initial members have all lost their data while later members still have it.
-   * Bootstrapping the initial members would cause a split brain: a second copy of the group with
-   * its own leader (hazard H50 in {@code docs/internals/hazards.md}). This cannot happen while one
-   * initial member still has its data.
+   * Bootstrapping the initial members would cause a split brain (hazard H50 in {@code
+   * docs/internals/hazards.md}). This cannot happen while one initial member still has its data.
    */
   static Optional<String> groupHeldOnlyByLaterMembers(ClusterConfig config, ClusterView view) {
     return config.groups().stream()

@@ -24,10 +24,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * Implements {@code flotilla members}, which lists the members of Raft groups, and adds, removes or
- * replaces a member.
- */
+/** Implements {@code flotilla members}, which lists and changes the members of Raft groups. */
 @Command(
     name = "members",
     description = {
@@ -49,10 +46,7 @@ import picocli.CommandLine.Parameters;
 public final class MembersCommand implements Callable<Integer> {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
-  /**
-   * How long a change waits for a leader. A group that has lost its leader elects another within
-   * two seconds, unless it has no quorum.
-   */
+  /** How long a change waits for a leader. A group with a quorum elects one within two seconds. */
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(10);
 
   @Mixin private ClusterOptions options = new ClusterOptions();
@@ -70,10 +64,6 @@ public final class MembersCommand implements Callable<Integer> {
     this(terminal, LEADER_TIMEOUT);
   }
 
-  /**
-   * Creates the command with a custom limit on how long a change waits for the group to elect a
-   * leader.
-   */
   MembersCommand(Terminal terminal, Duration leaderTimeout) {
     this.terminal = terminal;
     this.leaderTimeout = leaderTimeout;
@@ -96,7 +86,6 @@ public final class MembersCommand implements Callable<Integer> {
       String groupFilter = group == null ? null : cluster.config().groupNamed(group).name();
       ClusterView view = cluster.fetchView().restrictTo(groupFilter);
       ClusterConfig config = cluster.config();
-      // The diagnosis lists the cluster's problems ("findings") with their remedies.
       Diagnosis diagnosis = view.diagnosis(cluster.installation());
       List<?> groups = view.groups().stream().map(each -> document(config, each)).toList();
       Object document = ClusterTable.document("groups", groups, view, diagnosis);

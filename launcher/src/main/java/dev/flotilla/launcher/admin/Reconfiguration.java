@@ -83,14 +83,12 @@ final class Reconfiguration implements AutoCloseable {
   /**
    * Sets the node to add.
    *
-   * @param explicitAddress the node's gRPC address, or null to use the address in the cluster's
-   *     configuration file
+   * @param explicitAddress the node's gRPC address, or null to use the one in the cluster file
    * @throws CommandFailure if the node could never catch up, because it is unresponsive or hosts no
    *     replica of the group
    */
   Reconfiguration add(String name, @Nullable String explicitAddress) {
     nodeToAdd = resolveNodeId(name);
-    // The suffix is the --cluster option, if the suggested command needs it.
     String startCommand =
         "flotilla node " + name + " --join " + group.name() + options.cluster().commandSuffix();
     if (explicitAddress == null) {
@@ -112,8 +110,7 @@ final class Reconfiguration implements AutoCloseable {
       }
       address = parsed.toString();
     }
-    // Try twice: on a busy machine, class loading and connecting can exhaust the first request's
-    // timeout.
+    // Try twice: on a busy machine, class loading and connecting can exhaust the first timeout.
     NodeStatus status = cluster.status(address).or(() -> cluster.status(address)).orElse(null);
     if (status == null) {
       throw CommandFailure.failed(
@@ -124,9 +121,8 @@ final class Reconfiguration implements AutoCloseable {
           "At " + address + " is " + status.getName() + ", not " + name + ".",
           "Check the address.");
     }
-    // From release 0.2's feature level (the cluster-wide format version) on, a node opens a replica
-    // as soon as the metadata group lists the node as a learner. At lower levels, the replica must
-    // already exist.
+    // From release 0.2's feature level on, a node opens a replica as soon as the metadata group
+    // lists the node as a learner. At lower levels, the replica must already exist.
     if (status.getLevel() < Levels.V0_2
         && status.getReplicasList().stream().noneMatch(r -> r.getGroup() == group.id())) {
       throw CommandFailure.failed(
@@ -136,11 +132,6 @@ final class Reconfiguration implements AutoCloseable {
     return this;
   }
 
-  /**
-   * Sets the node to remove.
-   *
-   * @throws CommandFailure if the node is not a member
-   */
   Reconfiguration remove(String name) {
     nodeToRemove = resolveNodeId(name);
     Group current = fetchGroup();
@@ -154,10 +145,7 @@ final class Reconfiguration implements AutoCloseable {
     return this;
   }
 
-  /**
-   * Returns the id of the named node from the cluster file, falling back to the number at the end
-   * of the name.
-   */
+  /** Returns the node's id from the cluster file, or else the number at the end of its name. */
   private int resolveNodeId(String name) {
     int id = config.node(name).map(ClusterConfig.Node::id).orElse(ClusterDocument.idOf(name));
     if (id < 1 || id > ClusterDocument.MAX_ID) {
@@ -242,9 +230,8 @@ final class Reconfiguration implements AutoCloseable {
   }
 
   /**
-   * Warns if one site (a zone that is a data center) would hold a majority of the resulting voters.
-   * Runs before the change, because the change may take a long time and the operator may interrupt
-   * it.
+   * Warns if one site would hold a majority of the resulting voters. Runs before the change, which
+   * may take a long time and which the operator may interrupt.
    */
   private void warnAboutSitePlacement() {
     ClusterLayout layout = cluster.layoutMessage();
@@ -266,10 +253,7 @@ final class Reconfiguration implements AutoCloseable {
         .ifPresent(text -> terminal.printErr("warning: after this change " + text));
   }
 
-  /**
-   * Sends the request to the leader. Returns true if the change is complete, or false if the caller
-   * should retry.
-   */
+  /** Sends the request to the leader. Returns true once complete, or false for a retry. */
   private boolean sendChange(Member leader, Duration catchUpTimeout, Duration remaining)
       throws InterruptedException {
     Deadline deadline = Deadline.after(remaining.toNanos(), TimeUnit.NANOSECONDS);

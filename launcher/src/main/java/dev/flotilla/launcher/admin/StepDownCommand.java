@@ -23,10 +23,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/**
- * Implements {@code flotilla step-down}, which transfers the Raft leadership of one group, or of
- * all groups that a node leads.
- */
+/** Implements {@code flotilla step-down}, which transfers a group's or a node's leadership. */
 @Command(
     name = "step-down",
     description = {
@@ -59,8 +56,7 @@ public final class StepDownCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    // Node names need the cluster's configuration file, so if a balancer's URL is given instead,
-    // the argument must be a group.
+    // Node names need the cluster file, so with a balancer's URL the argument must be a group.
     if (options.cluster().balancer().isPresent()) {
       return stepDownGroup();
     }

@@ -30,8 +30,7 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Implements {@code flotilla upgrade}, which shows the progress of a rolling upgrade and finalizes
- * it. Finalizing raises the feature level, the cluster-wide version that enables new formats and
- * rules out a downgrade.
+ * it. Finalizing raises the feature level, which rules out a downgrade.
  */
 @Command(
     name = "upgrade",
@@ -112,9 +111,7 @@ public final class UpgradeCommand implements Callable<Integer> {
 
   /**
    * Fetches the storage quotas, waiting up to {@code wait} for the recount of their usage that an
-   * upgrade can trigger. If the recount finds more usage, the quota's limit is raised by that
-   * amount, which is called an allowance. Returns an empty list if the metadata group is
-   * unavailable.
+   * upgrade can trigger. Returns an empty list if the metadata group is unavailable.
    */
   private static List<QuotaStatus> fetchQuotas(ClusterConnection cluster, Duration wait)
       throws InterruptedException {

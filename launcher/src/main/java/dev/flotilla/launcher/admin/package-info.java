@@ -1,7 +1,4 @@
-/**
- * Cluster administration commands, which inspect and change a running cluster's Raft groups, users
- * and certificates.
- */
+/** Commands that inspect and change a running cluster's Raft groups, users and certificates. */
 @NullMarked
 package dev.flotilla.launcher.admin;
 

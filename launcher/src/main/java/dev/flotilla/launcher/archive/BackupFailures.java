@@ -9,18 +9,11 @@ import dev.flotilla.text.Failures;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 
-/**
- * Translates failures of the backup storage or of the cluster into a command's error message and
- * exit code.
- */
+/** Translates failures of the backup storage or the cluster into a message and an exit code. */
 public final class BackupFailures {
   private BackupFailures() {}
 
-  /**
-   * Translates a failure. A {@link SourceException} comes from the cluster that is being backed up,
-   * and an {@link ArchiveException} from the backup storage. The reason {@code ARCHIVED} means that
-   * an object is in a cold storage class and cannot be read immediately.
-   */
+  /** Translates a failure of the cluster ({@link SourceException}) or of the backup storage. */
   public static CommandFailure of(IOException failure) {
     String text = toSentence(Failures.describe(failure));
     return switch (failure) {
@@ -39,10 +32,7 @@ public final class BackupFailures {
     };
   }
 
-  /**
-   * Returns advice on file permissions if the file system denied access, and otherwise an empty
-   * string.
-   */
+  /** Returns advice on file permissions if access was denied, and otherwise an empty string. */
   private static String permissionAdvice(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof AccessDeniedException denied) {

@@ -17,15 +17,9 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/**
- * An opened backup archive. Owns the target (the backup storage location) and the thread pool that
- * uploads and downloads the target's objects.
- */
+/** An opened backup archive, which owns the target and the thread pool for its transfers. */
 public final class OpenArchive implements AutoCloseable {
-  /**
-   * The number of transfer threads. Each thread keeps a few copies of an object of about 8 MiB in
-   * memory.
-   */
+  /** The number of transfer threads. Each keeps a few copies of an object of about 8 MiB. */
   private static final int THREADS = 4;
 
   private final Target target;
@@ -39,8 +33,6 @@ public final class OpenArchive implements AutoCloseable {
     Retries retries =
         new Retries(
             new SystemClock(), Thread::sleep, LoggerFactory.getLogger(OpenArchive.class)::warn);
-    // WatchedTarget fails writes if the location has been emptied or replaced, as when its disk is
-    // unmounted.
     archive =
         new Archive(
             new ObjectStore(new WatchedTarget(target), encryption, retries),
@@ -52,9 +44,8 @@ public final class OpenArchive implements AutoCloseable {
   }
 
   /**
-   * Returns the target's generations (separate histories of a cluster; each restore starts a new
-   * one). Unlike {@link Archive#generations(String)}, fails if there are none, because an empty
-   * target most likely means a wrong path.
+   * Returns the target's generations. Unlike {@link Archive#generations(String)}, fails if there
+   * are none, because an empty target most likely means a wrong path.
    */
   public List<Generation> generations(@Nullable String nameFilter) throws ArchiveException {
     List<Generation> generations = archive.generations(nameFilter);

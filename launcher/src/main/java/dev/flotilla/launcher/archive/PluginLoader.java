@@ -12,10 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.ServiceLoader;
 
-/**
- * Loads the backup plugins for S3 and encryption from a directory of jars that is not on the class
- * path.
- */
+/** Loads the backup plugins for S3 and encryption from jars outside the class path. */
 public final class PluginLoader {
   /** The system property in which the start script passes the plugin directory. */
   private static final String DIRECTORY_PROPERTY = "flotilla.backupPlugins";

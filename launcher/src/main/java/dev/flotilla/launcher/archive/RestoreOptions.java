@@ -26,10 +26,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The command-line options that select what to restore from a target (a backup storage location), a
- * snapshot file or Redis RDB files. A target is restored to a cut (a consistent set of log
- * positions, one per group) within a generation (one history of the cluster; each restore starts a
- * new one).
+ * The command-line options that select what to restore: a cut within one generation of a target, a
+ * snapshot file or Redis RDB files.
  */
 public final class RestoreOptions {
   @Option(
@@ -72,10 +70,7 @@ public final class RestoreOptions {
     return shiftTtl;
   }
 
-  /**
-   * Returns the lower bound for new revisions in the restored cluster, which keeps the revisions of
-   * lost writes from being reused.
-   */
+  /** Returns the floor for new revisions, which keeps those of lost writes from being reused. */
   public long minRevision() {
     return minRevision;
   }

@@ -10,10 +10,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Rejects a target (a backup storage location) that is nested in a directory that another command
- * may delete: a node's data directory, or a generation of another target. A generation is the
- * subdirectory with the backups that a cluster takes from its creation or a restore until the next
- * restore.
+ * Rejects a target that is nested in a directory that another command may delete: a node's data
+ * directory, or a generation of another target.
  */
 final class TargetNesting {
   /** Opens a directory or S3 prefix, such as an ancestor of the target, for listing. */
@@ -35,10 +33,7 @@ final class TargetNesting {
     }
   }
 
-  /**
-   * Fails if the location is a generation or is inside one. Lists only the directories on the path
-   * that are named like a generation.
-   */
+  /** Fails if the location is or is in a generation. Lists only directories named like one. */
   static void requireOutsideGenerations(String location, Opener opener) {
     for (String path = location;
         path.contains("/");
@@ -54,10 +49,7 @@ final class TargetNesting {
     }
   }
 
-  /**
-   * Returns whether the named local directory contains generations, which shows that it has been
-   * used as a target.
-   */
+  /** Returns whether the local directory has generations, and so has been used as a target. */
   static boolean hasGenerations(Path workingDirectory, String name) {
     return name.indexOf(0) < 0
         && listDirectories(name, path -> new DirectoryTarget(workingDirectory.resolve(path)))
@@ -65,10 +57,7 @@ final class TargetNesting {
             .anyMatch(ObjectNames.GENERATION.asMatchPredicate());
   }
 
-  /**
-   * Lists the subdirectories of a location, or returns an empty list on an I/O error. If the error
-   * matters, the command's later accesses report it.
-   */
+  /** Lists the subdirectories, or none on an I/O error. A later access reports it if it matters. */
   static List<String> listDirectories(String location, Opener opener) {
     try (Target target = opener.open(location)) {
       return target.directories();

@@ -27,10 +27,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * The command-line options for accessing and decrypting a target (a backup storage location: a
- * local directory or an S3 prefix). The location itself is a parameter of the command that includes
- * these options. A target has one subdirectory per generation (timeline of the cluster), and must
- * not itself be inside a generation or a node's data directory.
+ * The command-line options for accessing and decrypting a target, which is a local directory or an
+ * S3 prefix. The location itself is a parameter of the command that includes these options.
  */
 public final class TargetOptions {
   public static final String TARGET_HELP = "A directory, or s3://BUCKET/PREFIX.";
@@ -40,9 +38,7 @@ public final class TargetOptions {
   private static final Pattern S3_URL =
       Pattern.compile("s3://([A-Za-z0-9][A-Za-z0-9._-]{1,254})(?:/+(.*?))?/*");
 
-  /**
-   * The source of the S3 credentials. The constants are lower case because they are option values.
-   */
+  /** The source of the S3 credentials. The constants are option values, hence lower case. */
   public enum CredentialSource {
     environment,
     instance,
@@ -109,7 +105,6 @@ public final class TargetOptions {
     this(environment, Path.of(""));
   }
 
-  /** Creates options that resolve relative target paths against {@code workingDirectory}. */
   public TargetOptions(Map<String, String> environment, Path workingDirectory) {
     this.environment = environment;
     this.workingDirectory = workingDirectory;
@@ -295,10 +290,7 @@ public final class TargetOptions {
     return Optional.ofNullable(option).filter(text -> !text.isBlank()).or(() -> env(variable));
   }
 
-  /**
-   * Parses an endpoint URL. The scheme is required, because users would not expect a default of
-   * unencrypted HTTP.
-   */
+  /** Parses an endpoint URL. The scheme is required, as a default of plain HTTP would surprise. */
   private static URI parseEndpoint(String url) {
     if (url.matches(".*[@?#].*")) {
       throw CommandFailure.usage(

@@ -31,11 +31,7 @@ final class TargetSyntax {
 
   private TargetSyntax() {}
 
-  /**
-   * Validates the syntax of a target.
-   *
-   * @throws CommandFailure unless the target is a local path or starts like an S3 URL
-   */
+  /** Throws {@link CommandFailure} unless the target is a local path or starts like an S3 URL. */
   static void check(String target) {
     if (target.isBlank()) {
       throw invalidTarget(target, "");

@@ -37,10 +37,7 @@ public final class WorkDirectory implements AutoCloseable {
   private final Workspace workspace;
   private final Thread shutdownHook = new Thread(this::deleteWhileInUse, "delete-work-folder");
 
-  /**
-   * Creates a work directory in {@code parent}, or in the system's temporary directory if {@code
-   * parent} is null.
-   */
+  /** Creates a work directory in {@code parent}, or if null in the system's temporary directory. */
   public WorkDirectory(@Nullable Path parent) throws IOException {
     this(parent, RocksDbResources.Options.DEFAULT);
   }
@@ -48,7 +45,6 @@ public final class WorkDirectory implements AutoCloseable {
   public WorkDirectory(@Nullable Path parent, RocksDbResources.Options memory) throws IOException {
     Path base = parent == null ? Path.of(System.getProperty("java.io.tmpdir")) : parent;
     if (!Files.isDirectory(base)) {
-      // Rejects a path that starts with a ~ or $ that no shell has expanded.
       TargetSyntax.checkExpanded(base.toString());
     }
     PrivateFiles.createDirectories(base);

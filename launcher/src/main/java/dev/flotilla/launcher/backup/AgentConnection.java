@@ -17,9 +17,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The connection from a backup agent (a {@code flotilla backup} process) to the cluster's nodes.
- */
+/** The connection from a {@code flotilla backup} process to the cluster's nodes. */
 final class AgentConnection implements AutoCloseable {
   private static final Duration LEASE_POLL_INTERVAL = Duration.ofMillis(500);
 
@@ -27,10 +25,7 @@ final class AgentConnection implements AutoCloseable {
   private final Network network;
   private final GrpcClusterSource source;
 
-  /**
-   * Connects with the {@code backup} certificate, or with the {@code admin} certificate if the
-   * former is missing.
-   */
+  /** Connects with the {@code backup} certificate, or with {@code admin} if that is missing. */
   AgentConnection(ClusterOption cluster) {
     ClusterConfig config = cluster.config();
     ClusterConfig.Tls tls = config.security().tls();
@@ -50,8 +45,7 @@ final class AgentConnection implements AutoCloseable {
   }
 
   /**
-   * Opens a session for writing to a target (a backup storage location). The session holds a lease
-   * in the cluster, which admits one writer per target. If another writer holds the lease, retries
+   * Opens a session for writing to a target. If another writer holds the target's lease, retries
    * long enough for the lease of a killed writer to expire.
    */
   WriterSession openWriterSession(Archive archive, String command, Terminal terminal)
@@ -63,9 +57,8 @@ final class AgentConnection implements AutoCloseable {
     long deadline = System.nanoTime() + WriterSession.LEASE_TTL.plusSeconds(2).toNanos();
     for (boolean first = true; ; first = false) {
       try {
-        // A lease is named after its target's location, and the target stores that name. A copy of
-        // a target thus still names the original's lease, but needs a separate one. The predicate
-        // detects a copy by comparing the stored location with the actual one.
+        // A copy of a target still names the original's lease, but needs a separate one. The
+        // predicate detects a copy by comparing the stored location with the actual one.
         WriterSession session =
             WriterSession.open(
                 source,
@@ -73,9 +66,8 @@ final class AgentConnection implements AutoCloseable {
                 writer,
                 new SystemClock(),
                 other -> TargetLocations.areDistinct(archive.store().canonicalLocation(), other));
-        // The target has cuts (restore points) that the cluster does not know, so the cluster's
-        // disks were rolled back. Backups continue in a new generation (a separate history within
-        // the target).
+        // The target has cuts that the cluster does not know, so the cluster's disks were rolled
+        // back. Backups continue in a new generation.
         if (session.wasRolledBack()) {
           terminal.printErr(
               "The target has cuts that this cluster does not know, as after its folders were put"

@@ -21,13 +21,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/**
- * Implements {@code flotilla backup create}, which writes one online backup to a target (a backup
- * storage location). The backup captures a consistent cut (one log position per group), and is
- * stored under the current generation (the cluster's history since it was created or last
- * restored). The command runs as a backup agent: a process that reads from the nodes, and opens a
- * writer session, which keeps other agents from writing to the target.
- */
+/** Implements {@code flotilla backup create}, which writes one online backup to a target. */
 @Command(
     name = "create",
     description = {
@@ -62,7 +56,6 @@ final class BackupCreateCommand implements Callable<Integer> {
         terminal.printErr(
             "The target is empty, but the cluster has had backups there. Is its disk mounted?");
       }
-      // With read-back, the backup verifies the objects that it reuses from earlier backups.
       BackupJob.Result result =
           new BackupJob(session, ProgressDisplay.meter(textTerminal), writeOptions.readBack())
               .run();

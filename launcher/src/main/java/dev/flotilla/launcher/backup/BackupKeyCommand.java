@@ -9,10 +9,7 @@ import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/**
- * Implements {@code flotilla backup key}, which creates and rotates the backup encryption key.
- * Encryption is implemented by a plugin.
- */
+/** Implements {@code flotilla backup key}, which creates and rotates the encryption key. */
 @Command(
     name = "key",
     synopsisSubcommandLabel = "COMMAND",

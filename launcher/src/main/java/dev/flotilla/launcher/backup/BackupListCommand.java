@@ -32,10 +32,7 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Implements {@code flotilla backup list}, which shows the backups and restorable time ranges in a
- * target (a backup storage location). The output is grouped by generation (one history of a
- * cluster; each restore starts a new one). A backup's time is that of its cut, the consistent set
- * of log positions that it captures. The archive is the target's content: the backups, and any Raft
- * logs that were copied between them.
+ * target, by generation. A backup's time is that of its cut.
  */
 @Command(
     name = "list",
@@ -76,7 +73,6 @@ final class BackupListCommand implements Callable<Integer> {
       for (Generation generation : generations) {
         coverages.add(RestoreCoverage.of(open.archive().store(), generation));
       }
-      // Determines the generation and cut that a restore would select by default.
       preview = RestorePreview.of(open.archive(), generations);
     } catch (IOException e) {
       throw BackupFailures.of(e);
@@ -129,8 +125,7 @@ final class BackupListCommand implements Callable<Integer> {
     if (ranges.isEmpty() && !generation.backups().isEmpty()) {
       lines.add(terminal.red("Nothing of it can be restored."));
     }
-    // Without an archived log, only the backups' own times are restorable, and the table already
-    // lists those.
+    // Without an archived log, only the backups' times are restorable, which the table lists.
     if (ranges.stream().anyMatch(range -> range.fromMillis() < range.toMillis())) {
       for (int i = 0; i < ranges.size(); i++) {
         RestorableRange range = ranges.get(i);
@@ -158,7 +153,6 @@ final class BackupListCommand implements Callable<Integer> {
   }
 
   private static String damageLabel(ArchiveException damage) {
-    // An ARCHIVED object is intact, but in a cold storage class that cannot be read immediately.
     return damage.reason() == ArchiveException.Reason.ARCHIVED ? "in an archive class" : "damaged";
   }
 

@@ -30,10 +30,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Implements {@code flotilla backup prune}, which applies a retention period to a target (a backup
- * storage location). Alternatively deletes a single backup, or an earlier generation (the cluster's
- * history before a restore). The command connects to the cluster as a backup agent (a process that
- * writes to a target), in order to exclude other writers.
+ * Implements {@code flotilla backup prune}, which applies a retention period to a target, or
+ * deletes a single backup or an earlier generation. The command connects to the cluster in order to
+ * exclude other writers.
  */
 @Command(
     name = "prune",
@@ -81,8 +80,7 @@ final class BackupPruneCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    // --keep has no default, because a default could delete backups that "flotilla backup run" is
-    // configured to retain.
+    // A default for --keep could delete backups that "flotilla backup run" is set to retain.
     if ((retention == null) == (drop == null)) {
       throw CommandFailure.usage(
           "Name either --keep or --drop.",
@@ -153,10 +151,7 @@ final class BackupPruneCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  /**
-   * Returns advice on what pruning had to keep: backups with an unreadable manifest, old backups
-   * kept as a fallback because no later one is intact, or objects whose deletion failed.
-   */
+  /** Returns advice on the backups and objects that pruning had to keep. */
   private static String hint(PruneResult result) {
     if (!result.unreadable().isEmpty()) {
       return "Put it back, or give that backup up with --drop " + result.unreadable().getFirst();

@@ -20,8 +20,7 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Implements {@code flotilla backup retire}, which makes the cluster stop monitoring the age of the
- * backups in a target (a backup storage location). The command connects to the nodes as a backup
- * agent, which is any {@code flotilla backup} process.
+ * backups in a target.
  */
 @Command(
     name = "retire",

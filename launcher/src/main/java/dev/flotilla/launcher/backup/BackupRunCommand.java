@@ -40,11 +40,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Implements {@code flotilla backup run}, the service for point-in-time recovery. The service, also
- * called the backup agent, takes periodic backups, archives the Raft logs to a target (a backup
- * storage location) through a local spool directory, and prunes old backups. Each restorable point
- * is a cut: a consistent set of log positions, one per group. A {@link WriterSession} holds the
- * exclusive lease for writing to the target.
+ * Implements {@code flotilla backup run}, the service for point-in-time recovery. It takes periodic
+ * backups, archives the Raft logs through a local spool directory, and prunes old backups.
  */
 @Command(
     name = "run",
@@ -60,10 +57,7 @@ final class BackupRunCommand implements Callable<Integer> {
   private static final Duration MAX_CUT_PERIOD = Duration.ofSeconds(30);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(15);
 
-  /**
-   * The maximum number of groups whose logs are read concurrently. Each read buffers one page of
-   * log entries.
-   */
+  /** The most groups whose logs are read concurrently. Each read buffers one page of entries. */
   private static final int MAX_CONCURRENT_LOG_READS = 16;
 
   @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)
@@ -157,7 +151,6 @@ final class BackupRunCommand implements Callable<Integer> {
       throw CommandFailure.usage("--cut-every: expected a duration from 100ms to 30s.", "");
     }
     return new ServiceSettings(
-        // With read-back, a backup verifies the objects that it reuses from earlier backups.
         backupInterval, retention, cutInterval, pruneInterval, spoolLimit, writeOptions.readBack());
   }
 

@@ -30,9 +30,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Implements {@code flotilla backup verify}, which reads every object in a target (a backup storage
- * location) and reports those that are missing or damaged. The check can be limited to one
- * generation (one history of a cluster; each restore starts a new one).
+ * Implements {@code flotilla backup verify}, which reads every object in a target, or in one of its
+ * generations, and reports those that are missing or damaged.
  */
 @Command(
     name = "verify",
@@ -74,8 +73,6 @@ final class BackupVerifyCommand implements Callable<Integer> {
   public Integer call() {
     ProgressMeter progress =
         ProgressDisplay.meter(output.json() ? terminal.stderrOnly() : terminal);
-    // The result of verifying the archive (the target's backups and Raft logs): the errors, and the
-    // backups that they affect.
     ArchiveVerifier.Findings findings;
     RestorePreview preview;
     String location;
@@ -91,7 +88,6 @@ final class BackupVerifyCommand implements Callable<Integer> {
       // Also report the point in time that a restore would select by default.
       preview = RestorePreview.of(archive, findings.generations());
     } catch (IOException | StateStorageException e) {
-      // If the work directory is full, the error says how much space the replay needs.
       throw BackupFailures.ofRebuild(e, "twice a backup");
     }
     if (findings.backups() == 0 && findings.problems().isEmpty()) {
@@ -144,10 +140,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
     return intact ? ExitCode.DONE : ExitCode.FAILED;
   }
 
-  /**
-   * Applies a backup and the log after it to scratch state machines, and returns the problems found
-   * in their states.
-   */
+  /** Replays a backup and its log on scratch state machines, and returns the problems found. */
   private List<String> replay(Archive archive, RestorePoint point, ProgressMeter progress)
       throws IOException {
     try (WorkDirectory work = new WorkDirectory(workDirectory)) {

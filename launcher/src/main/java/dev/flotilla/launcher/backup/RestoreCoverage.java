@@ -11,10 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The time ranges to which a generation (one history of a cluster in the backup storage) can be
- * restored, taking missing and damaged objects into account. The bounds are valid values of the
- * restore option {@code --to}. Each is the time of a cut, a consistent set of log positions with
- * one position per group.
+ * The time ranges to which a generation can be restored, taking missing and damaged objects into
+ * account. The bounds are times of cuts, and valid values of the restore option {@code --to}.
  *
  * @param gaps the gap between each pair of consecutive ranges
  */
@@ -22,7 +20,6 @@ record RestoreCoverage(Generation generation, List<RestorableRange> ranges, List
   record Gap(long afterMillis, long beforeMillis, String reason) {}
 
   static RestoreCoverage of(ObjectStore store, Generation generation) throws ArchiveException {
-    // intact() omits the backups and log segments that are known to be damaged.
     List<RestorableRange> ranges = new CutTimes(store, generation.intact()).ranges();
     CutTimes times = new CutTimes(store, generation);
     List<RestorableRange> lost = new ArrayList<>();

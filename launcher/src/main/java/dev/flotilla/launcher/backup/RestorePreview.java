@@ -16,11 +16,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A preview of what a restore without a requested time (the option {@code --to}) would select: the
- * cut (a consistent point across all groups' logs) and its generation (one history of the cluster;
- * each restore starts a new one). The preview uses the same selection code as the restore.
+ * The cut and generation that a restore without {@code --to} would select. The preview uses the
+ * same selection code as the restore.
  *
- * @param text the preview for human readers
  * @param document the preview for JSON output
  * @param damaged whether a missing or damaged object would prevent the restore
  */
@@ -28,8 +26,7 @@ record RestorePreview(String text, Map<String, @Nullable Object> document, boole
 
   static RestorePreview of(Archive archive, List<Generation> generations) throws IOException {
     try {
-      // The archive is the stored backups and logs. If a backup is damaged, the restore falls back
-      // to an earlier backup whose log reaches the same cut.
+      // If a backup is damaged, the restore uses an earlier one whose log reaches the same cut.
       RestorePoint point = DamageFallback.previewNewest(archive, generations);
       String time = Instant.ofEpochMilli(CutTime.of(point.cut())).toString();
       String backup = point.backup().getId();

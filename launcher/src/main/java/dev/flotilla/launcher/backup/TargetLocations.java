@@ -6,10 +6,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/**
- * Compares the locations of backup targets (directories or S3 prefixes), as far as that is possible
- * from this machine.
- */
+/** Compares the locations of backup targets, as far as that is possible from this machine. */
 final class TargetLocations {
   private static final String S3 = "s3://";
 
@@ -17,9 +14,8 @@ final class TargetLocations {
 
   /**
    * Returns whether two locations are certainly different targets. Different S3 endpoints are
-   * inconclusive, because a server may have many names. A directory {@code other} that is absent or
-   * empty on this machine is also inconclusive, because it may be another machine's path to the
-   * same target.
+   * inconclusive, because a server may have many names. So is a directory {@code other} that is
+   * absent or empty here, because it may be another machine's path to the same target.
    */
   static boolean areDistinct(String current, String other) {
     if (other.startsWith(S3)) {
@@ -34,10 +30,7 @@ final class TargetLocations {
     }
   }
 
-  /**
-   * Strips an S3 location's optional suffixes: its endpoint, and a number that distinguishes
-   * targets recorded under the same name.
-   */
+  /** Strips an S3 location's optional endpoint, and the number that tells namesakes apart. */
   private static String bucketAndPrefix(String location) {
     return location.replaceFirst("/?( at https?://\\S+)?( \\([0-9]+\\))?$", "");
   }

@@ -5,9 +5,7 @@ import dev.flotilla.launcher.archive.TargetOptions;
 import dev.flotilla.launcher.exit.CommandFailure;
 import picocli.CommandLine.Option;
 
-/**
- * The options shared by the commands that write backups to a target (a backup storage location).
- */
+/** The options shared by the commands that write backups to a target. */
 final class WriteOptions {
   @Option(
       names = "--no-encryption",
@@ -21,10 +19,7 @@ final class WriteOptions {
           "Reuses the objects of earlier backups without reading and checking them. Saves downloads.")
   private boolean noReadBack;
 
-  /**
-   * Returns whether objects of earlier backups are downloaded and verified before a new backup
-   * reuses them.
-   */
+  /** Returns whether earlier backups' objects are downloaded and verified before their reuse. */
   boolean readBack() {
     return !noReadBack;
   }

@@ -86,8 +86,7 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
   }
 
   /**
-   * Issues a certificate with a new key pair. The certificate expires no later than the CA's
-   * certificate.
+   * Issues a certificate with a new key pair, which expires no later than the CA's certificate.
    *
    * @param addresses the server's host names and IP addresses; empty for a client certificate
    */
@@ -151,11 +150,7 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
     return isIp(address) ? InetAddress.ofLiteral(address).getHostAddress() : address;
   }
 
-  /**
-   * Returns a new CRL with the given certificates added.
-   *
-   * @param previous the previous CRL, or null if there is none
-   */
+  /** Returns a new CRL with the given certificates added to the previous CRL, if any. */
   X509CRL revoke(Collection<X509Certificate> revoked, @Nullable X509CRL previous, Instant now) {
     try {
       X509v2CRLBuilder builder =

@@ -45,9 +45,7 @@ public final class CertificateDirectory {
   private static final String KEY_SUFFIX = ".key";
   private static final String CRL_SUFFIX = ".crl";
 
-  /**
-   * The file that keeps replaced certificates until they expire, so that they can still be revoked.
-   */
+  /** The file that keeps replaced certificates until they expire, so that they can be revoked. */
   private static final String REPLACED_FILE = "replaced.pem";
 
   private static final Duration RENEWAL_WINDOW = Duration.ofDays(30);
@@ -121,9 +119,7 @@ public final class CertificateDirectory {
     return created;
   }
 
-  /**
-   * Creates a new signing CA. Earlier CAs stay trusted until {@link #distrustEarlierAuthorities}.
-   */
+  /** Creates a new signing CA. Earlier ones stay trusted until they are explicitly distrusted. */
   public void createAuthority(String cluster, Instant now) throws IOException {
     PrivateDirectory.create(directory);
     CertificateAuthority authority = CertificateAuthority.create(cluster, now);
@@ -144,22 +140,13 @@ public final class CertificateDirectory {
     write(CA + CERTIFICATE_SUFFIX, authorities().subList(0, 1), /* secret= */ false);
   }
 
-  /**
-   * Loads the signing CA.
-   *
-   * @throws IOException if the CA key is invalid or missing; the key is normally absent from the
-   *     nodes' machines
-   */
+  /** Loads the signing CA. Fails without a valid CA key, which nodes' machines normally lack. */
   private CertificateAuthority authority() throws IOException {
     return new CertificateAuthority(
         authorities().getFirst(), Pem.key(directory.resolve(CA + KEY_SUFFIX)));
   }
 
-  /**
-   * Issues a certificate with a new key, replacing existing files of this name.
-   *
-   * @param addresses the server's host names and IP addresses
-   */
+  /** Issues a certificate with a new key, replacing existing files of this name. */
   public void issue(
       String name,
       CertificateIdentity identity,
@@ -196,10 +183,7 @@ public final class CertificateDirectory {
     return found;
   }
 
-  /**
-   * Returns the host names and IP addresses in {@code required} that are not in {@code present},
-   * ignoring case and differences in IP notation.
-   */
+  /** Returns the required addresses that are not present, ignoring case and IP notation. */
   public static List<String> missingAddresses(
       Collection<String> required, Collection<String> present) {
     Set<String> known = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
@@ -209,10 +193,7 @@ public final class CertificateDirectory {
         .toList();
   }
 
-  /**
-   * Returns whether the holder's certificate has the expected identity, covers all the holder's
-   * addresses, and is not revoked.
-   */
+  /** Returns whether the holder's certificate has its identity and addresses, and is unrevoked. */
   public boolean isUsable(CertificateNames holder) throws IOException {
     X509Certificate certificate = certificate(holder.file());
     return !isRevoked(certificate)
@@ -267,9 +248,7 @@ public final class CertificateDirectory {
     write(CA + CRL_SUFFIX, lists, /* secret= */ false);
   }
 
-  /**
-   * Returns whether the holder has a replaced certificate that is unrevoked and from a trusted CA.
-   */
+  /** Returns whether the holder has an unrevoked, replaced certificate from a trusted CA. */
   public boolean hasValidPredecessor(String name) throws IOException {
     List<X500Principal> trusted =
         authorities().stream().map(X509Certificate::getSubjectX500Principal).toList();
@@ -281,7 +260,6 @@ public final class CertificateDirectory {
     return false;
   }
 
-  /** Returns the holder's replaced certificates. */
   private List<X509Certificate> predecessors(String name) throws IOException {
     List<CertificateIdentity> holder = CertificateIdentity.of(certificate(name));
     return replacedCertificates().stream()
@@ -312,11 +290,7 @@ public final class CertificateDirectory {
     write(name, text.toString(), secret);
   }
 
-  /**
-   * Creates or replaces a file atomically.
-   *
-   * @param secret whether only the file's owner may read it
-   */
+  /** Creates or replaces a file atomically. Only its owner may read a secret file. */
   public void write(String name, String text, boolean secret) throws IOException {
     Path temporary = directory.resolve(name + ".next");
     Files.deleteIfExists(temporary);

@@ -25,10 +25,7 @@ import java.util.stream.Stream;
  * @param addresses the server's host names and IP addresses, from the cluster file
  */
 public record CertificateNames(String file, CertificateIdentity identity, Set<String> addresses) {
-  /**
-   * The loopback addresses, which are added to every server certificate so that local connections
-   * work.
-   */
+  /** The addresses that every server certificate includes, so that local connections work. */
   private static final List<String> LOOPBACK_ADDRESSES = List.of("localhost", "127.0.0.1", "::1");
 
   /** The roles that can be specified without a {@code /NAME} suffix. */
@@ -49,11 +46,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
     return all;
   }
 
-  /**
-   * Resolves a holder name from the command line.
-   *
-   * @throws CommandFailure if the name is not a valid holder
-   */
+  /** Resolves a holder name from the command line, or throws {@link CommandFailure}. */
   public static CertificateNames of(ClusterConfig config, String name) {
     Optional<ClusterConfig.Node> node = config.node(name);
     if (node.isPresent()) {
@@ -69,8 +62,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
     // The number at the end of a name such as n4 is taken as a node id.
     int id = ClusterDocument.isValidName(name) ? ClusterDocument.idOf(name) : 0;
     if (id >= 1 && id <= ClusterDocument.MAX_ID && config.findNode(id).isEmpty()) {
-      // The node is not in the cluster file and will register itself, so the operator supplies its
-      // host with --address.
+      // The node is not in the cluster file, so the operator supplies its host with --address.
       return new CertificateNames(
           name,
           CertificateIdentity.node(config.clusterId(), id),
@@ -104,9 +96,8 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
   }
 
   /**
-   * Returns the addresses for a balancer's certificate. A balancer that is listed by name in the
-   * cluster file gets only its own addresses. Any other balancer certificate may be shared, so it
-   * covers the addresses of all balancers.
+   * Returns the addresses for a balancer's certificate. A balancer that the cluster file lists by
+   * name gets only its own. Any other certificate may be shared, so it covers all balancers.
    */
   private static Set<String> balancerAddresses(ClusterConfig config, String name) {
     List<ClusterConfig.NamedBalancer> covered =

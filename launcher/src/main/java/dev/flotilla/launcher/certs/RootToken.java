@@ -21,10 +21,7 @@ import java.util.Optional;
  * token goes to a file that only its owner can read.
  */
 public final class RootToken {
-  /**
-   * How long to keep trying to create the token. The metadata group, which stores the users, may
-   * elect its leader later than the other groups.
-   */
+  /** How long to keep trying. The metadata group may elect its leader later than the others. */
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private static final long POLL_MILLIS = 100;

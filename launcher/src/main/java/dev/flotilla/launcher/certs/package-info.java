@@ -1,7 +1,4 @@
-/**
- * An X.509 certificate authority (CA) built into the command line, which issues, renews, lists and
- * revokes a cluster's certificates.
- */
+/** An X.509 certificate authority (CA) that issues, renews, lists and revokes certificates. */
 @NullMarked
 package dev.flotilla.launcher.certs;
 

@@ -24,10 +24,7 @@ public final class LocalCluster implements LocalNodes {
   private static final Duration HTTP_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration SIGNAL_TIMEOUT = Duration.ofSeconds(5);
 
-  /**
-   * How long to wait for a node to stop, and then for the supervisor (the {@code flotilla up}
-   * process, also called the launcher) to start it again.
-   */
+  /** How long to wait for a node to stop, and then for the supervisor to start it again. */
   private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(10);
 
   private static final long POLL_MILLIS = 20;
@@ -87,9 +84,7 @@ public final class LocalCluster implements LocalNodes {
     return "%s (pid %d) was %s".formatted(node.name(), node.pid(), resultText);
   }
 
-  /**
-   * Sends a signal with the {@code kill} command, because Java has no API for SIGSTOP and SIGCONT.
-   */
+  /** Sends a signal with {@code kill}, because Java has no API for SIGSTOP and SIGCONT. */
   private static boolean sendSignal(String signal, ProcessHandle process)
       throws IOException, InterruptedException {
     Process kill =
@@ -99,10 +94,7 @@ public final class LocalCluster implements LocalNodes {
     return kill.waitFor(SIGNAL_TIMEOUT) && kill.exitValue() == 0;
   }
 
-  /**
-   * Stops the node and requests the supervisor to start the new process, so that the process
-   * terminates with the cluster.
-   */
+  /** Stops the node and has the supervisor restart it, so that it terminates with the cluster. */
   private String restart(ProcessFile cluster, ProcessFile.NodeEntry node)
       throws RefusedException, IOException, InterruptedException {
     Optional<ProcessHandle> old = findProcess(cluster, node);
@@ -113,8 +105,7 @@ public final class LocalCluster implements LocalNodes {
       stopGracefully(node, old.get());
     }
     SupervisorInbox inbox = new SupervisorInbox(dataDirectory, cluster.launcherPid());
-    // The supervisor polls its inbox directory for requests. A request names a running process to
-    // supervise, or has the process id 0 to ask for a new process.
+    // The process id 0 asks the supervisor for a new process.
     SupervisorInbox.Request start = new SupervisorInbox.Request(0, node.name());
     inbox.add(start);
     try {
@@ -135,10 +126,7 @@ public final class LocalCluster implements LocalNodes {
         .filter(pid -> pid != 0 && pid != before.pid());
   }
 
-  /**
-   * Sends SIGTERM and waits for the node to exit. The node first transfers its leaderships,
-   * completes requests in flight and flushes.
-   */
+  /** Sends SIGTERM and waits for the node to shut down gracefully. */
   private static void stopGracefully(ProcessFile.NodeEntry node, ProcessHandle process)
       throws RefusedException, IOException, InterruptedException {
     sendSignal("CONT", process); // A paused process does not handle SIGTERM.
@@ -153,7 +141,6 @@ public final class LocalCluster implements LocalNodes {
   private static String setNetworkFault(
       ProcessFile cluster, ProcessFile.NodeEntry node, String operation, String resultText)
       throws RefusedException {
-    // With TLS, the request presents the admin client certificate (adminFiles).
     HttpApi.Response reply;
     try {
       reply =

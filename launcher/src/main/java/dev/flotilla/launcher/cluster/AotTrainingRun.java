@@ -19,18 +19,12 @@ import org.jspecify.annotations.Nullable;
  * loaded classes and hot methods. Later starts compile these methods first.
  */
 public final class AotTrainingRun {
-  /**
-   * The shutdown timeout after a training run, which is long because each JVM writes its recording
-   * on exit.
-   */
+  /** The shutdown timeout, which is long because each JVM writes its recording on exit. */
   public static final Duration STOP_TIMEOUT = Duration.ofMinutes(2);
 
   private static final int CONNECTIONS = 32;
 
-  /**
-   * The number of rounds of six requests each, which exceeds the 5,000 calls after which a method
-   * becomes hot.
-   */
+  /** The rounds of six requests each. A method becomes hot after 5,000 calls. */
   private static final int ROUNDS = 8_000;
 
   private static final Duration MAX_TIME = Duration.ofMinutes(2);
@@ -41,12 +35,7 @@ public final class AotTrainingRun {
   private final @Nullable String etcdUrl;
   private final AtomicInteger nextRound = new AtomicInteger();
 
-  /**
-   * Creates a training run against a running cluster.
-   *
-   * @param balancerUrl the balancer's base URL, such as {@code http://127.0.0.1:8080}
-   * @param etcdUrl the base URL of the etcd API, or null if there is none
-   */
+  /** Takes base URLs such as {@code http://127.0.0.1:8080}, and null if there is no etcd API. */
   public AotTrainingRun(String balancerUrl, @Nullable String etcdUrl) {
     this.balancerUrl = balancerUrl;
     this.etcdUrl = etcdUrl;

@@ -40,31 +40,21 @@ import java.util.stream.Stream;
 
 /**
  * The data directory of a local cluster, which is managed by the launcher (the {@code flotilla up}
- * process). The directory contains one subdirectory per node, {@code logs}, the cluster file
- * {@value #CONFIG_NAME} (the configuration) and, while the cluster runs, {@code cluster.json} (the
- * process ids and addresses).
+ * process). It contains one subdirectory per node, {@code logs}, the cluster file {@value
+ * #CONFIG_NAME} and, while the cluster runs, the {@link ProcessFile}.
  */
 public final class DataDirectory {
   public static final String CONFIG_NAME = "flotilla.yaml";
 
-  /** The name of the lock file that {@link DirectoryLock} uses. */
   static final String LOCK_NAME = "LOCK";
 
-  /**
-   * The lock file that serializes changes to the cluster file by the launcher and by joining nodes.
-   */
+  /** The lock file that serializes changes to the cluster file by launcher and joining nodes. */
   private static final String CONFIG_LOCK_NAME = CONFIG_NAME + ".lock";
 
-  /**
-   * The suffix of a file that is still being written. A killed process may leave such a file
-   * behind.
-   */
+  /** The suffix of a file that is still being written, which a killed process may leave. */
   private static final String TEMP_SUFFIX = ".next";
 
-  /**
-   * How long to wait for the cluster file's lock. Several joining nodes may queue for the lock,
-   * each in a cold JVM.
-   */
+  /** Several joining nodes may queue for the cluster file's lock, each in a cold JVM. */
   private static final Duration CONFIG_LOCK_TIMEOUT = Duration.ofMinutes(1);
 
   /** How long to wait for a stopping launcher to release the directory. */
@@ -118,10 +108,7 @@ public final class DataDirectory {
     }
   }
 
-  /**
-   * Returns whether the cluster file was written by {@code flotilla up}, in which case joining
-   * nodes may add themselves to the file.
-   */
+  /** Returns whether {@code flotilla up} wrote the file, so that joining nodes may change it. */
   public static boolean isManaged(Path file) {
     return file.endsWith(CONFIG_NAME) && Files.exists(file.resolveSibling(CONFIG_LOCK_NAME));
   }
@@ -134,7 +121,6 @@ public final class DataDirectory {
    * Writes and returns the configuration to run with: the stored configuration with the requested
    * ports, or a new configuration for a new directory. The caller must hold the directory's lock.
    *
-   * @param layout the numbers of groups and nodes, and the ports, that the command line requests
    * @throws CommandFailure if the data belongs to a cluster with other groups or members
    */
   public ClusterConfig prepare(LocalLayout layout, Overrides overrides)
@@ -142,10 +128,7 @@ public final class DataDirectory {
     return prepare(layout, /* secure= */ false, overrides);
   }
 
-  /**
-   * Like {@link #prepare(LocalLayout, Overrides)}, but also enables TLS for this and all later runs
-   * if {@code secure} is true.
-   */
+  /** With {@code secure}, also enables TLS for this and all later runs. */
   public ClusterConfig prepare(LocalLayout layout, boolean secure, Overrides overrides)
       throws IOException, InterruptedException {
     if (!Files.exists(configFile())) {
@@ -226,9 +209,8 @@ public final class DataDirectory {
   }
 
   /**
-   * Returns the on-disk format versions of the nodes' directories, with 0 for a missing,
-   * uninitialized or invalid directory. {@link Levels} names these versions after the releases that
-   * introduced them.
+   * Returns the formats ({@link Levels}) of the nodes' directories, with 0 for a missing,
+   * uninitialized or invalid directory.
    */
   public static Set<Integer> formats(ClusterConfig config) {
     return config.nodes().stream()
@@ -253,18 +235,12 @@ public final class DataDirectory {
         : ClusterYaml.writeWithFormat(config, format);
   }
 
-  /**
-   * Updates the cluster file's {@code format} field to match the nodes' directories after an
-   * upgrade.
-   */
+  /** Updates the cluster file's {@code format} to that of the nodes after an upgrade. */
   public void updateFormatVersion() throws IOException, InterruptedException {
     update(Overrides.none(), Optional::orElseThrow);
   }
 
-  /**
-   * Returns the configuration that {@link #prepare} would create for an empty directory, without
-   * writing anything.
-   */
+  /** Returns what {@link #prepare} would create for an empty directory, and writes nothing. */
   public ClusterConfig preview(LocalLayout layout, boolean secure, Overrides overrides) {
     ClusterConfig config = layout.config(newClusterId(), path);
     String text = ClusterYaml.write(secure ? withTls(config) : config);
@@ -299,9 +275,8 @@ public final class DataDirectory {
   }
 
   /**
-   * Returns the stored cluster's group counts, node counts and ports; see {@link LocalLayout#of}.
-   * Returns empty if the cluster file is missing or invalid; {@link #prepare} reports an invalid
-   * file.
+   * Returns the stored cluster's layout, or empty if the cluster file is missing or invalid. {@link
+   * #prepare} reports an invalid file.
    */
   public Optional<LocalLayout> storedLayout() {
     try {
@@ -342,10 +317,7 @@ public final class DataDirectory {
     }
   }
 
-  /**
-   * Fails if the flags ask for different slot-owning ({@code KV}) groups or members than the stored
-   * cluster has.
-   */
+  /** Fails if the flags ask for other {@code KV} groups or members than the cluster has. */
   private void requireSameTopology(ClusterConfig stored, ClusterConfig requested) {
     String storedTopology = describeLayout(stored);
     String requestedTopology = describeLayout(requested);
@@ -366,10 +338,7 @@ public final class DataDirectory {
         : "--groups %d --nodes-per-group %d%s".formatted(groups, members, nodesFlag(stored));
   }
 
-  /**
-   * Returns the {@code --nodes} flag that describes this cluster, or an empty string if the groups
-   * share no nodes.
-   */
+  /** Returns the cluster's {@code --nodes} flag, which is empty if the groups share no nodes. */
   private static String nodesFlag(ClusterConfig stored) {
     List<Integer> replicaNodes =
         stored.groups(GroupKind.KV).stream().flatMap(group -> group.nodes().stream()).toList();
@@ -410,9 +379,8 @@ public final class DataDirectory {
   }
 
   /**
-   * Returns the name of an unexpected directory entry, if any. Ignores the {@code known} paths,
-   * locks, temporary files, the inbox in which other processes leave requests for the launcher,
-   * logs, and empty node or TLS directories, which may be mount points.
+   * Returns the name of an unexpected entry, if any. Ignores the {@code known} paths, locks,
+   * temporary files, the inbox, logs, and empty node or TLS directories, which may be mount points.
    */
   private Optional<String> entryOtherThan(List<Path> known) throws IOException {
     for (Path entry : contents(path)) {
@@ -441,10 +409,7 @@ public final class DataDirectory {
     }
   }
 
-  /**
-   * Deletes a file or a directory tree. If the directory is a mount point, the directory and its
-   * file system's own entries, such as {@code lost+found}, remain.
-   */
+  /** Deletes a file or a tree. A mount point and entries such as {@code lost+found} remain. */
   private static void delete(Path data) throws IOException {
     if (!Files.isDirectory(data, LinkOption.NOFOLLOW_LINKS)) {
       Files.deleteIfExists(data);
@@ -478,10 +443,8 @@ public final class DataDirectory {
   }
 
   /**
-   * Deletes the cluster's data, limited to the paths that follow from the cluster file. The caller
-   * must hold the directory's lock.
-   *
-   * @return whether there was any data
+   * Deletes the cluster's data, limited to the paths that follow from the cluster file, and returns
+   * whether there was any. The caller must hold the directory's lock.
    */
   public boolean clear() throws IOException {
     Optional<ClusterConfig> found = storedConfig();

@@ -14,15 +14,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reports the failing background tasks of the supervisor (the {@code flotilla up} process) to the
- * nodes, which include them in their status. The supervisor has no port on which it could be
- * queried.
+ * Reports the supervisor's failing background tasks to the nodes, which include them in their
+ * status. The supervisor has no port on which it could be queried.
  */
 public final class FailureRelay {
-  /**
-   * The interval between reports, which is less than half the time for which the nodes retain a
-   * report.
-   */
+  /** Less than half the time for which the nodes retain a report. */
   static final Duration REPORT_INTERVAL = Duration.ofSeconds(5);
 
   private FailureRelay() {}

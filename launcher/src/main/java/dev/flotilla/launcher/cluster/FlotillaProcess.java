@@ -15,10 +15,7 @@ public final class FlotillaProcess {
 
   private FlotillaProcess() {}
 
-  /**
-   * Returns the process with the given id, if it is a Flotilla process whose arguments include all
-   * of {@code requiredArguments}.
-   */
+  /** Returns the process, if it is a Flotilla process that has all the required arguments. */
   public static Optional<ProcessHandle> find(long pid, String... requiredArguments) {
     return ProcessHandle.of(pid).filter(process -> isRunning(process, requiredArguments));
   }

@@ -5,10 +5,7 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 
-/**
- * Queries the HTTP health endpoints of the server at a {@code host:port}. These endpoints accept
- * plain HTTP, even on a TLS port.
- */
+/** Queries a server's HTTP health endpoints, which accept plain HTTP even on a TLS port. */
 public final class HttpProbe {
   private static final int TIMEOUT_MILLIS = 2_000;
   private static final int MAX_BODY_BYTES = 256;

@@ -53,10 +53,7 @@ public record JoiningNode(
 
   /**
    * Adds the node to the data directory's cluster file if it is absent, so that the node is started
-   * with the cluster from then on.
-   *
-   * @param overrides the flags and environment variables that override the file's settings
-   * @return the configuration including the node
+   * with the cluster from then on. Returns the configuration including the node.
    */
   public ClusterConfig addToClusterFile(DataDirectory directory, Overrides overrides)
       throws IOException, InterruptedException {
@@ -69,19 +66,12 @@ public record JoiningNode(
         });
   }
 
-  /**
-   * Returns the configuration with the node and its groups added. Writes nothing, as is required
-   * for a cluster file that the user maintains.
-   */
+  /** Returns the configuration with the node and its groups added, without writing the file. */
   public ClusterConfig applyTo(ClusterConfig config) {
     return config.with(applyTo(config, config.node(name).orElseGet(() -> createNode(config))));
   }
 
-  /**
-   * Returns the record that the node registered in the cluster's metadata in an earlier run, or
-   * empty if there is none. A {@link LayoutFile} is the copy of that metadata in the node's
-   * directory.
-   */
+  /** Returns what the node registered in an earlier run, if its {@link LayoutFile} has that. */
   public Optional<NodeSpec> previousRegistration(ClusterConfig config) {
     return ClusterDocument.isValidName(name)
         ? LayoutFile.read(config.directory().resolve(name)).stream()
@@ -121,7 +111,6 @@ public record JoiningNode(
           config.nodeName(id) + " has the number " + id + " already.",
           "The next free one is n" + nextId(config) + ".");
     }
-    // Preflight, the check before servers start, lists the configured listen addresses.
     Set<Integer> usedPorts = new HashSet<>();
     Preflight.addresses(config).values().forEach(address -> usedPorts.add(address.port()));
     Node first = config.nodes().getFirst();

@@ -20,10 +20,7 @@ import java.util.concurrent.Future;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A local cluster whose nodes and balancer all run in this JVM, sharing event loops and RocksDB's
- * memory budget.
- */
+/** A local cluster that runs in this JVM, sharing event loops and RocksDB's memory budget. */
 public final class JvmCluster {
   private static final Logger LOG = LoggerFactory.getLogger(JvmCluster.class);
 
@@ -49,7 +46,6 @@ public final class JvmCluster {
    * Starts the nodes and the balancer in parallel. If any of them fails to start, stops the others.
    *
    * @param chaos whether network partitions can be injected between the nodes
-   * @param dashboardOptions the optional operator features of the balancer's dashboard
    */
   public static JvmCluster start(
       ClusterConfig config,
@@ -57,8 +53,7 @@ public final class JvmCluster {
       BalancerInstance.DashboardOptions dashboardOptions,
       FatalHandler fatalHandler)
       throws IOException {
-    // Skip the nodes that have been removed, according to the cluster topology cached in the data
-    // directories.
+    // Skip the nodes that have been removed, according to the layout in the data directories.
     List<ClusterConfig.Node> activeNodes = CurrentLayout.lastKnown(config).remainingNodes(config);
     NodeResources shared = NodeResources.createBesideBalancer(config, activeNodes);
     Map<String, NodeInstance> nodes = new ConcurrentHashMap<>();
@@ -108,10 +103,7 @@ public final class JvmCluster {
     }
   }
 
-  /**
-   * Stops one node that the cluster has removed or has refused to register, if there is such a
-   * node, and returns the reason.
-   */
+  /** Stops one node, if any, that the cluster has removed or refused, and returns the reason. */
   Optional<String> stopRemovedNode() {
     for (Map.Entry<String, NodeInstance> node : nodes.entrySet()) {
       if (node.getValue().stopRequested().isDone()) {

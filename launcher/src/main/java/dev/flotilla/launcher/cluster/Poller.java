@@ -24,18 +24,13 @@ public final class Poller {
     this.sleeper = sleeper;
   }
 
-  /**
-   * Polls until the condition is true or the timeout expires, and returns whether the condition
-   * became true.
-   */
+  /** Polls until the condition is true, or returns false once the timeout expires. */
   public boolean until(BooleanSupplier condition, Duration timeout, long intervalMillis)
       throws InterruptedException {
     return poll(condition::getAsBoolean, Boolean::booleanValue, timeout, intervalMillis);
   }
 
-  /**
-   * Polls until a value is accepted and returns that value, or returns the last value on timeout.
-   */
+  /** Polls until a value is accepted and returns it, or returns the last value on timeout. */
   public <T> T poll(Supplier<T> read, Predicate<T> accept, Duration timeout, long intervalMillis)
       throws InterruptedException {
     long startNanos = nanoTime();

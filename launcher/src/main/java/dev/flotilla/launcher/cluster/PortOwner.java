@@ -19,10 +19,7 @@ final class PortOwner {
 
   private PortOwner() {}
 
-  /**
-   * Returns a description of the listening process, such as {@code pid 7 (java)}, or empty if the
-   * process is unknown.
-   */
+  /** Describes the listening process, if it is known, as in {@code pid 7 (java)}. */
   static Optional<String> of(int port) {
     String suffix = String.format(Locale.ROOT, ":%04X", port);
     // The columns are: sl local_address rem_address st tx:rx tr:tm->when retrnsmt uid timeout inode
@@ -44,10 +41,7 @@ final class PortOwner {
     return lines("/proc/" + pid + "/comm").findFirst().map(name -> " (" + name + ")").orElse("");
   }
 
-  /**
-   * Returns the link targets of a process's file descriptors. The result is empty if the process
-   * belongs to another user or has just exited.
-   */
+  /** Returns the targets of a process's descriptors, or none if it is foreign or has exited. */
   private static Stream<String> openFiles(long pid) {
     return Stream.ofNullable(new File("/proc/" + pid + "/fd").listFiles())
         .flatMap(Stream::of)

@@ -21,15 +21,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/**
- * Checks addresses, ports and disk space before servers start, so that startup does not fail
- * halfway.
- */
+/** Checks addresses, ports and disk space first, so that startup does not fail halfway. */
 public final class Preflight {
-  /**
-   * The free disk space required to start. With less, the logs and RocksDB would soon fill the
-   * disk.
-   */
+  /** With less free space, the logs and RocksDB would soon fill the disk. */
   static final long MIN_FREE_BYTES = 256L << 20;
 
   private static final Duration ADDRESS_TIMEOUT = Duration.ofSeconds(30);
@@ -56,20 +50,12 @@ public final class Preflight {
     return all;
   }
 
-  /**
-   * Requires TLS or {@code --insecure} if any process of the cluster listens on a non-loopback
-   * address.
-   */
+  /** Requires TLS or {@code --insecure} if any process listens on a non-loopback address. */
   public static void requireTlsIfExposed(ClusterConfig config) {
     requireTlsIfExposed(config, allAddresses(config));
   }
 
-  /**
-   * Requires TLS or {@code --insecure} for every non-loopback address.
-   *
-   * @param listenAddresses the listen addresses, keyed by purpose
-   * @throws CommandFailure if an address is unprotected; the message names the first such address
-   */
+  /** Requires TLS or {@code --insecure} for every non-loopback address, keyed by purpose. */
   public static void requireTlsIfExposed(
       ClusterConfig config, Map<String, HostPort> listenAddresses) {
     if (config.security().tls() != null || config.security().insecure()) {
@@ -138,10 +124,8 @@ public final class Preflight {
    * Waits until the addresses belong to this machine. At boot, a service may start before the
    * network interface is up or the host name resolves.
    *
-   * @param warn receives the reason before the wait starts, in case the operator has mistyped an
-   *     address
-   * @throws CommandFailure on timeout, with exit code 1 so that a service manager restarts the
-   *     process
+   * @param warn receives the reason before the wait starts, in case an address is mistyped
+   * @throws CommandFailure on timeout, with exit code 1 so that a service manager restarts it
    */
   public static void awaitAddresses(
       Map<String, HostPort> listenAddresses, Poller poller, Consumer<String> warn)
@@ -180,10 +164,7 @@ public final class Preflight {
                 "Use a local address, or set listen to 0.0.0.0 and advertise to this address."));
   }
 
-  /**
-   * Describes the port's owner, as in {@code held by pid 7 (java)}, or returns empty if the port is
-   * free.
-   */
+  /** Describes the port's owner, as in {@code held by pid 7 (java)}, unless the port is free. */
   public static Optional<String> describePortOwner(HostPort address) {
     return canBind(address)
         ? Optional.empty()
@@ -197,8 +178,7 @@ public final class Preflight {
 
   public static boolean canBind(String host, int port) {
     try (ServerSocket socket = new ServerSocket()) {
-      // The servers set this option too, so a port with old connections in TIME_WAIT counts as
-      // free.
+      // The servers set this option too, so a port with connections in TIME_WAIT counts as free.
       socket.setReuseAddress(true);
       socket.bind(new InetSocketAddress(host, port));
       return true;
@@ -207,11 +187,7 @@ public final class Preflight {
     }
   }
 
-  /**
-   * Checks that the data directory is usable.
-   *
-   * @throws CommandFailure if the directory is not writable or the disk is nearly full
-   */
+  /** Throws {@link CommandFailure} if the directory is not writable or the disk nearly full. */
   public static void requireDiskSpace(Path directory) throws IOException {
     if (!Files.isWritable(directory)) {
       throw CommandFailure.failed(

@@ -60,10 +60,7 @@ public record ProcessFile(
 
   public static final String NAME = "cluster.json";
 
-  /**
-   * The name of the file in the certificate directory that holds the token of the user {@code
-   * root}.
-   */
+  /** The file in the certificate directory that holds the token of the user {@code root}. */
   public static final String ROOT_TOKEN = "root.token";
 
   /**
@@ -105,10 +102,7 @@ public record ProcessFile(
     }
   }
 
-  /**
-   * The reasons why the etcd and Redis ports could not be opened. A component is null if there was
-   * no error.
-   */
+  /** Why the etcd and Redis ports could not be opened, each null if there was no error. */
   public record PortProblems(@Nullable String etcd, @Nullable String redis) {
     public static final PortProblems NONE = new PortProblems(null, null);
   }
@@ -124,8 +118,7 @@ public record ProcessFile(
    * Describes the cluster that this process launched.
    *
    * @param pids maps the name of a node or of the balancer to its process id
-   * @param childArguments the arguments of the child processes, or null if the nodes run in this
-   *     process
+   * @param childArguments the children's arguments, or null if the nodes run in this process
    */
   static ProcessFile of(
       ClusterConfig config,
@@ -179,10 +172,7 @@ public record ProcessFile(
     return !Boolean.TRUE.equals(starting);
   }
 
-  /**
-   * Returns the launcher's configuration overrides, or an empty map if the launcher has exited,
-   * because overrides apply to only one run.
-   */
+  /** Returns the launcher's overrides, or none once it has exited, as they apply to one run. */
   public Map<String, String> activeOverrides() {
     return settings != null && ProcessHandle.of(launcherPid).isPresent() ? settings : Map.of();
   }
@@ -215,10 +205,7 @@ public record ProcessFile(
     DataDirectory.replaceAtomically(dataDirectory.resolve(NAME), text + "\n");
   }
 
-  /**
-   * Reads the file, or returns empty if it does not exist. The file may be stale, because a killed
-   * cluster leaves it behind.
-   */
+  /** Reads the file, if it exists. It may be stale, as a killed cluster leaves it behind. */
   public static Optional<ProcessFile> read(Path dataDirectory) {
     Path file = dataDirectory.resolve(NAME);
     try {

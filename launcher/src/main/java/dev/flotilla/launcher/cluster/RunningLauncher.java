@@ -19,9 +19,7 @@ public record RunningLauncher(
     Path directory, ProcessFile file, ProcessHandle process, LockProbe locks) {
   @FunctionalInterface
   public interface LockProbe {
-    /**
-     * Returns the id of the process that holds the directory's lock, or empty if the lock is free.
-     */
+    /** Returns the id of the process that holds the directory's lock, if any. */
     Optional<String> holderOf(Path directory) throws IOException;
   }
 
@@ -59,9 +57,8 @@ public record RunningLauncher(
   }
 
   /**
-   * Returns the id of the process that holds the directory's lock, or empty if the lock is free.
-   * Tests the lock by acquiring and immediately releasing it, because the lock file outlives its
-   * process.
+   * Returns the id of the process that holds the directory's lock, if any. Tests the lock by
+   * acquiring and releasing it, because the lock file outlives its process.
    */
   public static Optional<String> lockHolder(Path directory) throws IOException {
     if (!Files.exists(directory.resolve(DataDirectory.LOCK_NAME))) {
@@ -88,10 +85,7 @@ public record RunningLauncher(
     return process.pid();
   }
 
-  /**
-   * Returns whether the process has exited. Also checks the lock, because a zombie counts as alive
-   * but has released its lock.
-   */
+  /** Returns whether the process has exited. A zombie counts as alive but has no lock. */
   public boolean hasExited() {
     if (!process.isAlive()) {
       return true;

@@ -14,10 +14,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Warns about advertised addresses that Redis Sentinel clients cannot fail over to. Balancers can
- * act as Sentinels on a separate port, where they report one balancer as the master. These
- * addresses do not count as errors or health problems, because a proxy or a container's published
- * port can make them correct.
+ * Warns about advertised addresses that Redis Sentinel clients cannot fail over to. These are not
+ * errors or health problems, because a proxy or a container's published port can make them correct.
  */
 public final class SentinelWarnings {
   /**
@@ -34,10 +32,7 @@ public final class SentinelWarnings {
 
   private SentinelWarnings() {}
 
-  /**
-   * Checks the cluster file's balancers before they start. The file's parser already rejects
-   * duplicate addresses.
-   */
+  /** Checks the cluster file's balancers, whose duplicate addresses the parser has rejected. */
   static List<String> ofFile(ClusterConfig config, List<NamedBalancer> balancers) {
     List<AdvertisedAddress> advertised = new ArrayList<>();
     for (NamedBalancer each : balancers) {
@@ -69,10 +64,7 @@ public final class SentinelWarnings {
     return warnings;
   }
 
-  /**
-   * Returns the addresses that a balancer advertises through Sentinel, or none if the balancer has
-   * no Sentinel port.
-   */
+  /** Returns the addresses that a balancer advertises on its Sentinel port, if it has one. */
   private static List<AdvertisedAddress> advertisedAddresses(
       String balancer, String redis, String sentinel) {
     return sentinel.isEmpty()

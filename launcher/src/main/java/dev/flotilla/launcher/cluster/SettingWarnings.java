@@ -14,10 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Finds settings that are valid but have no effect, such as a zone that the planner (which places
- * replicas on nodes) does not use. Such settings cause warnings rather than errors, because earlier
- * releases accepted them. {@link SentinelWarnings} adds the balancer addresses to which Redis
- * Sentinel clients cannot fail over.
+ * Finds settings that are valid but have no effect, such as a zone that the planner does not use.
+ * They cause warnings rather than errors, because earlier releases accepted them.
  */
 public final class SettingWarnings {
   private SettingWarnings() {}
@@ -29,10 +27,7 @@ public final class SettingWarnings {
     return warnings;
   }
 
-  /**
-   * Returns the warnings for the balancer that the cluster file's {@code balancer} section
-   * describes.
-   */
+  /** Returns the warnings for the cluster file's {@code balancer} section. */
   public static List<String> ofBalancer(ClusterConfig config) {
     List<String> warnings = new ArrayList<>(securityWarnings(config.security()));
     warnings.addAll(SentinelWarnings.ofFile(config, List.of(config.balancer().addresses())));
@@ -40,13 +35,11 @@ public final class SettingWarnings {
   }
 
   /**
-   * Returns the warnings for starting nodes, including those about file settings that are
-   * overridden by the settings recorded in the cluster's replicated metadata. The cluster copies
-   * the file's replica placement settings there once, and then sets the flag {@code
-   * has_file_settings}.
+   * Returns the warnings for starting nodes, including those about file settings that the cluster's
+   * metadata overrides. The cluster copies the file's placement settings there only once.
    *
-   * @param localNodes the nodes that are being started on this machine, whose directories hold a
-   *     cached copy of the recorded settings in a {@link LayoutFile}
+   * @param localNodes the nodes that are being started on this machine, whose {@link LayoutFile}
+   *     has a copy of the recorded settings
    */
   public static List<String> of(ClusterConfig config, List<ClusterConfig.Node> localNodes) {
     Optional<ClusterState> recorded =
@@ -89,9 +82,7 @@ public final class SettingWarnings {
     return warnings;
   }
 
-  /**
-   * Warns about nodes outside all sites, the zones (data centers) across which replicas are placed.
-   */
+  /** Warns about nodes outside all sites. */
   private static List<String> zoneWarnings(List<ClusterConfig.Node> nodes, List<String> sites) {
     return nodes.stream()
         .filter(node -> !sites.isEmpty() && !sites.contains(node.zone()))

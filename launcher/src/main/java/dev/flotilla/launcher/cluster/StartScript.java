@@ -11,26 +11,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/**
- * Starts processes through the {@code flotilla} shell script, which sets the JVM options of every
- * process.
- */
+/** Starts processes through the {@code flotilla} shell script, which sets their JVM options. */
 public final class StartScript {
   private StartScript() {}
 
-  /**
-   * Returns the path of the script that started this process, or null if the process was started
-   * without the script.
-   */
+  /** Returns the path of the script that started this process, or null if there was none. */
   public static @Nullable String path() {
     return System.getProperty("flotilla.script");
   }
 
-  /**
-   * Returns the script's path, or fails if the path is null.
-   *
-   * @param requiredBy the command or option that needs the script, for the error message
-   */
+  /** Returns the script's path, or fails if it is null, naming the command that requires it. */
   public static String require(@Nullable String path, String requiredBy) {
     if (path == null) {
       throw CommandFailure.failed(
@@ -41,11 +31,8 @@ public final class StartScript {
   }
 
   /**
-   * Returns a builder for a process that runs on the same Java runtime, with its error output
-   * merged into its standard output. The process is not marked as supervised (a child that {@code
-   * flotilla up} manages and stops).
-   *
-   * @param command the script and its arguments
+   * Returns a builder for an unsupervised process on the same Java runtime, with its error output
+   * merged into its standard output. The command is the script and its arguments.
    */
   public static ProcessBuilder processBuilder(List<String> command) {
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
@@ -58,10 +45,7 @@ public final class StartScript {
 
   /**
    * Starts a process that outlives its terminal, in a new session if {@code setsid} exists and
-   * through {@code nohup} otherwise.
-   *
-   * @param output the file that receives everything the process prints; an existing file is
-   *     replaced
+   * through {@code nohup} otherwise. Everything that it prints replaces the file {@code output}.
    */
   public static Process startDetached(List<String> command, Path output) throws IOException {
     // Delete instead of truncating: an earlier process may still be writing to the old file.
@@ -72,11 +56,7 @@ public final class StartScript {
         .start();
   }
 
-  /**
-   * Builds the JVM's AOT cache in the background, to speed up later starts. The script's {@code
-   * rehearse} command performs the training run. Does nothing unless the start script reported that
-   * the cache is missing.
-   */
+  /** Builds the JVM's AOT cache in the background, if the start script reported it missing. */
   public static void buildAotCache() {
     String script = path();
     String cacheName = System.getProperty("flotilla.rehearse");

@@ -51,9 +51,8 @@ final class StopOrder {
   }
 
   /**
-   * Stops all nodes. Each node gets an equal share of the time left for its sequence.
-   *
-   * @return whether all nodes stopped cleanly
+   * Stops all nodes, and returns whether all stopped cleanly. Each node gets an equal share of the
+   * time left for its sequence.
    */
   static boolean stopAll(ClusterConfig config, Duration timeout, NodeStopper stopper) {
     long deadline = System.nanoTime() + timeout.toNanos();

@@ -9,8 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The process of a node or balancer that the {@link Supervisor} manages.
  *
- * @param child the child process, or null if the process was started manually and its exit code is
- *     therefore unavailable
+ * @param child null if the process was started manually, so that its exit code is unavailable
  */
 record SupervisedProcess(ProcessHandle handle, @Nullable Process child) {
 

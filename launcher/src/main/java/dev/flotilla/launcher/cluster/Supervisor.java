@@ -65,7 +65,6 @@ public final class Supervisor implements AutoCloseable {
 
   private final LongSupplier kernelKills;
 
-  /** The requests of other processes to adopt a running process or to start a new one. */
   private final SupervisorInbox inbox;
 
   private final long startedMillis = System.currentTimeMillis();
@@ -74,14 +73,10 @@ public final class Supervisor implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("supervisor").factory());
 
-  // Each task reports its failures to Tasks.PROCESS, the process-wide registry of background tasks.
   private final PeriodicTask pollTask = Tasks.PROCESS.named("supervisor");
   private final PeriodicTask inboxTask = Tasks.PROCESS.named("supervisor-inbox");
   private final PeriodicTask fileWriteTask = Tasks.PROCESS.named("supervisor-file");
 
-  /**
-   * Reports this process's failing background tasks to the nodes, which show them in their status.
-   */
   private final PeriodicTask failureRelayTask = Tasks.PROCESS.named("supervisor-relay");
 
   /** The cluster configuration, including the nodes that have joined since startup. */
@@ -115,13 +110,8 @@ public final class Supervisor implements AutoCloseable {
   }
 
   /**
-   * Creates a supervisor without starting any process.
-   *
-   * @param settings this run's configuration overrides, to be published in {@code cluster.json} for
-   *     other commands
-   * @param portProblems why the balancer's etcd or Redis port could not be opened, if so; also
-   *     published there
-   * @param kernelKills see {@link OutOfMemory#kernelKills}
+   * Creates a supervisor without starting any process. The settings (this run's overrides) and the
+   * port problems are published in {@code cluster.json} for other commands.
    */
   public Supervisor(
       DataDirectory directory,
@@ -153,8 +143,7 @@ public final class Supervisor implements AutoCloseable {
     commands = children;
     ProcessFile.delete(directory.path()); // A child must not read the settings of an earlier run.
     PrivateDirectory.create(config.logDirectory());
-    // Skip the nodes that have been removed, according to the cluster topology cached in the data
-    // directories.
+    // Skip the nodes that have been removed, according to the layout in the data directories.
     for (ClusterConfig.Node node : CurrentLayout.lastKnown(config).remainingNodes(config)) {
       spawn(children, node.name(), Redirect.to(logFile(node.name() + ".out")));
     }
@@ -270,8 +259,7 @@ public final class Supervisor implements AutoCloseable {
 
   private void handleRequests() throws IOException {
     for (SupervisorInbox.Request request : inbox.requests()) {
-      // Leave the request queued until the exit of the previous process with that name has been
-      // reported.
+      // Leave the request queued until the exit of that name's previous process is reported.
       if (!processes.containsKey(request.name())) {
         inbox.remove(request);
         handleRequest(request.name(), request.pid());
@@ -313,10 +301,7 @@ public final class Supervisor implements AutoCloseable {
     return jvmCluster != null && jvmCluster.hosts(name) ? ProcessHandle.current().pid() : 0;
   }
 
-  /**
-   * Returns whether a child's exit has been reported, in which case a starting cluster cannot
-   * become ready.
-   */
+  /** Returns whether a child's exit was reported, so a starting cluster cannot become ready. */
   public synchronized boolean hasChildExited() {
     return childExited;
   }
@@ -336,10 +321,7 @@ public final class Supervisor implements AutoCloseable {
         starting);
   }
 
-  /**
-   * Records in {@code cluster.json} that startup is complete, which {@code flotilla start} waits
-   * for.
-   */
+  /** Marks startup as complete in {@code cluster.json}. {@code flotilla start} waits for this. */
   public synchronized void markReady() {
     starting = false;
     fileIsOutdated = !fileWriteTask.run(this::writeFile);
@@ -347,9 +329,7 @@ public final class Supervisor implements AutoCloseable {
 
   /**
    * Stops the balancers, then the nodes, one at a time within each group. Kills the processes that
-   * do not stop in time, such as paused ones.
-   *
-   * @return whether everything stopped cleanly
+   * do not stop in time, such as paused ones. Returns whether everything stopped cleanly.
    */
   public synchronized boolean stop() {
     stopped = true;
@@ -357,8 +337,7 @@ public final class Supervisor implements AutoCloseable {
     inboxTask.run(this::handleRequests);
     List.of(pollTask, inboxTask, fileWriteTask, failureRelayTask).forEach(PeriodicTask::close);
     long startNanos = System.nanoTime();
-    // Nodes in other processes stop first, so that the nodes in this JVM can take over their
-    // leaderships.
+    // Nodes in other processes stop first, so that those in this JVM can take over leadership.
     boolean clean = stopProcesses(jvmCluster == null ? STOP_TIMEOUT : STOP_TIMEOUT.dividedBy(2));
     if (jvmCluster != null) {
       // Hanging processes must not use up the time that the nodes in this JVM need to flush.

@@ -16,9 +16,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A directory through which other processes send requests to the {@link Supervisor} in the launcher
- * (the {@code flotilla up} process). Each request is an empty file, so only users with write access
- * to the data directory can send requests.
+ * A directory through which other processes send requests to the {@link Supervisor}. Each request
+ * is an empty file, so only users with write access to the data directory can send requests.
  */
 public final class SupervisorInbox {
   static final String DIRECTORY_NAME = "inbox";
@@ -28,29 +27,17 @@ public final class SupervisorInbox {
 
   private final Path directory;
 
-  /**
-   * A request to start the process of a node or balancer, or to adopt (begin to supervise) one that
-   * was started manually.
-   *
-   * @param pid the id of the process to adopt, or 0 to start a new process
-   * @param name the name of the node or balancer
-   */
+  /** A request to supervise a manually started node or balancer, or to start one (pid 0). */
   public record Request(long pid, String name) {}
 
-  /**
-   * Creates the inbox of the given launcher. Each launcher has a separate directory, so that it
-   * never reads requests that were sent to an earlier launcher.
-   */
+  /** Each launcher has its own directory, so that it never reads an earlier one's requests. */
   public SupervisorInbox(Path dataDirectory, long launcherPid) {
     this.directory = dataDirectory.resolve(DIRECTORY_NAME).resolve(Long.toString(launcherPid));
   }
 
   /**
    * Arranges for this manually started process to stop when the data directory's launcher exits for
-   * any reason.
-   *
-   * @return the launcher's inbox, or empty if no launcher is running and this process is
-   *     unsupervised
+   * any reason. Returns the launcher's inbox, or empty if no launcher is running.
    */
   public static Optional<SupervisorInbox> attach(Path dataDirectory, StopSignals signals)
       throws IOException {

@@ -1,7 +1,6 @@
 /**
  * Process supervision for a local cluster ({@code flotilla up}): preflight checks, starting and
- * monitoring the cluster in one JVM or as separate processes, and the {@code cluster.json} file
- * that describes the running cluster.
+ * monitoring it in one JVM or as separate processes, and its {@code cluster.json} file.
  */
 @NullMarked
 package dev.flotilla.launcher.cluster;

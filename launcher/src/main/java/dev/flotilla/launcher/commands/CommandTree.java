@@ -67,10 +67,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParseResult;
 
-/**
- * Builds the picocli tree of the {@code flotilla} commands, and converts their exceptions to
- * messages and exit codes.
- */
+/** Builds the picocli tree of commands, and converts exceptions to messages and exit codes. */
 public final class CommandTree {
   private static final int USAGE_WIDTH = 104;
   private static final String SEE_STATUS = "See flotilla status.";
@@ -93,11 +90,7 @@ public final class CommandTree {
     return of(terminal, NAMES);
   }
 
-  /**
-   * Runs a command.
-   *
-   * @return the exit code
-   */
+  /** Runs a command and returns its exit code. */
   public static int execute(Terminal terminal, String... arguments) {
     try {
       return forCommand(terminal, arguments.length == 0 ? "" : arguments[0]).execute(arguments);
@@ -214,10 +207,7 @@ public final class CommandTree {
         }
       };
 
-  /**
-   * Adds {@code --help} to a command and its subcommands. Only the root command has {@code
-   * --version}.
-   */
+  /** Adds {@code --help} to a command and its subcommands. Only the root has {@code --version}. */
   private static CommandLine withHelp(CommandLine command) {
     UsageMessageSpec usage = command.getCommandSpec().usageMessage();
     if (usage.footer().length > 0 && usage.footerHeading().isEmpty()) {
@@ -235,9 +225,8 @@ public final class CommandTree {
   }
 
   /**
-   * Returns a placeholder for a program that exists only in a source checkout, where the start
-   * script runs the program directly. In a checkout, the placeholder provides the help entry. In an
-   * installation, the placeholder is hidden and reports that the program is missing.
+   * Returns a placeholder for a program that exists only in a source checkout, where it provides
+   * the help entry. In an installation, it is hidden and reports that the program is missing.
    */
   private static CommandLine checkoutProgram(String name, String description) {
     Runnable missing =

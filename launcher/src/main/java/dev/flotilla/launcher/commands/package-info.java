@@ -1,7 +1,4 @@
-/**
- * Command-line parsing and dispatch with picocli: the {@code flotilla} command and its tree of
- * subcommands.
- */
+/** Parses and dispatches the {@code flotilla} command and its subcommands with picocli. */
 @NullMarked
 package dev.flotilla.launcher.commands;
 

@@ -26,10 +26,7 @@ import java.util.stream.Stream;
 final class BalancerFinder {
   private static final Duration META_TIMEOUT = Duration.ofSeconds(3);
 
-  /**
-   * The delay before the next balancer is probed as well, so that a healthy cluster receives a
-   * single probe.
-   */
+  /** The delay before the next balancer is probed, so that a healthy cluster gets one probe. */
   private static final long HEDGE_DELAY_MILLIS = 250;
 
   private final Supplier<List<BalancerSummary>> registered;
@@ -105,8 +102,7 @@ final class BalancerFinder {
   private static List<BalancerSummary> fetchRegistered(ClusterOption cluster) {
     try (ClusterConnection nodes =
         new ClusterConnection(cluster.config(), META_TIMEOUT, /* stateHash= */ false)) {
-      // The layout (the cluster's topology) includes the feature level, the cluster-wide format
-      // version. Balancers register only from release 0.6's level on.
+      // Balancers register only from release 0.6's feature level on.
       if (nodes.layoutMessage().getLevel().getLevel() < Levels.V0_6) {
         return List.of();
       }

@@ -22,9 +22,7 @@ import java.util.stream.Collectors;
 
 /**
  * The checks and waits that {@code flotilla init} and {@code flotilla restore} perform before and
- * after they bootstrap the groups of a cluster file (the configuration that all nodes share). A
- * layout is the description of a cluster's groups, members and slot assignment that nodes send to
- * clients. A view is the result of requesting every node's status.
+ * after they bootstrap the groups of a cluster file.
  *
  * @param timeout the timeout of each wait
  * @param clusterArgument the option that selects this cluster, to append to suggested commands
@@ -40,10 +38,8 @@ public record BootstrapChecks(
   private static final String SAME_FILE_ADVICE = "Give all nodes the same cluster file.";
 
   /**
-   * Waits until all nodes respond, or until a partial view satisfies {@code isSufficient}.
-   *
-   * @param command the name of the running command, for the error message
-   * @return the last view
+   * Waits until all nodes respond, or until a partial view satisfies {@code isSufficient}, and
+   * returns the last view. {@code command} names the running command in the error message.
    */
   public ClusterView awaitNodes(String command, Predicate<ClusterView> isSufficient)
       throws InterruptedException {
@@ -85,10 +81,7 @@ public record BootstrapChecks(
     return view.group(config.meta().id()).filter(group -> group.commitIndex() > 0).isPresent();
   }
 
-  /**
-   * Waits for all groups to elect leaders, and returns the groups that still have none after the
-   * timeout.
-   */
+  /** Waits for all groups to elect leaders, and returns those that have none at the timeout. */
   public List<String> awaitLeaders() throws InterruptedException {
     return Poller.SYSTEM.poll(
         () -> leaderless(cluster.config(), cluster.fetchView()),
@@ -99,10 +92,8 @@ public record BootstrapChecks(
 
   /**
    * Waits until all responding nodes have read the layout from the metadata group and report the
-   * given feature level (the cluster-wide format version). Until then, a node sends clients the
-   * layout from its cluster file, which has no feature level.
-   *
-   * @throws CommandFailure on timeout, with the given advice
+   * given feature level. Until then, a node sends clients the layout from its cluster file, which
+   * has no level. Fails with the given advice on timeout.
    */
   public void awaitLayout(int level, String advice) throws InterruptedException {
     List<String> lagging =
@@ -150,7 +141,6 @@ public record BootstrapChecks(
   public void requireSameClusterFile() {
     Layout expected = FileLayout.of(config);
     List<String> addresses = List.copyOf(config.grpcAddresses().values());
-    // Each source fetches the layout from one address.
     try (LayoutSources sources = new LayoutSources(addresses, cluster.network(), null)) {
       for (int i = 0; i < addresses.size(); i++) {
         Layout actual = Layout.of(sources.all().get(i).fetch(timeout).join());
@@ -175,10 +165,7 @@ public record BootstrapChecks(
     }
   }
 
-  /**
-   * Returns the groups and the ids of their members, without the addresses, which may differ
-   * between cluster files.
-   */
+  /** Returns the groups and their members' ids. Addresses may differ between cluster files. */
   private static Set<List<Object>> placement(Layout layout) {
     return layout.groups().stream()
         .map(group -> {

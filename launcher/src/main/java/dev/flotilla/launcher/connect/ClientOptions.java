@@ -36,10 +36,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * The options shared by the commands that connect to a balancer, and the factory of those commands'
- * clients.
- */
+/** The options of the commands that connect to a balancer, and the factory of their clients. */
 public final class ClientOptions {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration BULK_TIMEOUT = Duration.ofMinutes(1);
@@ -117,10 +114,7 @@ public final class ClientOptions {
     }
   }
 
-  /**
-   * Returns a connection for bulk copies. The default timeout is longer than usual, so that one
-   * slow failover does not abort hours of copying.
-   */
+  /** Returns a connection with a long default timeout, so that a slow failover aborts no copy. */
   public StoreConnection bulkConnection(FlotillaClient client) {
     return StoreConnection.of(
         timeout.equals(DEFAULT_TIMEOUT) ? client.withTimeout(BULK_TIMEOUT) : client);
@@ -136,10 +130,7 @@ public final class ClientOptions {
         : new CopyProgress(verb, System::nanoTime, CopyProgress.LOG_INTERVAL, terminal::printErr);
   }
 
-  /**
-   * Returns a connection to the balancer's batched RPC endpoint, {@code /v1/exchange}, for watches
-   * and for reading the feature level (the cluster-wide format version).
-   */
+  /** Connects to the balancer's {@code /v1/exchange}, for watches and the feature level. */
   public ExchangeConnection exchange() {
     return new ExchangeConnection(
         () -> {
@@ -154,9 +145,7 @@ public final class ClientOptions {
         timeout);
   }
 
-  /**
-   * Returns whether the balancer rejects an anonymous request for the cluster's groups and nodes.
-   */
+  /** Returns whether the balancer rejects an anonymous request for the cluster's layout. */
   private boolean needsLogIn(Balancer balancer) {
     HttpApi api = new HttpApi(balancer.url(), PROBE_TIMEOUT, tls.context(balancer.certificates()));
     try {
@@ -166,9 +155,7 @@ public final class ClientOptions {
     }
   }
 
-  /**
-   * Returns the TLS context for the balancer's gRPC ports, or null to use the system's trust store.
-   */
+  /** Returns the TLS context for the gRPC ports, or null to use the system's trust store. */
   public @Nullable SslContext grpcContext() {
     return tls.grpcContext(balancer().certificates());
   }
@@ -221,12 +208,7 @@ public final class ClientOptions {
     return selected;
   }
 
-  /**
-   * Returns the {@code host:port} of an API on a live balancer, or empty if no balancer offers that
-   * API.
-   *
-   * @param port extracts the API's address, such as {@code BalancerSummary::redis}
-   */
+  /** Returns the {@code host:port} of an API on a live balancer, or empty if none offers it. */
   public Optional<String> addressOf(Function<BalancerSummary, String> port) {
     return BalancerFinder.of(cluster)
         .find(configuredBalancers().balancers(), each -> !port.apply(each).isEmpty())
@@ -236,18 +218,13 @@ public final class ClientOptions {
   private record LocalConfig(
       List<BalancerSummary> balancers, String scheme, Optional<CertificateFiles> certificates) {}
 
-  /**
-   * Returns the locally configured balancers. Prefers the {@link ProcessFile}, {@code
-   * cluster.json}, in which {@code flotilla up} lists the processes and ports of a running local
-   * cluster. That file is faster to parse than the cluster file (the configuration).
-   */
+  /** Returns the local balancers, preferring the {@link ProcessFile}, which parses faster. */
   private LocalConfig configuredBalancers() {
     Optional<ProcessFile> running =
         cluster.file().isPresent() ? Optional.empty() : ProcessFile.read(cluster.directory());
     if (running.isPresent()) {
       var entry = running.get().balancer();
-      // Only the addresses matter. The name, start time, version and Sentinel details are left
-      // empty.
+      // Only the addresses matter.
       BalancerSummary summary =
           new BalancerSummary(
               "",

@@ -42,10 +42,9 @@ import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command's direct connections to the nodes of a cluster. The cluster file (the shared
- * configuration) supplies the seed addresses, from which the current layout (the groups, their
- * members and the slot assignment) is fetched. A layout's epoch is its version. Below release 0.2's
- * feature level (the cluster-wide format version), the layout is static and comes from the file.
+ * A command's direct connections to the nodes of a cluster. The cluster file supplies the seed
+ * addresses, from which the current layout is fetched. Below release 0.2's feature level, the
+ * layout is static and comes from the file.
  */
 public final class ClusterConnection implements AutoCloseable {
   private static final long REFRESH_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -80,10 +79,7 @@ public final class ClusterConnection implements AutoCloseable {
     this(config, timeout, stateHash, ProcessCredentials.ADMIN);
   }
 
-  /**
-   * Creates a connection that uses the named certificate, such as {@code admin} or {@code n1}, if
-   * the cluster has TLS.
-   */
+  /** Uses the named certificate, such as {@code admin} or {@code n1}, if the cluster has TLS. */
   public ClusterConnection(
       ClusterConfig config, Duration timeout, boolean stateHash, String certificate) {
     this.fileConfig = config;
@@ -124,8 +120,7 @@ public final class ClusterConnection implements AutoCloseable {
 
   /**
    * Fetches a node's layout, and returns the feature level that the node reports. Adopts the layout
-   * unless it is outdated, belongs to another cluster, or has a feature level below that of release
-   * 0.2.
+   * unless it is outdated, belongs to another cluster, or has a level below that of release 0.2.
    */
   private CompletableFuture<Integer> fetchLayout(String address) {
     return LayoutRefresh.fetchLayout(address, network, timeout)
@@ -140,10 +135,7 @@ public final class ClusterConnection implements AutoCloseable {
         });
   }
 
-  /**
-   * Refreshes the layout asynchronously for later calls of {@link #fetchView}. Queries at most one
-   * node per second, round-robin.
-   */
+  /** Refreshes the layout asynchronously, from at most one node per second, round-robin. */
   private synchronized void refresh() {
     if (System.nanoTime() - lastRefreshNanos >= REFRESH_INTERVAL_NANOS) {
       lastRefreshNanos = System.nanoTime();
@@ -195,10 +187,7 @@ public final class ClusterConnection implements AutoCloseable {
     return monitor.fetchView(groups(current), current.config().grpcAddresses().values()).join();
   }
 
-  /**
-   * Returns the status of the node at a gRPC address, or empty if the node does not respond in
-   * time.
-   */
+  /** Returns the status of the node at a gRPC address, or empty if it does not respond in time. */
   public Optional<NodeStatus> status(String address) {
     Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
     NodeAnswer response =
@@ -213,10 +202,7 @@ public final class ClusterConnection implements AutoCloseable {
     return layout().config();
   }
 
-  /**
-   * Returns the layout received from a node, or the cluster file's layout if none has been
-   * received.
-   */
+  /** Returns the layout received from a node, or else that of the cluster file. */
   public ClusterLayout layoutMessage() {
     return layout().message();
   }

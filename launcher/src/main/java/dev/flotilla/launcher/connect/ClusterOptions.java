@@ -11,11 +11,7 @@ import dev.flotilla.server.config.ProcessCredentials;
 import java.time.Duration;
 import picocli.CommandLine.Mixin;
 
-/**
- * Options of commands that contact the nodes directly. These include {@link ClusterOption} ({@code
- * --cluster}), which selects the cluster by its configuration file or its local data directory.
- * While a local cluster runs, that directory has a {@link ProcessFile} listing its processes.
- */
+/** Options of commands that contact the nodes directly, including {@link ClusterOption}. */
 public final class ClusterOptions {
   @Mixin private ClusterOption cluster = new ClusterOption();
 

@@ -23,19 +23,15 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Finalizes a rolling upgrade for {@code flotilla upgrade} and {@code flotilla up}. Finalizing
- * raises the nodes' on-disk format, and then the feature level (the cluster-wide version that
- * enables new formats) in the metadata group.
+ * Finalizes a rolling upgrade for {@code flotilla upgrade} and {@code flotilla up}, by raising the
+ * nodes' on-disk format and then the feature level in the metadata group.
  */
 public final class ClusterUpgrade {
   private static final long RPC_TIMEOUT_SECONDS = 15;
   private static final Duration PROPAGATION_TIMEOUT = Duration.ofSeconds(15);
   private static final long POLL_MILLIS = 100;
 
-  /**
-   * How long a node's status continues to list a balancer as connected after the balancer has
-   * stopped.
-   */
+  /** How long a node's status still lists a stopped balancer as connected. */
   public static final Duration BALANCER_RETENTION =
       Duration.ofNanos(RecentBalancers.RETENTION_NANOS);
 

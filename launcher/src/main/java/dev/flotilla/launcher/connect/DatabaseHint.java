@@ -15,10 +15,7 @@ public final class DatabaseHint {
 
   private static final String REDIS_PREFIX = "redis/";
 
-  /**
-   * The timeout of the lookup for a hint. The command already has its result, and must not be
-   * delayed by a leaderless group.
-   */
+  /** The command already has its result, so a leaderless group must not delay it for a hint. */
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   private DatabaseHint() {}
@@ -27,20 +24,14 @@ public final class DatabaseHint {
     return !name.isEmpty() && !name.startsWith(REDIS_PREFIX);
   }
 
-  /**
-   * Returns the hint for a key that was not found, or empty if the key already has the Redis prefix
-   * or the cluster has no Redis keys.
-   */
+  /** Returns the hint for a missing key, unless it has the prefix or there are no Redis keys. */
   public static Optional<String> ofKey(HttpApi balancer, String key) {
     return lacksRedisPrefix(key) && hasKeys(balancer, REDIS_PREFIX).orElse(false)
         ? Optional.of(TEXT)
         : Optional.empty();
   }
 
-  /**
-   * Returns the hint for a prefix outside {@code redis/}, but only if it is certain that no key
-   * matches.
-   */
+  /** Returns the hint for a prefix outside {@code redis/}, but only if certainly no key matches. */
   public static Optional<String> ofPrefix(HttpApi balancer, String prefix) {
     return lacksRedisPrefix(prefix) && !hasKeys(balancer, prefix).orElse(true)
         ? Optional.of(NO_KEY)

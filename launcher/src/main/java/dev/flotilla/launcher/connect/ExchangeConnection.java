@@ -26,16 +26,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A connection to a balancer's batched RPC endpoint, {@code /v1/exchange}, for requests that the
- * public client API does not expose. The connection is opened on first use. This class is
- * thread-safe.
+ * public client API does not expose. It is opened on first use, and is thread-safe.
  */
 public final class ExchangeConnection implements StoreConnection, AutoCloseable {
-  /**
-   * The resources of an open connection.
-   *
-   * @param balancers the HTTP client, which fails over between the configured balancers
-   * @param service sends requests and watches through that client
-   */
   private record Resources(
       Balancers balancers, ThreadTimer timer, ExecutorService loop, BalancerService service) {}
 
@@ -49,9 +42,7 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
     this.options = new CallOptions(timeout.toNanos(), null);
   }
 
-  /**
-   * Sends a request. The future always completes normally, no later than shortly after the timeout.
-   */
+  /** Sends a request. The future completes normally, at the latest shortly after the timeout. */
   @Override
   public synchronized CompletableFuture<KvAnswer> send(KvRequest request) {
     BalancerService service = service();
@@ -69,10 +60,7 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
     return connectFailure == null ? service.layout().level() : Levels.NEWEST;
   }
 
-  /**
-   * Returns the current position in the change stream of the given keys, from which a watch can
-   * start.
-   */
+  /** Returns the current position in the keys' change stream, from which a watch can start. */
   public synchronized WatchPosition position(KeyInterval keys) throws IOException {
     BalancerService service = service();
     CompletableFuture<WatchPosition> position = new CompletableFuture<>();
@@ -98,10 +86,7 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
 
   /**
    * Watches a key range for changes, which are reported by key name only. Returns an action that
-   * cancels the watch.
-   *
-   * @param awaited a position that is reported to the listener as soon as the watch reaches it; see
-   *     {@link KeyWatch#reportAt}
+   * cancels the watch. For {@code awaited}, see {@link KeyWatch#reportAt}.
    */
   public synchronized Runnable watch(
       KeyInterval keys, WatchPosition from, WatchPosition awaited, KeyWatch.Listener listener) {
@@ -128,8 +113,7 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
   private BalancerService service() {
     if (resources == null) {
       resources = connect();
-      // The first request fetches the layout: the cluster's groups, slot assignment and feature
-      // level.
+      // The first request fetches the layout.
       connectFailure = resources.service.fetchLayout(options).join().orElse(null);
     }
     return resources.service;
@@ -141,7 +125,6 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
     ExecutorService loop =
         Executors.newSingleThreadExecutor(
             Thread.ofPlatform().daemon().name("flotilla-exchange").factory());
-    // The environment is only a clock, a timer and a random generator.
     RouterEnvironment environment =
         new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
     return new Resources(

@@ -69,15 +69,11 @@ public final class HttpApi {
     this(server, timeout, null, null);
   }
 
-  /** Creates a client without a token. */
   public HttpApi(URI server, Duration timeout, @Nullable SSLContext tls) {
     this(server, timeout, tls, null);
   }
 
-  /**
-   * Creates a client. If {@code tls} is null, the system's certificate authorities are trusted. If
-   * {@code token} is null, no bearer token is sent.
-   */
+  /** A null {@code tls} trusts the system's CAs, and a null {@code token} sends none. */
   public HttpApi(URI server, Duration timeout, @Nullable SSLContext tls, @Nullable String token) {
     this.token = token;
     this.server = server;
@@ -130,10 +126,7 @@ public final class HttpApi {
       return status >= 400 && (!group.isEmpty() || document().has("outcome"));
     }
 
-    /**
-     * Returns this response if it indicates success, and throws a {@link CommandFailure} otherwise.
-     * The key is used in error messages, and is empty if the request has none.
-     */
+    /** Returns this response, or throws {@link CommandFailure} with the key, which may be empty. */
     public Response orFail(String key) {
       if (status / 100 != 2) {
         throw failure(key, this);
@@ -197,10 +190,8 @@ public final class HttpApi {
   }
 
   /**
-   * Fetches a response in JSON Lines format.
-   *
-   * @param progress receives each line that has the field {@code progress}
-   * @return the first line without that field
+   * Fetches a response in JSON Lines format. Passes on each line that has the field {@code
+   * progress}, and returns the first line without it.
    */
   public JsonNode getWithProgress(String path, Consumer<JsonNode> progress) {
     try {
@@ -304,11 +295,9 @@ public final class HttpApi {
   }
 
   /**
-   * Sends a batch and passes on its results as they arrive, so that only one is in memory at a
-   * time.
+   * Sends a batch and passes on its results in order as they arrive, so that only one is in memory.
    *
    * @param document the body of {@code POST /v1/kv:batch}
-   * @param results called once for each operation, in order
    * @return why the balancer refused the whole batch, without any effect; empty when it was
    *     executed
    */
@@ -338,9 +327,8 @@ public final class HttpApi {
   }
 
   /**
-   * Sends a transaction.
+   * Sends a transaction, given as the body of {@code POST /v1/kv:txn}.
    *
-   * @param document the body of {@code POST /v1/kv:txn}
    * @param id the idempotency key that makes resending safe, or null if there is none
    * @throws CommandFailure if the request cannot be sent, or its outcome is unknown
    */
@@ -539,10 +527,7 @@ public final class HttpApi {
     };
   }
 
-  /**
-   * Formats an error's detail, its code (unless it is a common one), and whether the request took
-   * effect.
-   */
+  /** Formats an error's detail, its code unless common, and whether the request took effect. */
   public static String problemText(JsonNode problem, int status) {
     String detail = OneLine.printable(problem.path("detail").asString(""));
     String code = problem.path("code").asString("");

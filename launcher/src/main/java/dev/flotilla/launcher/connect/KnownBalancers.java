@@ -17,17 +17,11 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Lists the balancers that a command can discover: those in the cluster file (the shared
- * configuration), and those in the roster (the metadata group's lease-based registry of balancers).
- */
+/** Lists the balancers in the cluster file and in the {@link BalancerRoster}. */
 public final class KnownBalancers {
   private KnownBalancers() {}
 
-  /**
-   * Reads the roster from any replica of the metadata group. Returns an empty roster if no replica
-   * responds in time.
-   */
+  /** Reads the roster from any replica, or returns an empty one if none responds in time. */
   public static BalancerRoster read(MetaStore meta, Duration timeout) {
     // Watch the roster's keys only until their first snapshot arrives.
     CompletableFuture<MetaCopy> first = new CompletableFuture<>();
@@ -41,8 +35,7 @@ public final class KnownBalancers {
 
   /**
    * Adds the cluster file's balancers to the registered ones, and probes those whose state is
-   * unknown. A balancer is unregistered before its first start, and while the feature level (the
-   * cluster-wide format version) is below that of release 0.6.
+   * unknown. A balancer is unregistered before its first start, and below release 0.6's level.
    *
    * @param isCurrent whether the roster's states are reliable; false while the metadata group has
    *     no leader, because leases cannot expire then
@@ -90,10 +83,7 @@ public final class KnownBalancers {
         Thread::startVirtualThread);
   }
 
-  /**
-   * Describes a balancer from the cluster file, whose start time, version and Sentinel master names
-   * are unknown.
-   */
+  /** Describes a balancer from the cluster file, without start time, version or master names. */
   static BalancerSummary toSummary(NamedBalancer entry, String state) {
     String http = ConfiguredBalancers.advertised(entry.http());
     return new BalancerSummary(

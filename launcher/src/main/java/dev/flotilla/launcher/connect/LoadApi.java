@@ -6,10 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A client for a balancer's load statistics ({@code /api/top}) and slow operation log ({@code
- * /api/slow}).
- */
+/** A client for a balancer's load statistics ({@code /api/top}) and slow operation log. */
 public record LoadApi(HttpApi http) {
   private static final String SLOW_LOG_PATH = "/api/slow";
 
@@ -21,9 +18,7 @@ public record LoadApi(HttpApi http) {
     return read(http.send("GET", SLOW_LOG_PATH + "?limit=" + entries), SlowReport.class);
   }
 
-  /**
-   * Changes the slow log's settings. A null argument leaves the corresponding setting unchanged.
-   */
+  /** Changes the slow log's settings. A null argument leaves its setting unchanged. */
   public SlowReport configureSlowLog(@Nullable String slowerThan, @Nullable Integer maxEntries) {
     Map<String, String> settings = new HashMap<>();
     if (slowerThan != null) {
@@ -39,11 +34,7 @@ public record LoadApi(HttpApi http) {
     return read(http.send("DELETE", SLOW_LOG_PATH), SlowReport.class);
   }
 
-  /**
-   * Parses a response. A 404 comes from a balancer whose release lacks the endpoint, and {@code
-   * orFail} throws that as an error. Its argument is the database key to name in the error, and
-   * these requests have none.
-   */
+  /** Parses a response. Fails on a 404, which comes from a release that lacks the endpoint. */
   private static <T> T read(HttpApi.Response response, Class<T> type) {
     return TopologyApi.read(response.status() == 404 ? response.orFail("") : response, type);
   }

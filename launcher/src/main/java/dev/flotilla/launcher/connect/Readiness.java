@@ -48,8 +48,7 @@ public record Readiness(ClusterView view, List<String> missing) {
 
   /**
    * Returns whether a slow machine could explain why the cluster is not ready: a node is
-   * unresponsive, or the only severe health problems are groups that have not been seen with a
-   * leader. A finding is one diagnosed problem, and its runbook entry identifies its kind.
+   * unresponsive, or the only severe findings are groups that have not been seen with a leader.
    */
   public boolean mayBeSlow() {
     return view.nodes().stream().anyMatch(node -> !node.answers())
@@ -59,10 +58,8 @@ public record Readiness(ClusterView view, List<String> missing) {
   }
 
   /**
-   * Polls until the cluster is ready, the timeout expires, or the wait is cancelled.
-   *
-   * @param cancelled checked between polls
-   * @param progress receives a text that names what is missing
+   * Polls until the cluster is ready, the timeout expires, or the wait is cancelled, which is
+   * checked between polls. {@code progress} receives a text that names what is missing.
    */
   public static Readiness await(
       ClusterConfig config, Duration timeout, BooleanSupplier cancelled, Consumer<String> progress)

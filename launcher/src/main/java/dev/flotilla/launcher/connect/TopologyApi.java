@@ -17,10 +17,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 
-/**
- * A client for a balancer's administrative HTTP endpoints for groups, nodes, replica placement,
- * quotas and limits.
- */
+/** A client for a balancer's HTTP endpoints for groups, nodes, placement, quotas and limits. */
 public final class TopologyApi {
   private static final String GROUPS = "/api/groups";
   private static final String NODES = "/api/nodes";
@@ -41,9 +38,8 @@ public final class TopologyApi {
   }
 
   /**
-   * Returns the cause of the most severe finding (health problem) of each subject, such as a node
-   * or group, keyed by the subject's name. The map is empty with release 0.3, whose status reports
-   * no subjects.
+   * Returns the cause of the most severe finding of each subject, such as a node or group, by name.
+   * The map is empty with release 0.3, whose status reports no subjects.
    */
   public Map<String, String> problemCauses() {
     Map<String, String> causes = new HashMap<>();
@@ -55,10 +51,7 @@ public final class TopologyApi {
     return causes;
   }
 
-  /**
-   * Adds a group of the kind {@code kv}, which owns slots, or {@code mvcc}, which is a separate
-   * etcd-style store.
-   */
+  /** Adds a group of the kind {@code kv} or {@code mvcc}. */
   public ChangeResult addGroup(NewGroup group, ChangeOptions options) {
     Map<String, @Nullable Object> body =
         Json.object("name", group.name(), "kind", group.kind(), "nodes", group.nodes());
@@ -111,10 +104,7 @@ public final class TopologyApi {
     return read(http.post(PLACEMENT + "?dry-run=" + dryRun, settings), PlacementReport.class);
   }
 
-  /**
-   * Pins a group's replicas to their nodes, or unpins them. Pinned replicas move only when their
-   * node has failed or is being removed.
-   */
+  /** Pins or unpins a group's replicas. Pinned ones leave only a failed or departing node. */
   public PlacementReport pinGroup(String name, boolean pinned, boolean dryRun) {
     String path = path(PLACEMENT + "/pinned", name) + "?dry-run=" + dryRun;
     return read(http.send(pinned ? "PUT" : "DELETE", path), PlacementReport.class);
@@ -148,9 +138,7 @@ public final class TopologyApi {
     return read(http.put(LIMITS, Json.object("valueBytes", bytes)), LimitsReport.class);
   }
 
-  /**
-   * Returns the URL path of a quota. The {@code prefix} parameter is required even if it is empty.
-   */
+  /** Returns the URL path of a quota, which needs {@code prefix} even if that is empty. */
   private static String quotaPath(String prefix) {
     return QUOTAS + (prefix.isEmpty() ? "?prefix=" : HttpApi.query("prefix", prefix));
   }

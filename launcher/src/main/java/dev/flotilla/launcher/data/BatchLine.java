@@ -53,9 +53,7 @@ record BatchLine(
     TRANSACTION
   }
 
-  /**
-   * The maximum size of an operation: the balancer's limit for a batch, minus the enclosing JSON.
-   */
+  /** The balancer's size limit for a batch, minus the enclosing JSON. */
   static final int MAX_BYTES = (8 << 20) - 64;
 
   private static final Pattern TEXT_LINE =
@@ -102,17 +100,12 @@ record BatchLine(
     return !verb.equals("get");
   }
 
-  /**
-   * Returns the operation's location in the input, such as {@code 7}, or {@code 7.2} for the second
-   * operation on line 7.
-   */
+  /** Returns the location, such as {@code 7}, or {@code 7.2} for line 7's second operation. */
   String location() {
     return position == 0 ? Long.toString(number) : number + "." + position;
   }
 
-  /**
-   * Returns the location in the form that starts an error message, such as "Line 7, operation 2".
-   */
+  /** Returns the location as it starts an error message, such as "Line 7, operation 2". */
   String messagePrefix() {
     return "Line " + number + (position == 0 ? "" : ", operation " + position);
   }
@@ -127,10 +120,8 @@ record BatchLine(
   }
 
   /**
-   * Parses the operations in a piece of input.
-   *
-   * @param text a line without its terminator, or all lines of one JSON value
-   * @return the operations: none for a skipped line, and possibly several for a JSON array
+   * Parses a line without its terminator, or all lines of one JSON value. A skipped line has no
+   * operation, and a JSON array may have several.
    */
   static List<BatchLine> parse(long number, String text, Syntax syntax) {
     if (isSkipped(text)) {
@@ -149,11 +140,8 @@ record BatchLine(
   }
 
   /**
-   * Formats the result of a successful operation for human readers.
-   *
-   * @param withChangeRevision whether to include a read's {@code change_revision} field, the
-   *     revision of the key's last change of value or TTL; false for {@code flotilla batch}, whose
-   *     output existing scripts may parse
+   * Formats the result of a successful operation for human readers. {@code flotilla batch} omits a
+   * read's {@code change_revision}, because existing scripts may parse its output.
    */
   String describe(ObjectNode result, boolean withChangeRevision) {
     int status = result.path("status").asInt(0);
@@ -280,9 +268,8 @@ record BatchLine(
   }
 
   /**
-   * Converts a parser location to an input line number. The parser's line count is ignored for
-   * single-line text, because the parser treats a bare CR as a line break, whereas here it is
-   * whitespace.
+   * Converts a parser location to an input line number. The parser's count is ignored for
+   * single-line text, because it treats a bare CR as a line break, whereas here it is whitespace.
    */
   private static long lineOf(TokenStreamLocation location, long firstLine, String text) {
     return location.getLineNr() > 1 && text.indexOf('\n') >= 0

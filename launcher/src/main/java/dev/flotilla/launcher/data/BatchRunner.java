@@ -29,10 +29,7 @@ final class BatchRunner {
   private static final int MAX_CHARS = 4 << 20;
 
   interface Sender {
-    /**
-     * Sends a batch and passes each result to {@code results}. Returns the error if the whole batch
-     * was rejected.
-     */
+    /** Sends a batch and passes on each result. Returns the error if all of it was rejected. */
     Optional<ObjectNode> send(String document, Consumer<ObjectNode> results);
   }
 
@@ -48,9 +45,7 @@ final class BatchRunner {
     this.report = report;
   }
 
-  /**
-   * Adds a line. First sends the pending lines if they fill a batch or conflict with the new line.
-   */
+  /** Adds a line. First sends the pending lines if they fill a batch or conflict with it. */
   void add(BatchLine line) {
     boolean conflicts =
         writtenKeys.contains(line.key()) || (line.isWrite() && readKeys.contains(line.key()));
@@ -90,10 +85,7 @@ final class BatchRunner {
     results.reportInvalidLines();
   }
 
-  /**
-   * Removes the operation index from an error message. The operation was sent alone, so the index
-   * is always 0 and unrelated to the input.
-   */
+  /** Removes the index from the error of an operation that was sent alone, as it is always 0. */
   private static ObjectNode withoutIndex(ObjectNode rejection) {
     String detail = rejection.path("detail").asString("");
     return detail.isEmpty()

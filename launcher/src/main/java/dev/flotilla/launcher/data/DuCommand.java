@@ -157,12 +157,7 @@ public final class DuCommand implements Callable<Integer> {
     return lines;
   }
 
-  /**
-   * Adds a row of usage figures to the table.
-   *
-   * @param totalBytes the total from which the row's percentage is computed, or 0 to omit the
-   *     percentage
-   */
+  /** Adds a row, with its percentage of {@code totalBytes} unless that is 0. */
   private static void addRow(Table table, JsonNode usage, long totalBytes, Object name) {
     String lowerBoundSuffix = usage.path("exact").asBoolean(true) ? "" : "+";
     double share = totalBytes == 0 ? 0 : (double) bytes(usage) / totalBytes;

@@ -18,9 +18,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code flotilla elect}, which campaigns in an etcd-style leader election and runs a
- * program while this process is the leader. The election is stored in the cluster's etcd-compatible
- * keyspace, and {@link GuardedCommand} stops the program if leadership is lost.
+ * Implements {@code flotilla elect}, which campaigns in a leader election in the etcd keyspace, and
+ * runs a program as a {@link GuardedCommand} while this process is the leader.
  */
 @Command(
     name = "elect",
@@ -80,10 +79,7 @@ public final class ElectCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Returns whether VALUE was omitted, so that the first argument after {@code --} was parsed as
-   * VALUE.
-   */
+  /** Returns whether VALUE was omitted, so that the first word after {@code --} became VALUE. */
   private boolean isValueMissing() {
     List<String> arguments = spec.commandLine().getParseResult().originalArgs();
     int dashes = arguments.indexOf("--");

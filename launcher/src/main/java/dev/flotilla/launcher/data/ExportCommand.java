@@ -139,8 +139,7 @@ public final class ExportCommand implements Callable<Integer> {
   private void printSummary(long keys) {
     terminal.printErr("%,d keys exported".formatted(keys));
     if (keys == 0) {
-      // Point out likely mistakes: a wildcard in the prefix, or a Redis key name without its
-      // database's prefix.
+      // Point out likely mistakes: a wildcard, or a Redis key name without its database's prefix.
       PatternHint.print(prefix, terminal, options);
       if (isRdb() && DatabaseHint.lacksRedisPrefix(prefix)) {
         terminal.printErr("note: " + DatabaseHint.TEXT);
@@ -163,11 +162,9 @@ public final class ExportCommand implements Callable<Integer> {
             explicitUrl == null ? RedisPortUrl.of(options, "--from") : explicitUrl,
             options::sslContext,
             options.token());
-    // The exchange is the balancer's low-level request protocol, used here to watch and read keys.
     try (ExchangeConnection exchange = options.exchange()) {
-      // Direct reads use the exchange, which is faster than the Redis API. They are off with
-      // --from, because that option may name the Redis port of a different cluster than the one
-      // that the exchange is connected to.
+      // Direct reads are faster than the Redis API. They are off with --from, which may name the
+      // Redis port of a different cluster than the one that the exchange is connected to.
       if (explicitUrl == null) {
         redis.useDirectReads(new DirectReads(exchange));
       }
@@ -175,8 +172,6 @@ public final class ExportCommand implements Callable<Integer> {
           redis.run(
               port,
               scope ->
-                  // Watches the keys to export (the scope), starting at the groups' current log
-                  // positions. watchesExpiry() says whether TTL changes are included.
                   new FlotillaChanges(
                       exchange::position, exchange::watch, exchange.watchesExpiry(), scope),
               terminal,

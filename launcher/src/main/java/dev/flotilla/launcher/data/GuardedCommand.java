@@ -27,29 +27,17 @@ import java.util.function.Supplier;
 final class GuardedCommand {
   private static final long POLL_MILLIS = 50;
 
-  /**
-   * How long a halt (the forced exit on a second Ctrl-C) may take to kill the program and release
-   * the lock.
-   */
+  /** How long the forced exit on a second Ctrl-C may take to kill the program and unlock. */
   private static final long HALT_TIMEOUT_MILLIS = 2_000;
 
   private final List<String> command;
   private volatile boolean halting;
 
-  /**
-   * The subset of an acquired {@link Lock} that is needed to run the program.
-   *
-   * @param token the fencing token
-   */
+  /** What the program needs of an acquired {@link Lock}, including its fencing token. */
   record HeldLock(
       long token, Supplier<Duration> timeLeft, CompletableFuture<Void> lost, Runnable release) {}
 
-  /**
-   * Creates a runner for a program.
-   *
-   * @param command the program and its arguments, or an empty list to hold the lock until a stop
-   *     signal arrives
-   */
+  /** Takes the program and its arguments, or nothing to hold the lock until a stop signal. */
   GuardedCommand(List<String> command) {
     this.command = command;
   }
@@ -67,7 +55,6 @@ final class GuardedCommand {
     StopSignals signals = StopSignals.install();
     CompletableFuture<Optional<Lock>> acquired =
         CompletableFuture.supplyAsync(acquire, Thread::startVirtualThread);
-    // awaitOr waits for a stop signal or the future, and returns whether a signal has arrived.
     if (signals.awaitOr(acquired.exceptionally(_ -> Optional.empty()))) {
       return OptionalInt.of(signals.exitCode());
     }

@@ -46,8 +46,7 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Implements {@code flotilla import}, which loads an export or an RDB file, or replicates keys from
- * a running etcd or Redis. Values are written in the formats that the cluster's feature level (its
- * cluster-wide format version) allows.
+ * a running etcd or Redis. It writes the formats that the cluster's feature level allows.
  */
 @Command(
     name = "import",
@@ -123,10 +122,6 @@ public final class ImportCommand implements Callable<Integer> {
     return etcd == null ? importFile() : copyEtcd(etcd);
   }
 
-  /**
-   * Imports a file. The feature level is read through the exchange, the balancer's low-level
-   * request protocol.
-   */
   private int importFile() throws IOException, InterruptedException {
     try (FlotillaClient client = options.connect();
         ExchangeConnection exchange = options.exchange();
@@ -140,8 +135,7 @@ public final class ImportCommand implements Callable<Integer> {
               line ->
                   terminal.printErr(
                       options.json() && !isRdb ? Json.text(Json.object("warning", line)) : line));
-      // If the input can be read twice, check() rejects a damaged or incomplete file before
-      // anything is written.
+      // If the input can be read twice, check() rejects a damaged file before anything is written.
       KeySource source;
       if (isRdb) {
         if (file != null) {
@@ -154,7 +148,6 @@ public final class ImportCommand implements Callable<Integer> {
         source = new JsonSource(input, partial, System::currentTimeMillis, report, warnings::add);
       }
       StoreTarget target = storeTarget(options.bulkConnection(client), exchange.level(), report);
-      // The quota check warns if imported keys fall under a storage quota that may evict them.
       Copier.copy(
           source,
           new CopyWarnings(options.client()).withQuotaCheck(target, report),
@@ -212,7 +205,6 @@ public final class ImportCommand implements Callable<Integer> {
     }
   }
 
-  /** Creates the writer that stores the imported keys in the cluster. */
   private StoreTarget storeTarget(StoreConnection cluster, int featureLevel, CopyReport report) {
     return new StoreTarget(
         cluster,

@@ -61,8 +61,7 @@ public interface KeyCommands {
     HttpApi balancer = options.client();
     Response response = balancer.send("GET", keyPath(key, "consistency", consistency));
     if (response.isAbsent()) {
-      // The user may have meant a key in the etcd API's separate keyspace, or a Redis key without
-      // its database prefix.
+      // The user may have meant a key in the etcd keyspace, or a Redis key without its prefix.
       Optional<String> hint = KeyspaceHint.of(balancer, key);
       // This hint costs a key scan, so skip it when the caller is a script.
       if (hint.isEmpty() && terminal().isInteractive() && !options.json()) {
@@ -84,8 +83,7 @@ public interface KeyCommands {
 
   /**
    * Builds the JSON output of a read. The value is given as text if it is UTF-8, and otherwise in
-   * Base64 under a different field name. Unlike the revision, the change revision also covers
-   * changes of the key's TTL.
+   * Base64 under a different field name.
    */
   private static Map<String, @Nullable Object> document(String key, Response response) {
     Optional<String> text = OneLine.utf8(response.body());
@@ -151,10 +149,7 @@ public interface KeyCommands {
         options.client().send("PUT", path, preconditionHeaders(ifAbsent, revision), bytes));
   }
 
-  /**
-   * Rejects an empty {@code --ttl}, so that an unset shell variable cannot create a key that never
-   * expires.
-   */
+  /** Rejects an empty {@code --ttl}, so that an unset variable cannot make a key permanent. */
   private static @Nullable String validateTtl(@Nullable String ttl) {
     if (ttl != null && ttl.isEmpty()) {
       throw CommandFailure.usage("--ttl is empty; expected a duration such as 30s or 5m.", "");
@@ -162,10 +157,7 @@ public interface KeyCommands {
     return ttl;
   }
 
-  /**
-   * Returns the precondition headers for a write that requires an absent key, a specific revision,
-   * or neither.
-   */
+  /** Returns the headers for a write that requires an absent key, a revision, or neither. */
   private static Map<String, String> preconditionHeaders(
       boolean absent, @Nullable String revision) {
     if (revision != null) {
@@ -227,7 +219,6 @@ public interface KeyCommands {
     Map<String, String> condition = preconditionHeaders(/* absent= */ false, revision);
     Response response =
         options.client().send("DELETE", keyPath(key), condition, HttpApi.EMPTY_BODY);
-    // The hint is present if the key looks like a wildcard pattern.
     Optional<String> hint = PatternHint.of(key);
     if (response.isAbsent() && hint.isPresent()) {
       throw CommandFailure.notFound(
@@ -312,8 +303,7 @@ public interface KeyCommands {
             "revision",
             added.revision(),
             "tries",
-            // Always 1. Earlier releases retried a read-modify-write loop, and scripts may still
-            // read the field.
+            // Always 1. Scripts may still read this field, from when earlier releases retried.
             1,
             "group",
             added.group()),
@@ -390,11 +380,7 @@ public interface KeyCommands {
     return printWriteResult(options, key, response);
   }
 
-  /**
-   * Reads a key and returns its revision.
-   *
-   * @throws CommandFailure unless the key has the expected value
-   */
+  /** Returns a key's revision, or throws {@link CommandFailure} if it has another value. */
   private static String revisionWithValue(HttpApi api, String key, String expected) {
     Response current = api.send("GET", keyPath(key));
     if (current.isAbsent()) {

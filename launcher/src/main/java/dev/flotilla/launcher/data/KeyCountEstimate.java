@@ -43,8 +43,7 @@ final class KeyCountEstimate implements LongSupplier {
               .path("keys")
               .asLong(0);
     } catch (CancellationException | CommandFailure e) {
-      // Either the count was cancelled because the sample is large enough, or it failed and
-      // progress is shown without the remaining time.
+      // The sample is large enough, or the count failed and no remaining time is shown.
     }
   }
 

@@ -7,23 +7,14 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.Optional;
 
-/**
- * Provides a hint for a user whose key was not found in the main, sharded keyspace, but exists in
- * the separate keyspace of the etcd API.
- */
+/** Provides a hint for a key that the sharded keyspace lacks but the etcd keyspace has. */
 final class KeyspaceHint {
-  /**
-   * The timeout of the lookup. The command already has its result, and must not be delayed by a
-   * leaderless etcd keyspace.
-   */
+  /** The command already has its result, so a leaderless etcd keyspace must not delay it. */
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   private KeyspaceHint() {}
 
-  /**
-   * Returns the hint if the key exists in the etcd keyspace. Returns empty if it does not, if the
-   * cluster has no etcd keyspace, or if the user may not read the key there.
-   */
+  /** Returns the hint if an etcd keyspace has the key and the user may read it there. */
   static Optional<String> of(HttpApi balancer, String key) {
     String first;
     try {

@@ -18,9 +18,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Implements {@code flotilla lock}, which runs a program while holding a lease-based distributed
- * lock in the cluster's etcd-compatible keyspace. {@link GuardedCommand} stops the program if the
- * lock is lost.
+ * Implements {@code flotilla lock}, which runs a program as a {@link GuardedCommand} while holding
+ * a lease-based distributed lock in the etcd keyspace.
  */
 @Command(
     name = "lock",

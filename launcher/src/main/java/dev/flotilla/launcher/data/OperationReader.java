@@ -21,10 +21,7 @@ final class OperationReader {
   private final BatchLine.Syntax syntax;
   private final Deque<BatchLine> parsed = new ArrayDeque<>();
 
-  /**
-   * A line that was read ahead and turned out to begin the next JSON value, or null if there is
-   * none.
-   */
+  /** A line that was read ahead and turned out to begin the next JSON value, or null. */
   private @Nullable String lookahead;
 
   OperationReader(InputStream in, BatchLine.Syntax syntax) throws IOException {
@@ -51,10 +48,7 @@ final class OperationReader {
     return Optional.of(parsed.remove());
   }
 
-  /**
-   * Returns the given line joined with the following lines, up to the line that closes all open
-   * brackets.
-   */
+  /** Joins the line with the following ones, up to the line that closes all open brackets. */
   private String readJsonValue(String first) throws IOException {
     if (!JSON_START.matcher(first).lookingAt()) {
       return first;

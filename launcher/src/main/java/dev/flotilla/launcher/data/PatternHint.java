@@ -8,10 +8,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Provides a hint for a user who typed a wildcard pattern, such as {@code acct/*}, where a literal
- * key or prefix is expected.
- */
+/** Provides a hint for a pattern, such as {@code acct/*}, given as a literal key or prefix. */
 final class PatternHint {
   private static final Pattern WILDCARD = Pattern.compile("[*?]|%$");
 

@@ -5,17 +5,11 @@ import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Deletes all keys with a prefix, in a series of bounded requests so that no single request times
- * out.
- */
+/** Deletes all keys with a prefix, in bounded requests so that none of them times out. */
 final class PrefixDelete {
   private PrefixDelete() {}
 
-  /**
-   * Deletes the keys with the prefix, or all keys if the prefix is empty, and returns the number of
-   * deleted keys.
-   */
+  /** Deletes the keys with the prefix, or all keys if it is empty, and returns their number. */
   static long run(HttpApi api, String prefix) {
     long deleted = 0;
     String cursor = "";
@@ -39,7 +33,6 @@ final class PrefixDelete {
             "cursor",
             cursor);
     try {
-      // The argument of orFail is the key to name in an error, and this request has none.
       JsonNode page = api.send("DELETE", "/v1/kv" + query).orFail("").document();
       if (!page.path("deleted").isIntegralNumber()) {
         throw CommandFailure.failed(

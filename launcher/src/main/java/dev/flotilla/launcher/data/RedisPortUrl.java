@@ -9,11 +9,7 @@ import dev.flotilla.server.config.ClusterConfig;
 final class RedisPortUrl {
   private RedisPortUrl() {}
 
-  /**
-   * Returns the Redis URL of a live balancer.
-   *
-   * @param option the command-line option to suggest if the user has to specify the URL explicitly
-   */
+  /** Returns a live balancer's Redis URL, or suggests {@code option} for specifying one. */
   static String of(ClientOptions options, String option) {
     if (options.cluster().balancer().isPresent()) {
       throw CommandFailure.usage(

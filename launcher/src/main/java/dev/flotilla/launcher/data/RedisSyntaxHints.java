@@ -36,9 +36,7 @@ final class RedisSyntaxHints {
 
   /**
    * Returns a warning if Redis would interpret a valid batch line differently, and otherwise an
-   * empty string.
-   *
-   * @param value the value of a SET, or null for other operations
+   * empty string. {@code value} is null except for a SET.
    */
   static String warning(String line, String verb, String key, @Nullable String value) {
     int optionsStart = value == null ? -1 : optionsStart(value);
@@ -70,9 +68,7 @@ final class RedisSyntaxHints {
     return start.startsWith("\"") || start.startsWith("'");
   }
 
-  /**
-   * Returns the index at which trailing SET options begin in the value, or -1 if there are none.
-   */
+  /** Returns the index at which trailing SET options begin in the value, or -1 without any. */
   private static int optionsStart(String value) {
     int from = Math.max(0, value.length() - MAX_OPTIONS_CHARS);
     Matcher options = OPTIONS.matcher(value).region(from, value.length());
@@ -87,10 +83,7 @@ final class RedisSyntaxHints {
     return isSentence ? -1 : options.start();
   }
 
-  /**
-   * Returns advice for a command that batches do not support, or empty if the command is neither
-   * PUT nor a Redis command.
-   */
+  /** Returns advice for a PUT or a Redis command that batches do not support, or else empty. */
   static Optional<String> advice(String line, String verb) {
     if (!verb.equals("PUT") && !RedisCommandNames.isCommand(verb)) {
       return Optional.empty();
@@ -104,10 +97,7 @@ final class RedisSyntaxHints {
         });
   }
 
-  /**
-   * Returns the line's equivalent JSON operation, or empty if there is none or it is too long to
-   * display.
-   */
+  /** Returns the line's equivalent JSON operation, if there is one short enough to display. */
   static Optional<String> asJson(String line) {
     return toDisplayJson(splitArguments(line));
   }

@@ -20,9 +20,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Implements {@code flotilla scan}, which lists the keys with a prefix or in a range, page by page.
- */
+/** Implements {@code flotilla scan}, which lists the keys with a prefix or in a range. */
 @Command(
     name = "scan",
     description = {
@@ -42,10 +40,7 @@ import tools.jackson.databind.JsonNode;
       "  flotilla scan -o json --limit 100000"
     })
 public final class ScanCommand implements Callable<Integer> {
-  /**
-   * The balancer's maximum page size, which is also the number of rows that are formatted as one
-   * table.
-   */
+  /** The balancer's maximum page size, and the number of rows formatted as one table. */
   private static final int PAGE_SIZE = 1_000;
 
   @Mixin private ClientOptions options = new ClientOptions();
@@ -96,7 +91,6 @@ public final class ScanCommand implements Callable<Integer> {
     if (more) {
       printTruncationNote();
     } else if (printed == 0) {
-      // If the prefix looks like a wildcard pattern, explain that it is taken literally.
       PatternHint.print(prefix, terminal, options);
     }
     return ExitCode.DONE;
@@ -106,8 +100,7 @@ public final class ScanCommand implements Callable<Integer> {
   private boolean printPages(HttpApi api) {
     String cursor = "";
     while (true) {
-      // Request one key more than will be printed, because a cursor does not prove that another key
-      // follows.
+      // Request one key more than is printed, because a cursor does not prove that one follows.
       int pageLimit = (int) Math.min(PAGE_SIZE - 1, limit - printed) + 1;
       String query =
           HttpApi.query(

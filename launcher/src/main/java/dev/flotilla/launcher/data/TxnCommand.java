@@ -24,10 +24,7 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * Implements {@code flotilla txn}, which reads JSON operations from a file or standard input and
- * runs them as one atomic transaction.
- */
+/** Implements {@code flotilla txn}, which runs JSON operations as one atomic transaction. */
 @Command(
     name = "txn",
     description = {
@@ -140,10 +137,7 @@ public final class TxnCommand implements Callable<Integer> {
     return CommandFailure.failed(line.messagePrefix() + ": " + problem, "Nothing was sent.");
   }
 
-  /**
-   * Converts the error of one operation, replacing the balancer's 0-based operation index with the
-   * input line number.
-   */
+  /** Converts an operation's error, replacing its 0-based index with the input line number. */
   private static CommandFailure failure(BatchLine line, int status, ObjectNode problem) {
     return new CommandFailure(
         status == 412 ? ExitCode.COMPARE_FAILED : ExitCode.FAILED,

@@ -12,10 +12,7 @@ import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads the values and files that command-line arguments specify, where {@code -} means standard
- * input.
- */
+/** Reads the values and files that arguments specify, where {@code -} means standard input. */
 final class ValueInput {
   /** The largest value size that any cluster accepts. */
   static final int MAX_BYTES = ValueLimits.MAX_BYTES;

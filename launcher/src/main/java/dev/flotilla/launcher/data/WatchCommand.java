@@ -21,9 +21,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Implements {@code flotilla watch}, which prints the changes to the keys with a prefix. The
- * command watches one of the cluster's two separate sets of keys: the etcd-compatible keyspace, or
- * the main, sharded keyspace.
+ * Implements {@code flotilla watch}, which prints the changes to the keys with a prefix, in either
+ * the etcd keyspace or the sharded keyspace.
  */
 @Command(
     name = "watch",
@@ -85,7 +84,6 @@ public final class WatchCommand implements Callable<Integer> {
     }
     try (FlotillaClient client = options.connect()) {
       Function<Duration, List<Change>> next = openWatch(client);
-      // If the prefix looks like a wildcard pattern, explain that it is taken literally.
       PatternHint.print(prefix, terminal, options);
       terminal.printErr(sharded ? WATCHING_SHARDED : WATCHING_ETCD);
       for (long printed = 0; count == 0 || printed < count; ) {
@@ -98,8 +96,7 @@ public final class WatchCommand implements Callable<Integer> {
         }
       }
     } catch (NotAppliedException e) {
-      // An interrupt causes this exception. In the interactive flotilla shell, Ctrl-C interrupts
-      // the thread and is the normal way to end a watch.
+      // In the interactive shell, Ctrl-C interrupts the thread and is the normal end of a watch.
       if (!Thread.currentThread().isInterrupted()) {
         throw e;
       }

@@ -15,7 +15,6 @@ public class CommandFailure extends RuntimeException {
   private final int exitCode;
   private final String advice;
 
-  /** Creates a failure. The advice may be empty. */
   public CommandFailure(int exitCode, String message, String advice) {
     this(exitCode, message, advice, null);
   }

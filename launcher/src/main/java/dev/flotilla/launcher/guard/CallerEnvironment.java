@@ -6,9 +6,8 @@ import java.util.Map;
 
 /**
  * Restores the environment in which the user called {@code flotilla}, for the command that the
- * guard (the watchdog JVM of {@code flotilla lock}) runs. The start script changes variables such
- * as {@code JAVA_HOME} and {@code LC_ALL}, so it first saves each entry {@code NAME=VALUE} in a
- * variable {@code FLOTILLA_CALLER_N}.
+ * {@link Guard} runs. The start script changes variables such as {@code JAVA_HOME}, so it first
+ * saves each entry {@code NAME=VALUE} in a variable {@code FLOTILLA_CALLER_N}.
  */
 final class CallerEnvironment {
   static final String TOKEN_VARIABLE = "FLOTILLA_FENCING_TOKEN";
@@ -16,10 +15,7 @@ final class CallerEnvironment {
 
   private CallerEnvironment() {}
 
-  /**
-   * Removes the user's JVM options so that they do not affect the guard, provided that they were
-   * saved and can be restored for the command.
-   */
+  /** Removes the user's JVM options from the guard, if they can be restored for the command. */
   static void removeJavaOptions(Map<String, String> environment) {
     if (environment.containsKey(SAVED_PREFIX + "COUNT")) {
       List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
@@ -43,8 +39,7 @@ final class CallerEnvironment {
       }
     }
     original.put(TOKEN_VARIABLE, environment.getOrDefault(TOKEN_VARIABLE, ""));
-    // Change only the entries that differ, because untouched entries keep their raw bytes even if
-    // those are not UTF-8.
+    // Change only the entries that differ, so that the others keep bytes that are not UTF-8.
     environment.keySet().removeIf(name -> !original.containsKey(name));
     original.forEach((name, value) -> {
       if (!value.equals(environment.get(name))) {

@@ -78,7 +78,6 @@ public final class Guard {
       return mustKill ? "expired" : "ended " + SIGTERM_EXIT_CODE;
     }
     ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
-    // Undo the changes that the "flotilla" shell script made to the user's environment variables.
     CallerEnvironment.restore(builder.environment());
     Process process;
     try {

@@ -15,10 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/**
- * Starts and controls a {@link Guard}, the watchdog process that runs a command and terminates it
- * before a lock's lease expires. This class runs in the process that holds the lock.
- */
+/** Starts and controls a {@link Guard}, from the process that holds the lock. */
 public final class GuardProcess {
   private static final List<String> JVM_OPTIONS =
       List.of(
@@ -30,16 +27,10 @@ public final class GuardProcess {
           "-Xlog:disable",
           "-XX:+DisplayVMOutputToStderr");
 
-  /**
-   * The smallest deadline change that counts as a renewal. Smaller changes are jitter from reading
-   * the clock twice.
-   */
+  /** Smaller changes of the deadline are jitter from reading the clock twice, not renewals. */
   private static final long MIN_RENEWAL_NANOS = Duration.ofMillis(100).toNanos();
 
-  /**
-   * The outcome of the command, which is reported only when none of the command's processes is
-   * alive.
-   */
+  /** The outcome of the command, which is reported only once none of its processes is alive. */
   public sealed interface Outcome {
     record Exited(int code) implements Outcome {}
 
@@ -132,13 +123,9 @@ public final class GuardProcess {
         .forEach(ProcessHandle::destroyForcibly);
   }
 
-  /**
-   * Sends the lease's deadline to the guard if the lease was renewed. Must be called frequently,
-   * from a single thread.
-   */
+  /** Sends the guard a renewed lease's deadline. Must be called often, from a single thread. */
   public void extendDeadline(Supplier<Duration> timeLeft) {
-    // Read the clock before the remaining time, so that a pause between the two makes the deadline
-    // earlier, never later.
+    // Read the clock first, so that a pause in between makes the deadline earlier, never later.
     long now = System.nanoTime();
     Duration remaining = timeLeft.get();
     long deadline = now + remaining.toNanos();

@@ -9,9 +9,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 
 /**
- * A line-based connection between {@code flotilla lock}, which holds a distributed lock, and its
- * {@link Guard}, the process that runs the user's command and terminates it before the lock
- * expires. Each side detects the other's exit as the end of the stream.
+ * A line-based connection between {@code flotilla lock} and its {@link Guard}. Each side detects
+ * the other's exit as the end of the stream.
  */
 record LineChannel(SocketChannel socket) {
   synchronized void send(String line) {

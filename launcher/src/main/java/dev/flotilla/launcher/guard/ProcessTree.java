@@ -24,10 +24,7 @@ final class ProcessTree {
   private static final int WNOHANG = 1;
   private static final int ANY_CHILD = -1;
 
-  /**
-   * The downcall handle for all C functions. The functions share one signature, because linking
-   * each additional signature slows startup.
-   */
+  /** All C functions share one handle, because linking each further signature slows startup. */
   private static final MethodHandle DOWNCALL = link();
 
   /** The processes that got a signal and may still be alive. */
@@ -68,8 +65,7 @@ final class ProcessTree {
     if (command.isAlive()) {
       return false;
     }
-    // A process listing can miss a process that is being forked, whereas waitpid fails only if no
-    // child is left.
+    // A listing can miss a process being forked, but waitpid fails only if no child is left.
     int reaped;
     do {
       reaped = callLibc("waitpid", ANY_CHILD, 0, WNOHANG);

@@ -6,9 +6,8 @@ import dev.flotilla.redis.command.CommandTable;
 import java.util.List;
 
 /**
- * Recognises the names of Redis commands, for hints in error messages. This class is initialized
- * only after an input line has been rejected, so valid input does not pay for building the command
- * table.
+ * Recognises the names of Redis commands, for hints in error messages. The class is initialized
+ * only after a line has been rejected, so valid input does not pay for the command table.
  */
 public final class RedisCommandNames {
   public static final String REDIS_PORT_HINT = "send it to the Redis port, as with redis-cli";

@@ -5,16 +5,12 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * The options of the Redis SET command that have an equivalent in Flotilla's command line: EX, PX,
- * NX and XX.
+ * The options of the Redis SET that Flotilla's command line can express: EX, PX, NX and XX.
  *
  * @param ttl the TTL with its unit, such as {@code 30s}, or an empty string if there is none
  */
 public record RedisSetOptions(String ttl, boolean ifAbsent, boolean ifPresent) {
-  /**
-   * Parses the arguments that follow SET's value. Returns empty if any argument is not a supported
-   * option.
-   */
+  /** Parses the arguments after SET's value. Returns empty if any is not a supported option. */
   public static Optional<RedisSetOptions> parse(List<String> arguments) {
     String ttl = "";
     boolean ifAbsent = false;

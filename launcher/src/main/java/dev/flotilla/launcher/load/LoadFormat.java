@@ -27,10 +27,7 @@ final class LoadFormat {
     return abbreviate(OneLine.printable(text));
   }
 
-  /**
-   * Abbreviates a long name in the middle, because long names mostly differ at the end. The output
-   * of {@code -o json} has the full name.
-   */
+  /** Abbreviates a long name in the middle, because long names mostly differ at the end. */
   private static String abbreviate(String text) {
     if (text.codePointCount(0, text.length()) <= MAX_NAME_CHARS) {
       return text;

@@ -111,7 +111,6 @@ public final class SlowCommand implements Callable<Integer> {
                 .collect(
                     Collectors.joining(
                         ", ", "It has " + report.kept() + ". By their largest part: ", ".")));
-    // Warns if the report's sources do not include all balancers.
     LoadFormat.warning(terminal, report.sources()).ifPresent(lines::add);
     for (SlowReport.Entry entry : report.entries()) {
       lines.add("");

@@ -73,10 +73,7 @@ public final class TopCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Fetches and formats the next report. Returns a failure as text, so that a balancer restart
-   * during an incident does not end the display.
-   */
+  /** Returns the next report. A failure becomes text, so that the display survives a restart. */
   private String nextPage(LoadApi api) {
     try {
       return formatReport(terminal, api.top(limit));
@@ -114,9 +111,7 @@ public final class TopCommand implements Callable<Integer> {
           "Clients send %s more requests a second straight to the nodes, whose keys are not known."
               .formatted(LoadFormat.rate(report.directPerSecond())));
     }
-    // Warn if the report does not cover all balancers.
     LoadFormat.warning(terminal, report.sources()).ifPresent(lines::add);
-    // Findings are notable observations about the load, one sentence each.
     report.findings().forEach(finding -> lines.add(terminal.yellow(OneLine.printable(finding))));
     return lines;
   }

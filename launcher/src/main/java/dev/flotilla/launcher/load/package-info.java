@@ -1,7 +1,4 @@
-/**
- * Workload monitoring commands: {@code flotilla top} for the current client load, and {@code
- * flotilla slow} for the slow operation log.
- */
+/** Commands that monitor the client load ({@code top}) and slow operations ({@code slow}). */
 @NullMarked
 package dev.flotilla.launcher.load;
 

@@ -30,10 +30,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * Implements {@code flotilla balancer}, which runs one balancer in this process. The settings come
- * from the cluster file, the configuration that all processes share.
- */
+/** Implements {@code flotilla balancer}, which runs one balancer in this process. */
 @Command(
     name = "balancer",
     description = {
@@ -85,10 +82,7 @@ public final class BalancerCommand implements Callable<Integer> {
     this.terminal = terminal;
   }
 
-  /**
-   * Runs the balancer. If {@code flotilla up} is running this cluster, its setting overrides apply
-   * too.
-   */
+  /** Runs the balancer, with the overrides of {@code flotilla up} if that runs this cluster. */
   @Override
   public Integer call() throws IOException, InterruptedException {
     ConfiguredBalancers.Selection selection =
@@ -105,7 +99,6 @@ public final class BalancerCommand implements Callable<Integer> {
     Preflight.requireFreePorts(
         Map.of("balancer http", listen),
         "Stop that program, or choose another address with --set balancer.http=HOST:PORT.");
-    // Each namespace is an etcd port with its own set of keys.
     for (Map.Entry<String, ClusterConfig.Namespace> port : cluster.etcdPorts().entrySet()) {
       String key = port.getKey();
       Map<String, HostPort> address = Map.of(key, port.getValue().etcd().listen());
@@ -119,7 +112,6 @@ public final class BalancerCommand implements Callable<Integer> {
               + (key.equals("balancer.etcd") ? ", or none with --set balancer.etcd=" : "."));
     }
     cluster = withRedis(cluster, overrides);
-    // Starts logging, and installs the signal handlers.
     StopSignals signals =
         ServerStartup.begin(
             terminal,
@@ -129,8 +121,7 @@ public final class BalancerCommand implements Callable<Integer> {
             log,
             /* mayLogToStdout= */ true,
             supervised);
-    // A manually started balancer registers with a running "flotilla up", and stops with that
-    // process.
+    // A manually started balancer registers with a running "flotilla up", and stops with it.
     Optional<SupervisorInbox> supervisorInbox =
         ServerStartup.attachToSupervisor(cluster, signals, supervised);
     ServerStartup.warnAboutTraceSettings(terminal);
@@ -147,10 +138,7 @@ public final class BalancerCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  /**
-   * Determines which of the cluster file's balancers this process runs, and returns its
-   * configuration.
-   */
+  /** Returns the configuration of the cluster file's balancer that this process runs. */
   private ConfiguredBalancers.Selection select(Overrides overrides) {
     if (supervised) {
       return new ConfiguredBalancers.Selection(

@@ -17,10 +17,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/**
- * Implements {@code flotilla chaos}, which injects faults into the nodes of a local cluster. Each
- * fault has a subcommand.
- */
+/** Implements {@code flotilla chaos}, whose subcommands inject faults into a local cluster. */
 @Command(
     name = "chaos",
     synopsisSubcommandLabel = "ACTION",

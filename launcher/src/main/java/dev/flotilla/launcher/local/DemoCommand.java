@@ -20,10 +20,7 @@ import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * Implements {@code flotilla demo}, which starts a temporary local cluster and runs the {@link
- * DemoTour} against it.
- */
+/** Implements {@code flotilla demo}, which runs the {@link DemoTour} on a temporary cluster. */
 @Command(
     name = "demo",
     description = {
@@ -109,8 +106,7 @@ public final class DemoCommand implements Callable<Integer> {
                 "--base-port",
                 Integer.toString(basePort)));
     Process launcher = builder.redirectErrorStream(false).redirectError(errors.toFile()).start();
-    // flotilla up prints one line when the cluster is ready, and exits without output if it cannot
-    // start.
+    // flotilla up prints one line when the cluster is ready, and nothing if it cannot start.
     if (launcher.inputReader(StandardCharsets.UTF_8).readLine() == null) {
       throw startFailure(Files.readString(errors));
     }

@@ -21,11 +21,7 @@ final class DemoLoad implements AutoCloseable {
   private final AtomicLong failed = new AtomicLong();
   private volatile boolean running = true;
 
-  /**
-   * The totals of a run.
-   *
-   * @param counterSum the sum of all counters, read after the clients have stopped
-   */
+  /** The totals of a run. The counters' sum is read after the clients have stopped. */
   record Result(long requests, long failed, long counterSum) {}
 
   DemoLoad(HttpApi balancer) {

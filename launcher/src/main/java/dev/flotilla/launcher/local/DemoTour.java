@@ -50,10 +50,7 @@ final class DemoTour {
   private final HttpApi client;
   private int stepNumber;
 
-  /**
-   * Creates a tour of the cluster that is running in the given data directory, with one process per
-   * node.
-   */
+  /** Creates a tour of the data directory's running cluster, which has one process per node. */
   DemoTour(Terminal terminal, Path directory) {
     this.terminal = terminal;
     this.directory = directory;
@@ -96,19 +93,10 @@ final class DemoTour {
       List<StateComparison.Verdict> replicas,
       ScaleOutResult growth) {}
 
-  /**
-   * The results of adding a group under load.
-   *
-   * @param slots the number of slots that migrated to the new group
-   * @param requests the number of requests sent during the migration
-   */
+  /** The results of adding a group: the slots that migrated, and the requests sent meanwhile. */
   record ScaleOutResult(String group, int slots, long millis, long requests, long failed) {}
 
-  /**
-   * Runs all steps.
-   *
-   * @throws CommandFailure when a key is missing, replicas differ, or a step times out
-   */
+  /** Runs all steps. Fails when a key is missing, replicas differ, or a step times out. */
   Results run() throws InterruptedException {
     printStep(
         "Nine nodes, three groups of keys, an etcd, and a balancer: ten processes",
@@ -236,8 +224,7 @@ final class DemoTour {
 
   private void printStatus() {
     terminal.line();
-    // Show only the balancers in the configuration, by passing an empty roster (the list of
-    // balancers that have registered at runtime).
+    // The empty roster shows only the balancers in the configuration.
     ClusterView view =
         fetchView()
             .withBalancers(

@@ -31,8 +31,7 @@ final class DuplicateDeletionFilter implements Predicate<String> {
     if (firstLines.size() > MAX_TRACKED) {
       firstLines.pollFirstEntry();
     }
-    // Another process's line for the same deletion differs from the first line, and is dropped. An
-    // identical line passes.
+    // Another process's line for the same deletion differs from the first, and is dropped.
     return first == null || first.equals(line);
   }
 }

@@ -22,11 +22,7 @@ import org.jspecify.annotations.Nullable;
 record LocalRedisPort(ClusterConfig config, @Nullable String problem) {
   static final String SETTING = "balancer.redis";
 
-  /**
-   * Chooses the Redis port.
-   *
-   * @throws dev.flotilla.launcher.exit.CommandFailure if an explicitly configured port is in use
-   */
+  /** Chooses the Redis port, and fails if an explicitly configured one is in use. */
   static LocalRedisPort choose(ClusterConfig config, Overrides overrides) {
     Optional<Endpoint> defaultPort =
         LocalLayout.defaultRedisEndpoint(config.balancer().listen().port());
@@ -49,10 +45,7 @@ record LocalRedisPort(ClusterConfig config, @Nullable String problem) {
                 .formatted(address.port(), conflict.get(), SETTING));
   }
 
-  /**
-   * Returns the listen addresses of all Redis ports, including those for stale reads and Sentinel,
-   * keyed by setting name.
-   */
+  /** Returns the listen addresses of all Redis, stale-read and Sentinel ports, by setting. */
   static Map<String, HostPort> listenAddresses(ClusterConfig config) {
     Map<String, HostPort> addresses = new LinkedHashMap<>();
     config.redisPorts().forEach((key, port) -> addresses.put(key, port.listen()));

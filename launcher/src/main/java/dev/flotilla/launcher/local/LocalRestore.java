@@ -27,9 +27,8 @@ import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Implements the {@code --restore} option of {@code flotilla up}, the command that starts a local
- * cluster. Runs {@code flotilla restore} in a child process, so that the nodes' JVM does not load
- * the libraries for S3 and for decrypting backups.
+ * Implements {@code flotilla up --restore}. Runs {@code flotilla restore} in a child process, so
+ * that the nodes' JVM does not load the libraries for S3 and for decrypting backups.
  */
 final class LocalRestore {
   private static final long POLL_MILLIS = 100;
@@ -51,12 +50,11 @@ final class LocalRestore {
   }
 
   /**
-   * Validates the options, the data directory and the backup, without changing anything.
+   * Validates the options, the data directory and the backup, without changing anything. Returns
+   * null without {@code --restore}.
    *
    * @param newLimits the new cluster's size limits if {@code --fresh} is about to delete the
    *     directory's existing data, and otherwise null
-   * @return the backup's cluster id and the names of its etcd-compatible keyspaces, or null without
-   *     {@code --restore}
    */
   DataDirectory.@Nullable RestoreSpec check(
       DataDirectory directory, Tuning.@Nullable Limits newLimits)
@@ -130,8 +128,7 @@ final class LocalRestore {
    * Restores the backup into the nodes, which are starting up. A marker file exists until the
    * restore is complete, and so reveals an interrupted one.
    *
-   * @param limits the size limits that the nodes run with, for keys, values and a group's mailbox
-   *     (its pending requests on a node)
+   * @param limits the size limits that the nodes run with
    * @param quiet whether to print only warnings and errors
    * @return false if the restore was cancelled
    */

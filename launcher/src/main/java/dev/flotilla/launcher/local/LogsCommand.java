@@ -91,12 +91,7 @@ public final class LogsCommand implements Callable<Integer> {
     this(terminal, Thread::sleep, () -> StopSignals.install()::isRequested);
   }
 
-  /**
-   * Creates the command with replaceable dependencies, for tests.
-   *
-   * @param stopCheckFactory called once when following begins, to obtain the check for whether to
-   *     stop
-   */
+  /** For tests. {@code stopCheckFactory} is called once, when following begins. */
   LogsCommand(
       Terminal terminal, Poller.Sleeper sleeper, Supplier<BooleanSupplier> stopCheckFactory) {
     this.terminal = terminal;
@@ -114,8 +109,6 @@ public final class LogsCommand implements Callable<Integer> {
     String selector =
         name == null ? LogSession.LOG_SUFFIX : name.equals(AUDIT) ? LogSession.AUDIT_SUFFIX : name;
     Predicate<String> matches = line -> line.contains(grep);
-    // The balancer and every node each log a mass deletion (such as FLUSHDB), so the duplicates are
-    // filtered out.
     try (LogSession session =
         new LogSession(directory, selector, matches.and(new DuplicateDeletionFilter()))) {
       if (session.isEmpty()) {
@@ -185,10 +178,7 @@ public final class LogsCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Formats an audit event as time, node, group, kind and text. Returns the line unchanged if it is
-   * not an audit event.
-   */
+  /** Formats an audit event as time, node, group, kind and text. Other lines are unchanged. */
   static String formatAuditEvent(String line) {
     JsonNode event =
         Json.parseObject(line.getBytes(StandardCharsets.UTF_8))

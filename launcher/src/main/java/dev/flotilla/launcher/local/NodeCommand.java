@@ -44,9 +44,7 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Implements {@code flotilla node}, which runs one node in this process until a signal arrives or
- * the cluster removes or rejects the node. The cluster file is the configuration that all processes
- * share. {@code flotilla up} runs a whole cluster on one machine, as the supervisor of its
- * processes.
+ * the cluster removes or rejects the node.
  */
 @Command(
     name = "node",
@@ -143,10 +141,7 @@ public final class NodeCommand implements Callable<Integer> {
       description = "Allows partitioning this node through its HTTP port. For demonstrations.")
   private boolean chaos;
 
-  /**
-   * A legacy alias of {@code --set bootstrap=true}, with which a node without data initializes its
-   * groups instead of waiting for other members.
-   */
+  /** A legacy alias of {@code --set bootstrap=true}. */
   @Option(names = "--bootstrap", hidden = true)
   private boolean bootstrap;
 
@@ -177,10 +172,7 @@ public final class NodeCommand implements Callable<Integer> {
     return run(cluster, nodeConfig, overrides);
   }
 
-  /**
-   * Warns about address options that have no effect. The options apply only to a new node; a node
-   * that is listed in the cluster file keeps the file's addresses.
-   */
+  /** Warns about address options for a node that the cluster file lists, as the file prevails. */
   private void warnAboutIgnoredAddresses(ClusterConfig.Node self) {
     if (parseAddress("--grpc", grpc)
         .filter(given -> !given.equals(self.grpc().advertise()))
@@ -227,9 +219,8 @@ public final class NodeCommand implements Callable<Integer> {
             zone == null ? "" : zone);
     ClusterConfig cluster = ClusterYaml.read(clusterOption.configFile(), overrides);
     boolean inFile = cluster.node(nodeName).isPresent();
-    // Outside a flotilla up cluster, a name that the cluster file lacks is more likely a typo than
-    // a new node. Such a name is accepted only with a join option, or if the node has registered
-    // before.
+    // Outside a flotilla up cluster, a name that the file lacks is more likely a typo than a new
+    // node. It is accepted only with a join option, or if the node has registered before.
     boolean isNew =
         !inFile
             && cluster.node("n" + nodeName).isEmpty()
@@ -265,7 +256,6 @@ public final class NodeCommand implements Callable<Integer> {
     Map<String, HostPort> addresses =
         Map.of("grpc", self.grpc().listen(), "http", self.http().listen());
     Preflight.requireTlsIfExposed(cluster, addresses);
-    // Wait until the addresses belong to this machine, whose network may still be starting.
     Preflight.awaitAddresses(addresses, Poller.SYSTEM, terminal::printErr);
     Preflight.requireFreePorts(
         addresses,
@@ -287,16 +277,12 @@ public final class NodeCommand implements Callable<Integer> {
             self.name(),
             /* mayLogToStdout= */ true,
             supervised);
-    // A manually started node announces itself in the inbox (a directory of request files) of a
-    // running "flotilla up", and stops with that process.
     Optional<SupervisorInbox> supervisorInbox =
         ServerStartup.attachToSupervisor(cluster, signals, supervised);
-    // The layout (the groups and their members) may have changed at runtime, so use the copy cached
-    // in the node's directory.
+    // The layout may have changed at runtime, so use the copy in the node's directory.
     List<ClusterConfig.Group> groupsWithoutData =
         HostedGroups.withMissingData(
             CurrentLayout.lastKnown(cluster, List.of(self)).config(), self);
-    // The resources are the event loops, and the storage engines' memory and threads.
     try (NodeResources resources = NodeResources.create(cluster, List.of(self))) {
       NodeInstance instance = start(cluster, self, resources);
       supervisorInbox.ifPresent(inbox -> inbox.announce(self.name()));
@@ -351,10 +337,7 @@ public final class NodeCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Returns whether the node belongs to a cluster whose cluster file is managed by {@code flotilla
-   * up}.
-   */
+  /** Returns whether {@code flotilla up} manages the node's cluster file. */
   private boolean isLocal() {
     return clusterOption
         .file()
@@ -376,8 +359,7 @@ public final class NodeCommand implements Callable<Integer> {
     List<String> names = cluster.nodes().stream().map(ClusterConfig.Node::name).toList();
     return cluster
         .node(nodeName)
-        // If the cluster file is only a list of peers, without names, a node is identified by its
-        // number.
+        // If the cluster file only lists peers, without names, a node goes by its number.
         .or(() -> cluster.node("n" + nodeName))
         .orElseThrow(() ->
             CommandFailure.badConfiguration(

@@ -20,15 +20,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Prints the summary that {@code flotilla up} and {@code flotilla start} show when the cluster is
- * ready: the nodes, the addresses and example commands. The data comes from the {@code
- * ProcessFile}, {@code cluster.json}, in which the launcher (the {@code flotilla up} process) lists
- * the cluster's processes.
+ * ready: the nodes, the addresses and example commands, from the {@link ProcessFile}.
  */
 final class ReadyScreen {
-  /**
-   * The maximum number of groups that are listed for a node. With more groups, the table shows
-   * counts instead.
-   */
+  /** A node with more groups than this shows counts instead of a list. */
   private static final int MAX_LISTED_GROUPS = 4;
 
   private final ProcessFile file;
@@ -43,12 +38,7 @@ final class ReadyScreen {
     return file.url(file.balancer().http());
   }
 
-  /**
-   * Prints the summary as text.
-   *
-   * @param headline a status such as {@code Ready in 5.0 s}
-   * @param view the source of the nodes' roles, or null to omit the roles
-   */
+  /** Prints the summary under a headline, with the nodes' roles unless {@code view} is null. */
   void print(Terminal terminal, String headline, @Nullable ClusterView view) {
     terminal.line(table(terminal, view).text(terminal));
     terminal.line();
@@ -57,7 +47,6 @@ final class ReadyScreen {
             .formatted(headline, terminal.bold(balancerUrl()), file.balancer().pid(), directory));
     terminal.line();
     terminal.line("Dashboard: " + balancerUrl() + "/");
-    // The path of the file with the access token of the user root.
     file.rootToken().ifPresent(token -> terminal.line("  its token: cat " + token));
     String etcd = file.balancer().etcd();
     String etcdText = etcd == null ? file.balancer().etcdProblem() : etcdExample(etcd);
@@ -102,9 +91,7 @@ final class ReadyScreen {
             + "/v3/kv/put";
   }
 
-  /**
-   * Returns the {@code curl} command, with the admin certificate's options if the cluster uses TLS.
-   */
+  /** Returns the {@code curl} command, with the admin certificate if the cluster uses TLS. */
   String curl() {
     return "curl" + tlsArguments();
   }
@@ -141,8 +128,7 @@ final class ReadyScreen {
 
   /**
    * Returns a node's groups from the live view, which is more current than {@code cluster.json}
-   * because groups can be added and removed at runtime. A group's "others" are the replicas that
-   * are no longer or not yet members.
+   * because groups can be added and removed at runtime.
    */
   private static List<String> groups(ClusterView view, int node) {
     return view.groups().stream()
@@ -175,11 +161,7 @@ final class ReadyScreen {
         .collect(Collectors.joining(", "));
   }
 
-  /**
-   * Returns the summary for JSON output.
-   *
-   * @param readyMillis the time from the start of the command until the cluster was ready
-   */
+  /** Returns the JSON summary. {@code readyMillis} counts from the start of the command. */
   Map<String, @Nullable Object> document(long readyMillis) {
     return Json.object(
         "ready", true,

@@ -78,10 +78,7 @@ final class ServerStartup {
     return signals;
   }
 
-  /**
-   * Parses FLOTILLA_LOG_OUTPUT. An invalid value only causes a warning, because it should not
-   * prevent a server from starting.
-   */
+  /** Parses FLOTILLA_LOG_OUTPUT. An invalid value only warns, so that the server still starts. */
   static boolean wantsLogOutput(@Nullable String variable, Terminal terminal) {
     try {
       return variable != null && !variable.isBlank() && Booleans.parse(variable);
@@ -91,11 +88,7 @@ final class ServerStartup {
     }
   }
 
-  /**
-   * Makes a manually started process exit with the supervisor (the {@code flotilla up} process that
-   * runs a local cluster), if one is running, and returns the supervisor's inbox: the directory
-   * through which other processes communicate with it. See {@link SupervisorInbox#attach}.
-   */
+  /** Calls {@link SupervisorInbox#attach} for a manually started process. */
   static Optional<SupervisorInbox> attachToSupervisor(
       ClusterConfig cluster, StopSignals signals, boolean supervised) throws IOException {
     return supervised ? Optional.empty() : SupervisorInbox.attach(cluster.directory(), signals);

@@ -36,8 +36,7 @@ import picocli.CommandLine.Mixin;
 
 /**
  * Implements {@code flotilla start}, which runs {@code flotilla up} (the launcher) as a background
- * process and waits until the cluster is ready. The launcher locks the data directory, and lists
- * the cluster's processes and addresses there in {@code cluster.json} (the {@code ProcessFile}).
+ * process and waits until the cluster is ready.
  */
 @Command(
     name = "start",
@@ -58,10 +57,7 @@ import picocli.CommandLine.Mixin;
       "  flotilla stop                       stops the cluster"
     })
 public final class StartCommand implements Callable<Integer> {
-  /**
-   * How long to wait for the cluster. Exceeds the timeout of {@code flotilla up}, so that the
-   * latter fails first and reports what is missing.
-   */
+  /** Longer than that of {@code flotilla up}, which thus fails first and says what is missing. */
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(4);
 
   /**
@@ -76,9 +72,7 @@ public final class StartCommand implements Callable<Integer> {
   private static final long POLL_MILLIS = 100;
   private static final int LINES_SHOWN = 20;
 
-  /**
-   * The file that receives the background process's output, which {@code flotilla logs up} shows.
-   */
+  /** The file for the background process's output, which {@code flotilla logs up} shows. */
   private static final String OUTPUT_FILE = "up.out";
 
   @Mixin private ClusterOption clusterOption = new ClusterOption();
@@ -96,12 +90,7 @@ public final class StartCommand implements Callable<Integer> {
     Process start(List<String> command, Path output) throws IOException;
   }
 
-  /**
-   * External dependencies that tests replace.
-   *
-   * @param script the path of the {@code flotilla} shell script that starts the JVM, or null if it
-   *     is unknown
-   */
+  /** The dependencies that tests replace. {@code script} is the start script's path, if known. */
   record Dependencies(
       @Nullable String script,
       ProcessStarter starter,
@@ -129,7 +118,6 @@ public final class StartCommand implements Callable<Integer> {
     up.overrides(); // Fails early if an argument is not KEY=VALUE.
     DataDirectory directory = new DataDirectory(clusterOption.directory());
     FileOwners.SYSTEM.checkLocalCluster(directory.path());
-    // The layout is the cluster's numbers of groups and nodes, and its ports.
     LocalLayout layout = up.layout(directory);
     Path log = directory.path().resolve("logs").resolve(OUTPUT_FILE);
     Optional<RunningLauncher> running =
@@ -224,13 +212,11 @@ public final class StartCommand implements Callable<Integer> {
     ProcessFile file = awaitReady(process, startMillis, directory.path(), log);
     repeatWarnings(log);
     if (file.certificates() != null) {
-      // Wait for the launcher to write the root user's access token, and warn on a timeout.
       RootToken.await(
               ClusterYaml.read(directory.configFile(), up.overrides()), dependencies.poller())
           .ifPresent(terminal::printErr);
     } else if (up.isExposed()) {
-      // Other hosts can connect without authentication. flotilla up prints this warning only to its
-      // output file.
+      // flotilla up prints this warning only to its output file.
       terminal.printErr(UpCommand.INSECURE_WARNING);
     }
     return file;

@@ -17,10 +17,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * Implements {@code flotilla stop}, which signals a data directory's launcher (the {@code flotilla
- * up} process) and waits for it to exit.
- */
+/** Implements {@code flotilla stop}, which signals {@code flotilla up} and awaits its exit. */
 @Command(
     name = "stop",
     description = {

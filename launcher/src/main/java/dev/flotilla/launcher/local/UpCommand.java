@@ -55,10 +55,8 @@ import picocli.CommandLine.Option;
 
 /**
  * Implements {@code flotilla up}, which runs a complete cluster on this machine in the foreground,
- * either in this JVM or as child processes. The cluster's layout (its numbers of groups and nodes,
- * and its ports) comes from the options or from the data directory. Overrides are the settings from
- * flags and environment variables, which take precedence over the configuration file. The
- * supervisor starts and stops the nodes and the balancer.
+ * either in this JVM or as child processes. The {@link LocalLayout} comes from the options or from
+ * the data directory.
  */
 @Command(
     name = "up",
@@ -131,14 +129,12 @@ public final class UpCommand implements Callable<Integer> {
     if (backup != null) {
       directory.prepareRestore(layout, backup);
     }
-    // Writes the configuration file: the stored one with the requested ports, or a new one.
     ClusterConfig requested = directory.prepare(layout, options.secure, overrides);
     String etcdProblem = etcdProblem(requested);
     LocalRedisPort redis = LocalRedisPort.choose(checkAddresses(requested, etcdProblem), overrides);
     ClusterConfig config = redis.config();
     CertificateDirectory.createLocal(config, () -> CertificateNames.all(config));
     Preflight.requireDiskSpace(directory.path());
-    // Starts logging, and installs the signal handlers.
     StopSignals signals =
         ServerStartup.begin(
             terminal,
@@ -148,8 +144,7 @@ public final class UpCommand implements Callable<Integer> {
             options.processes ? "supervisor" : "flotilla",
             /* mayLogToStdout= */ false,
             supervised);
-    // Groups and nodes may have changed at runtime, so use the topology cached in the nodes'
-    // directories.
+    // The layout may have changed at runtime, so use the copy in the nodes' directories.
     CurrentLayout known = CurrentLayout.lastKnown(config);
     ClusterConfig current = config.with(known.config().groups(), known.remainingNodes(config));
     if (!output.json()) {
@@ -163,7 +158,6 @@ public final class UpCommand implements Callable<Integer> {
       warnAboutLostData(current);
     }
     ProcessFile.PortProblems problems = new ProcessFile.PortProblems(etcdProblem, redis.problem());
-    // Inheritable overrides are the settings that other processes need to reach this cluster.
     try (Supervisor supervisor =
         new Supervisor(
             directory,
@@ -220,10 +214,7 @@ public final class UpCommand implements Callable<Integer> {
             .orElse(null);
   }
 
-  /**
-   * Warns about nodes that have lost a group's data. Such nodes wait for a member that has the
-   * data, and wait forever if there is none.
-   */
+  /** Warns about nodes that lost a group's data. They wait forever if no member has it. */
   private void warnAboutLostData(ClusterConfig config) {
     for (ClusterConfig.Group group : config.groups()) {
       List<ClusterConfig.Node> hosts = config.hostsOf(group);
@@ -289,10 +280,7 @@ public final class UpCommand implements Callable<Integer> {
     return clear(directory);
   }
 
-  /**
-   * Deletes the cluster's data and returns whether there was any. The caller must hold the
-   * directory's lock.
-   */
+  /** Deletes the data and returns whether there was any. The caller holds the directory's lock. */
   static boolean clear(DataDirectory directory) throws IOException {
     Optional<ClusterConfig> stored = directory.storedConfig();
     if (stored.isPresent()) {
@@ -338,8 +326,6 @@ public final class UpCommand implements Callable<Integer> {
       finalizeUpgrade(config, directory, readiness);
       // From here on, a node with an empty directory counts as having lost its data, not as new.
       directory.markBootstrapped();
-      // With TLS, enables access control and writes the root user's token file. Returns a warning
-      // on failure.
       RootToken.createIfMissing(config).ifPresent(terminal::printErr);
       supervisor.markReady();
       long millis = (System.nanoTime() - startNanos) / 1_000_000;
@@ -351,8 +337,6 @@ public final class UpCommand implements Callable<Integer> {
             terminal, terminal.green("Ready") + " in " + formatSeconds(millis), readiness.view());
         printExamples(screen, config);
       }
-      // The training run ("rehearsal") sends a sample load, from which the JVM's AOT cache is
-      // built.
       if (AotTrainingRun.isRequested()) {
         ClusterConfig.Endpoint etcd = config.balancer().etcd();
         new AotTrainingRun(screen.balancerUrl(), etcd == null ? null : "http://" + etcd.advertise())
@@ -391,14 +375,12 @@ public final class UpCommand implements Callable<Integer> {
   }
 
   /**
-   * Raises an existing cluster to the newest feature level (the cluster-wide version that enables
-   * new formats). All processes of a local cluster run this release, so compatibility with an older
-   * release need not be kept.
+   * Raises an existing cluster to the newest feature level. All processes of a local cluster run
+   * this release, so compatibility with an older release need not be kept.
    */
   private void finalizeUpgrade(ClusterConfig config, DataDirectory directory, Readiness readiness)
       throws IOException, InterruptedException {
-    // The format versions of the nodes' directories are numbered like feature levels. V0_1 is the
-    // oldest, and an uninitialized directory has 0.
+    // An uninitialized directory has format 0.
     boolean isNew =
         config.bootstrap()
             && DataDirectory.formats(config).stream()
@@ -429,7 +411,6 @@ public final class UpCommand implements Callable<Integer> {
     }
   }
 
-  /** Formats a duration, as in {@code 5.0 s}. */
   static String formatSeconds(long millis) {
     return String.format(Locale.ROOT, "%.1f s", millis / 1e3);
   }
@@ -468,10 +449,7 @@ public final class UpCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Returns a description such as {@code 9 nodes in 5 Raft groups, and a balancer}. The count
-   * includes the etcd and metadata groups.
-   */
+  /** Describes the nodes and groups, counting the etcd and metadata groups too. */
   static String describeLayout(ClusterConfig config) {
     int nodes = config.nodes().size();
     return "%d node%s in %d Raft groups, and a balancer"

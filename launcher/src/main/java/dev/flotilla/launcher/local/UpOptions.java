@@ -19,11 +19,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
-/**
- * The options of {@code flotilla up}, which runs a cluster on this machine. {@code flotilla start}
- * runs that command in the background, and forwards the options to it. The options determine the
- * local cluster's layout: its numbers of groups and nodes, and its ports.
- */
+/** The options of {@code flotilla up}, which {@code flotilla start} forwards to it. */
 public final class UpOptions {
   /** The options that {@code flotilla start} handles instead of forwarding them. */
   private static final Set<String> HANDLED_BY_START = Set.of("--data-dir", "--fresh", "--output");
@@ -106,11 +102,7 @@ public final class UpOptions {
       description = "Grafana's URL, for a link in the dashboard.")
   @Nullable String grafana;
 
-  /**
-   * Returns the configuration overrides from {@code --set}, {@code --expose} and the environment.
-   *
-   * @throws CommandFailure if an argument is not KEY=VALUE
-   */
+  /** Returns the overrides from {@code --set}, {@code --expose} and the environment. */
   Overrides overrides() {
     return set.overrides(exposeSettings());
   }
@@ -153,9 +145,8 @@ public final class UpOptions {
   }
 
   /**
-   * Returns the layout of the directory's existing cluster, unless an option contradicts that
-   * layout or requests a new cluster. The ports always come from the options, because they apply to
-   * only one run.
+   * Returns the layout of the directory's cluster, unless an option contradicts it or requests a
+   * new cluster. The ports always come from the options, because they apply to only one run.
    */
   LocalLayout layout(DataDirectory directory) {
     Optional<LocalLayout> stored = fresh || single ? Optional.empty() : directory.storedLayout();
@@ -175,11 +166,7 @@ public final class UpOptions {
         && parsed.matchedOptionValue("--nodes", stored.nodes()) == stored.nodes();
   }
 
-  /**
-   * Returns the layout of a new cluster.
-   *
-   * @throws CommandFailure if a number is out of range, or conflicts with {@code --single}
-   */
+  /** Returns a new cluster's layout. Fails if a number is out of range or options conflict. */
   LocalLayout layout() {
     if (single) {
       for (OptionSpec option : forwardedOptions()) {
@@ -219,10 +206,7 @@ public final class UpOptions {
     return arguments;
   }
 
-  /**
-   * Returns the specified options that are forwarded to {@code flotilla up}. A flag that is set to
-   * false counts as not specified.
-   */
+  /** Returns the specified options that are forwarded. A flag set to false is not specified. */
   private List<OptionSpec> forwardedOptions() {
     return command.commandLine().getParseResult().matchedOptions().stream()
         .filter(option -> !HANDLED_BY_START.contains(option.longestName()))
@@ -238,7 +222,6 @@ public final class UpOptions {
    */
   DataDirectory.@Nullable RestoreSpec checkRestore(DataDirectory directory)
       throws IOException, InterruptedException {
-    // preview() returns the new cluster's configuration without writing it.
     return restore.check(
         directory,
         fresh ? directory.preview(layout(), secure, overrides()).tuning().limits() : null);

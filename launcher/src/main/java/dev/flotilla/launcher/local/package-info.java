@@ -1,7 +1,4 @@
-/**
- * Server lifecycle commands, which start, stop and observe a cluster or one of its processes on
- * this machine.
- */
+/** Commands that start, stop and observe a cluster or one of its processes on this machine. */
 @NullMarked
 package dev.flotilla.launcher.local;
 

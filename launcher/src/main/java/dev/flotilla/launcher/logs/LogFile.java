@@ -48,12 +48,6 @@ final class LogFile implements Closeable {
   private @Nullable Object fileKey;
   private Instant lastTimestamp = Instant.MIN;
 
-  /**
-   * Creates a reader without opening the file.
-   *
-   * @param name the name of the process, such as {@code n1}
-   * @param filter selects the lines to return
-   */
   LogFile(String name, Path path, Predicate<String> filter) {
     this.name = name;
     this.path = path;
@@ -61,10 +55,8 @@ final class LogFile implements Closeable {
   }
 
   /**
-   * Returns the last lines, including those of rotated files.
-   *
-   * @param follow whether {@link #poll} will be called next, in which case an incomplete last line
-   *     is left for that method
+   * Returns the last lines, including those of rotated files. With {@code follow}, an incomplete
+   * last line is left for {@link #poll}.
    */
   Tail tail(int maxLines, long maxBytes, boolean follow) throws IOException {
     Deque<LogLine> lines = new ArrayDeque<>();
@@ -114,15 +106,11 @@ final class LogFile implements Closeable {
     return isTruncated;
   }
 
-  /**
-   * Returns the lines added since the last call. Reads at most one chunk; the next call continues
-   * from there.
-   */
+  /** Returns the lines added since the last call, reading at most one chunk. */
   List<LogLine> poll() throws IOException {
     List<LogLine> lines = new ArrayList<>();
     FileChannel current = channel;
-    // Check for rotation before reading, so that the old file is read to its end before the new
-    // file is opened.
+    // Check for rotation first, so that the old file is read to its end before the new is opened.
     boolean isReplaced =
         current != null && Files.exists(path) && !Objects.equals(fileKey, fileKeyOf(path));
     if (!readChunk(lines) && current != null) {
@@ -139,10 +127,7 @@ final class LogFile implements Closeable {
     return lines;
   }
 
-  /**
-   * Reads one chunk and adds its lines. Returns whether the chunk was full, so that more may
-   * follow.
-   */
+  /** Reads one chunk and adds its lines. Returns whether it was full, so that more may follow. */
   private boolean readChunk(List<LogLine> lines) throws IOException {
     if (channel == null) {
       try {

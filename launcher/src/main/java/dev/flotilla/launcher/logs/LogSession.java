@@ -32,11 +32,8 @@ public final class LogSession implements Closeable {
   private int polls;
 
   /**
-   * Opens the selected logs.
-   *
-   * @param selector {@link #LOG_SUFFIX} or {@link #AUDIT_SUFFIX} to select the logs of all
-   *     processes, or the name of one process
-   * @param filter selects the lines to return
+   * Opens the logs of all processes, if the selector is {@link #LOG_SUFFIX} or {@link
+   * #AUDIT_SUFFIX}, or else of the process that it names.
    */
   public LogSession(Path directory, String selector, Predicate<String> filter) throws IOException {
     this.directory = directory;
@@ -73,10 +70,7 @@ public final class LogSession implements Closeable {
     return files;
   }
 
-  /**
-   * Finds the named process's log, falling back to its standard output file, and then to a file
-   * with exactly that name.
-   */
+  /** Finds the process's log, or else its output file, or else a file with exactly that name. */
   private static Map<String, Path> findByName(Path directory, String name) {
     for (String suffix : List.of(LOG_SUFFIX, ".out", "")) {
       Path file = directory.resolve(name + suffix);
@@ -89,9 +83,7 @@ public final class LogSession implements Closeable {
 
   /**
    * Returns the last lines of all logs, within the memory limit. Must be called once, before {@link
-   * #poll}.
-   *
-   * @param follow whether {@link #poll} will be called next
+   * #poll}. {@code follow} says whether that will be called.
    */
   public Tail tail(int maxLines, boolean follow) throws IOException {
     List<LogLine> lines = new ArrayList<>();

@@ -25,9 +25,7 @@ import picocli.CommandLine.Option;
 
 /**
  * The options and control flow of {@code flotilla import --etcd}: copies all keys from an etcd
- * cluster, replicates changes until Ctrl-C, and reports any remaining differences. An {@code
- * EtcdCopy.Pass} holds the statistics of one scan of both stores, and an {@code EtcdFollower}
- * copies the later changes.
+ * cluster, replicates changes until Ctrl-C, and reports any remaining differences.
  */
 public final class EtcdImport {
   public static final int DEFAULT_PORT = EtcdEndpoint.DEFAULT_PORT;
@@ -73,16 +71,11 @@ public final class EtcdImport {
       description = "A file with the password of --etcd-user. Default: ETCDCTL_PASSWORD.")
   private @Nullable Path passwordFile;
 
-  /**
-   * The destination of the copy, which is this cluster's etcd API.
-   *
-   * @param tls the TLS context, or null to trust the system's certificate authorities
-   */
+  /** This cluster's etcd API. A null {@code tls} trusts the system's certificate authorities. */
   public record Target(URI url, @Nullable SslContext tls, @Nullable String token) {}
 
   /**
-   * Runs the import. With {@code --once}, it ends after copying the current keys instead of
-   * following changes.
+   * Runs the import. With {@code --once}, it copies the current keys and follows no changes.
    *
    * @throws CommandFailure if the copy is rejected or cannot continue
    */
@@ -98,7 +91,6 @@ public final class EtcdImport {
         EtcdEndpoint destination = new EtcdEndpoint(target.url(), target.tls(), notes)) {
       destination.useToken(target.token());
       EtcdCopy copy = new EtcdCopy(from, destination, options.prefix(), notes);
-      // Pruning deletes this cluster's keys with the prefix that the source does not have.
       copy.begin(afterRevision == null ? 0 : afterRevision, options.prune());
       EtcdCopy.Pass initial =
           afterRevision == null ? copyAll(copy, textTerminal) : new EtcdCopy.Pass();

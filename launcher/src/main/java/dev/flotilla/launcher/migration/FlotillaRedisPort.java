@@ -22,11 +22,7 @@ public record FlotillaRedisPort(
     return info.containsKey("flotilla_version");
   }
 
-  /**
-   * Creates an endpoint for this port.
-   *
-   * @param option the command-line option that specified the URL, for error messages
-   */
+  /** Creates an endpoint. Error messages name {@code option} as the source of the URL. */
   RedisEndpoint endpoint(String option) {
     RedisAddress address = RedisAddress.parse(option, url);
     if (address.database() != null) {

@@ -23,10 +23,7 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/**
- * The authentication and TLS options for the Redis server that {@code --redis} specifies in an
- * import or export.
- */
+/** The authentication and TLS options for the server that {@code --redis} specifies. */
 final class RedisConnectionOptions {
   @Option(
       names = "--redis-password-file",
@@ -184,8 +181,7 @@ final class RedisConnectionOptions {
   /**
    * Converts the failure of a copy, adding advice on connection, login and Sentinel problems.
    *
-   * @param advice maps an error message to command-specific advice, or to an empty string if there
-   *     is none
+   * @param advice maps an error message to command-specific advice, which may be empty
    */
   CommandFailure toCommandFailure(Exception e, UnaryOperator<String> advice) {
     String message = String.valueOf(e.getMessage()).replaceFirst("\\.$", "");

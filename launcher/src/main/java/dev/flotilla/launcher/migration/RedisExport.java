@@ -29,10 +29,7 @@ import picocli.CommandLine.Option;
  * quote the URL with its password.
  */
 public final class RedisExport {
-  /**
-   * An upper bound on the size of any value in this cluster, regardless of the limit that applied
-   * when the value was written.
-   */
+  /** An upper bound on the size of any stored value, whatever limit applied to its write. */
   private static final int MAX_VALUE_BYTES = 8 << 20;
 
   @Option(
@@ -106,8 +103,7 @@ public final class RedisExport {
    * Runs the export and returns the exit code.
    *
    * @param changes creates the feed of this cluster's changes to the given selection of keys
-   * @param signals installs the signal handlers; called when the initial copy is done and only
-   *     changes remain
+   * @param signals installs the signal handlers; called once only changes remain to be copied
    * @throws CommandFailure if the copy is rejected or cannot continue
    */
   public int run(
@@ -117,7 +113,6 @@ public final class RedisExport {
       boolean json,
       Supplier<StopSignals> signals)
       throws InterruptedException {
-    // The host gives the migration its terminal and clock.
     TerminalMigrationHost host = new TerminalMigrationHost(terminal, json, signals);
     try (RedisEndpoint destination = redisOptions.endpoint(Objects.requireNonNull(url));
         RedisEndpoint source = port.endpoint("--from");
@@ -161,8 +156,7 @@ public final class RedisExport {
 
   private static CopyTarget checkDestination(RedisEndpoint server) {
     server.raiseMaxBulkStringBytes(MAX_VALUE_BYTES);
-    // SourceState is used only to parse the INFO reply, so its second argument, which identifies
-    // the connection that replied, is irrelevant.
+    // SourceState only parses the INFO reply here, so its connection number is irrelevant.
     SourceState state = new SourceState(server.info(), 0);
     // Reject a Flotilla destination, which could be the source cluster itself. The copy deletes
     // each collection at the destination before writing it, and would so destroy the original.

@@ -96,11 +96,10 @@ public final class RedisImport {
   }
 
   /**
-   * Runs the import and returns the exit code. The seed is the server that {@code --redis} names,
-   * from which the other masters of a Redis Cluster are discovered.
+   * Runs the import and returns the exit code. The other masters of a Redis Cluster are discovered
+   * from the seed, the server that {@code --redis} names.
    *
-   * @param signals installs the signal handlers; called when the initial copy is done and only
-   *     changes remain
+   * @param signals installs the signal handlers; called once only changes remain to be copied
    * @throws CommandFailure if the copy is rejected or cannot continue
    */
   public int run(
@@ -110,9 +109,6 @@ public final class RedisImport {
       boolean json,
       Supplier<StopSignals> signals)
       throws InterruptedException {
-    // The migration's "host" is its link to the operator, which shows progress and relays Ctrl-C.
-    // --prune deletes keys that the source lacks, and --once copies without following later
-    // changes.
     TerminalMigrationHost host = new TerminalMigrationHost(terminal, json, signals);
     try (RedisEndpoint seed = redisOptions.endpoint(Objects.requireNonNull(url));
         RedisEndpoint port = destination.endpoint("--to");
@@ -127,8 +123,7 @@ public final class RedisImport {
       for (RedisShard sourceShard : shards(seed, info)) {
         RedisEndpoint source = sourceShard.server();
         source.raiseMaxBulkStringBytes(target.maxValueBytes());
-        // The source's INFO reply before the copy, and the sequence number of the connection that
-        // returned it.
+        // The source's INFO reply before the copy, and the number of the connection that gave it.
         SourceState initialState =
             new SourceState(source.equals(seed) ? info : source.info(), source.connections());
         if (initialState.isMasterLinkDown()) {

@@ -12,18 +12,12 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/**
- * Provides a live Redis migration with its environment: the command's terminal, stop signals and
- * the system clock.
- */
+/** Provides a live Redis migration with the terminal, stop signals and the system clock. */
 record TerminalMigrationHost(Terminal terminal, boolean json, Supplier<StopSignals> signals)
     implements MigrationHost {
   private static final Duration REDRAW_INTERVAL = Duration.ofMillis(200);
 
-  /**
-   * Runs the migration and returns the exit code, which indicates success only if source and target
-   * end up equal.
-   */
+  /** Runs the migration. The exit code indicates success only if both sides end up equal. */
   int run(RedisMigration migration) throws InterruptedException {
     MigrationReport report = migration.run();
     if (json) {

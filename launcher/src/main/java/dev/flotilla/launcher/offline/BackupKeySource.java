@@ -27,8 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the keys with a prefix from a backup for {@code flotilla undelete}, renaming the keys and
- * adjusting their expiry as requested. A collection is reassembled from its root record and its
- * parts (the pages of its B+tree).
+ * adjusting their expiry as requested.
  */
 public final class BackupKeySource implements KeySource {
   /**
@@ -99,10 +98,7 @@ public final class BackupKeySource implements KeySource {
         || key.name().equals(StoredLibraries.KEY);
   }
 
-  /**
-   * Converts a stored key. Returns null if the key is skipped, or if it holds the function
-   * libraries, which are queued separately.
-   */
+  /** Converts a stored key. Returns null if it is skipped, or is queued as function libraries. */
   private @Nullable SourceKey convert(BackupKeys.Key stored) {
     DataRecord record = stored.record();
     ByteString name = selection.newPrefix.concat(stored.name().substring(selection.prefix.size()));

@@ -18,8 +18,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * The destination of an import that encodes keys in the cluster's storage format, and adds them to
- * the bulk load that builds a new cluster's initial state. A collection is encoded as a root record
- * plus parts (the pages of its B+tree).
+ * the bulk load that builds a new cluster's initial state.
  */
 final class BulkLoadTarget implements KeyTarget {
   private final KvBulkLoad load;

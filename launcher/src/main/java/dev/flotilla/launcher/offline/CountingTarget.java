@@ -5,10 +5,7 @@ import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;
 
-/**
- * A copy destination that reads and counts all keys and Redis function libraries but writes
- * nothing, for dry runs and for validating a source.
- */
+/** A copy destination that only reads and counts, for dry runs and for validating a source. */
 public record CountingTarget(CopyReport report) implements KeyTarget {
   @Override
   public void write(SourceKey key) {

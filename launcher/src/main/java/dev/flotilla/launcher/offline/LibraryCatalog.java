@@ -17,10 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Compiles Redis function libraries for an offline bulk load, and builds in memory the single key
- * that stores them all. The key consists of a root record and numbered sub-records called parts.
- */
+/** Compiles Redis function libraries for a bulk load, and builds their one key in memory. */
 final class LibraryCatalog {
   private final StoredLibraries libraries = new StoredLibraries(this::execute);
   private final Map<Long, ByteString> parts = new TreeMap<>();
@@ -36,7 +33,6 @@ final class LibraryCatalog {
         report.countLibrary();
       } else if (!libraries.sources().contains(code)) {
         libraries.load(code, /* keepsExisting= */ false);
-        // omit() reports something that was not imported, and the reason.
         report.omit(
             "an earlier version of " + StoredLibraries.describe(code),
             "a later file has other code");

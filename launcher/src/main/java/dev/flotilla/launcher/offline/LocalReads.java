@@ -15,8 +15,7 @@ import java.util.function.LongFunction;
 
 /**
  * Serves reads of a Redis collection from local data, with the responses that a running group would
- * give. A collection is stored as a root record plus numbered parts (the pages of its B+tree). The
- * group id and Raft term of each response are 0.
+ * give. The group id and Raft term of each response are 0.
  */
 final class LocalReads {
   private LocalReads() {}

@@ -19,10 +19,7 @@ import java.util.zip.CRC32C;
 
 /** The Redis RDB files that the arguments of {@code flotilla restore} refer to. */
 public record RdbFiles(List<Path> paths) {
-  /**
-   * The number of trailing bytes of each file that are fingerprinted. Both RDB and gzip files have
-   * their checksum within this range.
-   */
+  /** The trailing bytes that are fingerprinted, which include an RDB or gzip file's checksum. */
   private static final int TAIL_BYTES = 1 << 20;
 
   /**
@@ -67,8 +64,7 @@ public record RdbFiles(List<Path> paths) {
       return List.of();
     }
     try (Stream<Path> listing = Files.list(path)) {
-      // A backup location is recognised by its generation directories. Each restore of a cluster
-      // starts a new generation of backups.
+      // A backup location is recognised by its generation directories.
       List<Path> entries = listing.sorted().toList();
       if (entries.stream()
           .map(RdbFiles::name)

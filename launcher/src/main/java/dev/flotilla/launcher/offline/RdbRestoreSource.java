@@ -36,8 +36,7 @@ import java.util.stream.Collectors;
 /**
  * Builds the initial state of a new cluster's groups from Redis RDB files. Every file is read
  * completely and its checksum verified before any node receives data, so a damaged file changes
- * nothing. The nodes must run release 0.6 or later, as shown by the feature level (the cluster-wide
- * format version).
+ * nothing. The nodes must have at least release 0.6's feature level.
  */
 public final class RdbRestoreSource implements RestoreSource {
   private static final int SORT_BUFFER_BYTES = 16 << 20;
@@ -124,11 +123,9 @@ public final class RdbRestoreSource implements RestoreSource {
           "RDB files need nodes of release %s or later".formatted(Levels.release(Levels.V0_6)),
           "Start every node with that release, and repeat the command.");
     }
-    // Generates the version ids of the collections' B+tree pages. The seed is the generation, the
-    // random id of the new cluster's history.
+    // Generates the version ids of the collections' B+tree pages.
     RandomGenerator random = new SplittableRandom(options.generation());
     KvSettings limits = KvSettings.of(initialState.settings());
-    // Build every group's state from the keys that the callback adds to the bulk load.
     RestoredCluster built =
         Rebuild.ofKeys(
             load -> {

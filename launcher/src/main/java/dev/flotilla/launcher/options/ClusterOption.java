@@ -22,10 +22,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/**
- * The {@code --cluster} option, which selects the cluster that a command applies to. The value is a
- * data directory, a cluster file (the cluster's configuration), or a balancer's URL.
- */
+/** The {@code --cluster} option: a data directory, a cluster file, or a balancer's URL. */
 public final class ClusterOption {
   private static final String DEFAULT_DIRECTORY = "flotilla-data";
   private static final String CLUSTER_VARIABLE = "FLOTILLA_CLUSTER";
@@ -170,11 +167,7 @@ public final class ClusterOption {
         : Optional.empty();
   }
 
-  /**
-   * Returns the data directory of a cluster on this machine.
-   *
-   * @throws CommandFailure if the option is a URL or a user-maintained cluster file
-   */
+  /** Returns a local cluster's data directory. Fails for a URL or a user's own cluster file. */
   public Path directory() {
     Optional<Path> file = specifiedFile();
     if (isUrl() || file.filter(path -> !path.endsWith(DataDirectory.CONFIG_NAME)).isPresent()) {
@@ -195,11 +188,7 @@ public final class ClusterOption {
         : directory().resolve("logs");
   }
 
-  /**
-   * Returns the specified cluster file, or the cluster file in the specified data directory.
-   *
-   * @throws CommandFailure if there is no cluster file, or the option is a balancer's URL
-   */
+  /** Returns the specified file or directory's cluster file. Fails without one, or for a URL. */
   public Path configFile() {
     if (isUrl()) {
       throw CommandFailure.usage(
@@ -219,18 +208,12 @@ public final class ClusterOption {
     return ClusterYaml.read(configFile(), overrides);
   }
 
-  /**
-   * Reads the configuration, applying the overrides of the environment and of the running cluster.
-   */
+  /** Reads the configuration with the overrides of the environment and the running cluster. */
   public ClusterConfig config() {
     return config(withRunningOverrides(Overrides.of(List.of(), System.getenv())));
   }
 
-  /**
-   * Returns the given overrides layered over those of the running {@code flotilla up} process, if
-   * there is one. That command runs a local cluster, manages its cluster file, and describes itself
-   * in {@code cluster.json} (the {@link ProcessFile}).
-   */
+  /** Returns the given overrides layered over those of the running {@code flotilla up}, if any. */
   public Overrides withRunningOverrides(Overrides overrides) {
     Path file = configFile();
     if (!DataDirectory.isManaged(file)) {
@@ -251,21 +234,14 @@ public final class ClusterOption {
         "Start one with: flotilla up (or say which cluster with --cluster).");
   }
 
-  /**
-   * Returns the option to append to suggested commands, with a leading space, or an empty string if
-   * the option is not needed.
-   */
+  /** Returns the option to append to suggested commands, with a leading space, if it is needed. */
   public String commandSuffix() {
     return explicitValue().isEmpty() || effectiveValue().equals(environment.get(CLUSTER_VARIABLE))
         ? ""
         : " --cluster " + Installation.quote(effectiveValue());
   }
 
-  /**
-   * Parses {@code http://host:port}, {@code https://host} or {@code host:port}.
-   *
-   * @throws CommandFailure if the text has none of these forms
-   */
+  /** Parses {@code http://host:port}, {@code https://host} or {@code host:port}, or fails. */
   public static URI parseUrl(String address) {
     String url = address.contains("://") ? address : "http://" + address;
     try {

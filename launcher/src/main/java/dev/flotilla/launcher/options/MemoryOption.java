@@ -2,10 +2,7 @@ package dev.flotilla.launcher.options;
 
 import picocli.CommandLine.Option;
 
-/**
- * The {@code --memory} option. The start script reads and validates the value before it starts the
- * JVM.
- */
+/** The {@code --memory} option, which the start script reads and validates. */
 public final class MemoryOption {
   // Declared only so that picocli accepts and documents the option.
   @SuppressWarnings("UnusedVariable")

@@ -14,17 +14,11 @@ import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/**
- * The picocli converters for option values, which also enforce the ranges allowed on the command
- * line.
- */
+/** The picocli converters for option values, which also enforce their ranges. */
 public final class OptionConverters {
   private OptionConverters() {}
 
-  /**
-   * Registers the converters for booleans and paths. The registration applies only to the
-   * subcommands that have already been added.
-   */
+  /** Registers the converters for booleans and paths, only with the subcommands added so far. */
   public static void register(CommandLine root) {
     root.registerConverter(boolean.class, text -> read(text, Booleans::parse));
     root.registerConverter(Boolean.class, text -> read(text, Booleans::parse));
@@ -99,10 +93,7 @@ public final class OptionConverters {
     }
   }
 
-  /**
-   * Wraps an error in a {@link TypeConversionException}, because picocli would print the class name
-   * of any other exception.
-   */
+  /** Wraps an error, because picocli would print the class name of any other exception. */
   private static TypeConversionException conversionError(
       String message, InvalidValueException cause) {
     TypeConversionException conversionError = new TypeConversionException(message);

@@ -6,10 +6,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
-/**
- * The {@code --set} and {@code --insecure} options, which override settings of the cluster file for
- * one run.
- */
+/** The options {@code --set} and {@code --insecure}, which override settings for one run. */
 public final class SetOption {
   @Option(
       names = "--set",
@@ -29,10 +26,8 @@ public final class SetOption {
   }
 
   /**
-   * Returns the overrides from these options and the environment.
-   *
-   * @param additional further {@code path=value} settings, from options that are shorthand for a
-   *     setting
+   * Returns the overrides from these options and the environment. {@code additional} has the {@code
+   * path=value} settings of options that are shorthand for a setting.
    */
   public Overrides overrides(List<String> additional) {
     return Overrides.of(

@@ -39,9 +39,8 @@ public final class TlsOptions {
   private final List<Credentials> loaded = new CopyOnWriteArrayList<>();
 
   /**
-   * Returns the certificate files to use, or empty if there is no client certificate.
-   *
-   * @param defaults the files of the cluster in the data directory
+   * Returns the certificate files to use, or empty if there is no client certificate. The defaults
+   * are the files of the cluster in the data directory.
    */
   public Optional<CertificateFiles> files(Optional<CertificateFiles> defaults) {
     Path clientCertificate = emptyToNull(certificate);
@@ -64,11 +63,7 @@ public final class TlsOptions {
             authorities.resolveSibling("ca.crl")));
   }
 
-  /**
-   * Validates and returns the file of {@code --ca}, if the option is set.
-   *
-   * @throws CommandFailure if the file is missing or invalid
-   */
+  /** Returns the file of {@code --ca}, if it is set. Fails if the file is missing or invalid. */
   public Optional<Path> authorities() {
     Optional<Path> authorities = Optional.ofNullable(emptyToNull(caFile));
     authorities.ifPresent(TlsOptions::loadTrustContext);
@@ -80,10 +75,8 @@ public final class TlsOptions {
   }
 
   /**
-   * Returns the TLS context, or null to use the system's trust store.
-   *
-   * @param defaults the files of the cluster in the data directory
-   * @throws CommandFailure if a file is missing or invalid
+   * Returns the TLS context, or null to use the system's trust store. The defaults are as for
+   * {@link #files}. Fails if a file is missing or invalid.
    */
   @SuppressWarnings("resource") // The credentials watch their files until the command exits.
   public @Nullable SSLContext context(Optional<CertificateFiles> defaults) {
@@ -113,10 +106,7 @@ public final class TlsOptions {
     }
   }
 
-  /**
-   * Stops watching the certificate files for changes. Needed only if the process outlives the
-   * command.
-   */
+  /** Stops watching the certificate files. Needed only if the process outlives the command. */
   public void release() {
     loaded.forEach(Credentials::close);
   }

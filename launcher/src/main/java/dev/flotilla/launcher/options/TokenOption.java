@@ -18,11 +18,7 @@ public final class TokenOption {
       description = "A file with the token to log in with. Default: the token in FLOTILLA_TOKEN.")
   private @Nullable Path file;
 
-  /**
-   * Returns the token from the file or from {@code FLOTILLA_TOKEN}, or null if there is none.
-   *
-   * @throws CommandFailure if the file cannot be read
-   */
+  /** Returns the token from the file or {@code FLOTILLA_TOKEN}, or null if there is none. */
   public @Nullable String token() {
     if (file == null) {
       String token = System.getenv("FLOTILLA_TOKEN");

@@ -41,8 +41,7 @@ import picocli.CommandLine.Parameters;
 /**
  * Implements {@code flotilla recover}, which bootstraps a group again after it has permanently lost
  * its quorum, possibly losing writes. The data comes from the newest surviving replica, or from a
- * generation (a timeline of backups; each restore starts a new one) in a backup archive. The group
- * named "meta" is the metadata group, which stores the cluster's topology and users.
+ * generation in a backup archive.
  */
 @Command(
     name = "recover",
@@ -135,7 +134,6 @@ public final class RecoverCommand implements Callable<Integer> {
 
   @Mixin private ClusterOption cluster = new ClusterOption();
 
-  /** The S3 and encryption options for the archive's storage location (its target). */
   @Mixin private TargetOptions targetOptions = new TargetOptions();
 
   private final Terminal terminal;
@@ -153,7 +151,6 @@ public final class RecoverCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     checkOptions();
-    // FileLayout derives the initial groups and their members from this configuration.
     ClusterConfig config = cluster.config();
     try (ClusterConnection connection =
             new ClusterConnection(config, timeout, /* stateHash= */ false);

@@ -10,10 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/**
- * Restarts the running balancers one at a time, and aborts if a balancer does not become ready
- * again.
- */
+/** Restarts the running balancers one at a time, and aborts if one does not become ready. */
 final class BalancerRestart {
   private static final String BALANCER_PLACEHOLDER = "{balancer}";
   private static final String HOST_PLACEHOLDER = "{host}";
@@ -113,8 +110,7 @@ final class BalancerRestart {
       }
       terminal.progress("restarting the balancer " + name);
       environment.run(commandFor(balancer));
-      // Below release 0.6's feature level (the cluster-wide format version), balancers do not
-      // register their start time, so only readiness can be checked.
+      // Below release 0.6's level, balancers register no start time, so only readiness is checked.
       await(
           () ->
               find(name)

@@ -29,11 +29,7 @@ record OperatorShell(Duration timeout) {
     return command.replace(placeholder, value);
   }
 
-  /**
-   * Runs a command with {@code sh -c}.
-   *
-   * @param onPoll called repeatedly while the command runs
-   */
+  /** Runs a command with {@code sh -c}, calling {@code onPoll} repeatedly while it runs. */
   void run(String command, Runnable onPoll) throws InterruptedException {
     try {
       // Capture the output in a file instead of a pipe. A server that the command starts inherits

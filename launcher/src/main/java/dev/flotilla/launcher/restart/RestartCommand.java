@@ -33,8 +33,7 @@ import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code flotilla restart}, which performs a rolling restart or, through subcommands,
- * its individual steps. A node may stop only while it has the restart permit (a cluster-wide lock
- * that allows one restart at a time), which messages call the node's turn or reservation.
+ * its individual steps. Messages call a node's restart permit its turn or reservation.
  */
 @Command(
     name = "restart",
@@ -141,8 +140,7 @@ public final class RestartCommand implements Callable<Integer> {
     RestartSteps steps = steps(cluster, options, options.allowDowntime || exec == null);
     RollingRestart restart = new RollingRestart(cluster, steps, Poller.SYSTEM, terminal);
     List<Node> nodes = restart.restartOrder(nodeNames);
-    // Build all commands up front, so that a name that is unsafe in a shell fails before the first
-    // node stops.
+    // Build all commands first, so that a name that is unsafe in a shell fails before any stop.
     List<String> plan =
         nodes.stream()
             .map(node ->
@@ -152,7 +150,6 @@ public final class RestartCommand implements Callable<Integer> {
                         : ""))
             .toList();
     if (dryRun) {
-      // Fails if one restart would stop several voters of a group.
       restart.requireMajorities(nodes, restarter);
       plan.forEach(terminal::line);
     } else {
@@ -293,10 +290,7 @@ public final class RestartCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  /**
-   * Rejects options that precede a subcommand. The subcommand would ignore them, and might then act
-   * on the wrong cluster.
-   */
+  /** Rejects options before a subcommand, which might otherwise act on the wrong cluster. */
   private void rejectParentOptions() {
     if (!Objects.requireNonNull(spec).commandLine().getParseResult().matchedOptions().isEmpty()) {
       throw CommandFailure.usage(

@@ -22,10 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/**
- * The connections that {@code flotilla restart} uses: to every node, and to the metadata group,
- * which stores the restart permit (a cluster-wide lock that allows one restart at a time).
- */
+/** The connections of {@code flotilla restart} to every node and to the metadata group. */
 final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
   private static final int TRANSFER_TIMEOUT_MILLIS = 3_000;
@@ -34,11 +31,7 @@ final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
   private final MetaConnection meta;
   private final RestartPermit permit;
 
-  /**
-   * Connects to the cluster, using the named certificate if the cluster has TLS.
-   *
-   * @throws CommandFailure if no node responds
-   */
+  /** Connects with the named certificate if the cluster has TLS. Fails if no node responds. */
   RestartConnection(ClusterConfig config, String certificate) {
     nodes = new ClusterConnection(config, STATUS_TIMEOUT, /* stateHash= */ false, certificate);
     ClusterView view = nodes.fetchView();
@@ -46,7 +39,6 @@ final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
       nodes.close();
       throw CommandFailure.noQuorum("No node answers.", "See flotilla status.");
     }
-    // FileLayout reads the groups and their members from the cluster's configuration.
     meta = new MetaConnection(FileLayout.of(nodes.config()), nodes.network());
     permit =
         new RestartPermit(

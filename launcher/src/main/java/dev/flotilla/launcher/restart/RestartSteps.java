@@ -19,9 +19,8 @@ import java.util.function.Supplier;
 
 /**
  * The steps before and after the restart of one node, whether a rolling restart or an operator's
- * script performs the restart. The steps acquire the restart permit (a lock in the metadata group
- * that allows one restart at a time), transfer leaderships, wait for the node to catch up, and
- * release the permit. An obstacle is a human-readable reason why a step has to wait.
+ * script performs it: acquire the restart permit, transfer leaderships, wait for the node to catch
+ * up, and release the permit. An obstacle is a human-readable reason why a step has to wait.
  */
 final class RestartSteps {
   /** The operations on the cluster that the steps need. Tests substitute a fake. */
@@ -30,10 +29,7 @@ final class RestartSteps {
 
     ClusterView view();
 
-    /**
-     * Requests the node to transfer all its leaderships. Returns empty if the node does not
-     * respond.
-     */
+    /** Asks the node to transfer all its leaderships. Returns empty if it does not respond. */
     Optional<TransferLeadershipReply> transferLeaderships(Node node);
   }
 
@@ -56,11 +52,7 @@ final class RestartSteps {
     this.allowDowntime = allowDowntime;
   }
 
-  /**
-   * Returns the named node.
-   *
-   * @throws CommandFailure if the cluster has no such node
-   */
+  /** Returns the named node, or throws {@link CommandFailure} if there is none. */
   static Node findNode(ClusterView view, String name) {
     return view.nodes().stream()
         // An id of 0 means that the node's id is not known.
@@ -93,11 +85,7 @@ final class RestartSteps {
     return catchMetaFailure(() -> cluster.permit().check(node.id(), allowDowntime));
   }
 
-  /**
-   * Waits until the nodes that will stop together with {@code node} can also stop safely.
-   *
-   * @throws CommandFailure on timeout
-   */
+  /** Waits until the nodes that stop with {@code node} can stop safely. Fails on timeout. */
   void awaitColocated(Node node, List<Node> colocated) throws InterruptedException {
     List<String> obstacles =
         await(
@@ -175,10 +163,8 @@ final class RestartSteps {
   }
 
   /**
-   * Waits until a new process of the node has caught up in all its groups.
-   *
-   * @param onPoll called several times per second during the wait
-   * @throws CommandFailure on timeout
+   * Waits until a new process of the node has caught up in all its groups, calling {@code onPoll}
+   * several times per second. Fails on timeout.
    */
   void awaitCaughtUp(Node node, Restart restart, Runnable onPoll) throws InterruptedException {
     List<String> obstacles =
@@ -219,10 +205,7 @@ final class RestartSteps {
     }
   }
 
-  /**
-   * Polls until there are no obstacles, showing them as progress. Returns the obstacles that remain
-   * on timeout.
-   */
+  /** Polls until there are no obstacles, showing them as progress. Returns any left on timeout. */
   private List<String> await(String prefix, Supplier<List<String>> obstacles)
       throws InterruptedException {
     return poller.poll(

@@ -14,15 +14,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/**
- * Restarts nodes one at a time, and aborts if a node does not rejoin and catch up. Each restart
- * holds the restart permit, a cluster-wide lease that excludes other restarts.
- */
+/** Restarts nodes one at a time under the restart permit, and aborts if one does not catch up. */
 final class RollingRestart {
-  /**
-   * Stops a node's process and starts a new one. An implementation need not wait for either step to
-   * complete.
-   */
+  /** Stops a node's process and starts a new one, without having to wait for either step. */
   interface Restarter {
     /**
      * Triggers the restart of a node.
@@ -38,9 +32,7 @@ final class RollingRestart {
     }
   }
 
-  /**
-   * How long the permit remains valid without renewal, for example after this process is killed.
-   */
+  /** How long the permit remains valid without renewal, as after this process is killed. */
   private static final Duration PERMIT_TTL = Duration.ofMinutes(1);
 
   private final RestartSteps.Cluster cluster;
@@ -58,12 +50,10 @@ final class RollingRestart {
 
   /**
    * Returns the nodes in restart order. Nodes that are down come first, because stopping another
-   * node before they are back could cost a group its quorum. Leaders come last, so that leadership
-   * moves less often.
+   * could cost a group its quorum. Leaders come last, so that leadership moves less often.
    *
-   * @param names the nodes to restart, or an empty list for all nodes. With an empty list, all
-   *     nodes must be responsive, so that a node that was stopped on purpose is not started by
-   *     accident
+   * @param names the nodes to restart, or none for all. All nodes must then be responsive, so that
+   *     a node that was stopped on purpose is not started by accident
    */
   List<Node> restartOrder(List<String> names) {
     ClusterView view = cluster.view();
@@ -71,7 +61,6 @@ final class RollingRestart {
         names.isEmpty()
             ? view.nodes().stream().filter(node -> node.answers() || isMember(node, view)).toList()
             : names.stream().distinct().map(name -> RestartSteps.findNode(view, name)).toList();
-    // A node "answers" if it responded to the latest status poll.
     List<Node> unresponsive = nodes.stream().filter(node -> !node.answers()).toList();
     if (names.isEmpty() && !unresponsive.isEmpty()) {
       throw CommandFailure.noQuorum(
@@ -126,11 +115,7 @@ final class RollingRestart {
         .toList();
   }
 
-  /**
-   * Restarts the nodes in the given order.
-   *
-   * @param warmUp how long a restarted node's JVM may warm up before the next node is stopped
-   */
+  /** Restarts the nodes in order, letting each JVM warm up before the next node is stopped. */
   void run(List<Node> nodes, Restarter restarter, Duration warmUp) throws InterruptedException {
     requireMajorities(nodes, restarter);
     for (int done = 0; done < nodes.size(); done++) {
@@ -154,10 +139,7 @@ final class RollingRestart {
 
   private void restart(Node node, Restarter restarter, Duration warmUp)
       throws InterruptedException {
-    // Wait until the nodes that stop together with this one can also stop safely.
     steps.awaitColocated(node, colocatedNodes(cluster.view(), node, restarter));
-    // Wait until the node may stop, acquire the permit, and transfer the node's leaderships. The
-    // result is the permit's stored record.
     Restart restart = steps.begin(node, PERMIT_TTL);
     long startNanos = poller.nanoTime();
     PermitRenewal renewal = new PermitRenewal(restart);
@@ -167,8 +149,7 @@ final class RollingRestart {
       steps.awaitCaughtUp(node, restart, renewal);
     } catch (CommandFailure e) {
       // Releasing the permit is safe, because RestartRule prevents other nodes from stopping while
-      // their quorum depends on this one. A failure of the metadata group, which stores the permit,
-      // is ignored, because the permit expires.
+      // their quorum depends on this one. A failure is ignored, because the permit expires.
       var _ =
           RestartSteps.catchMetaFailure(() -> {
             cluster.permit().release(restart);

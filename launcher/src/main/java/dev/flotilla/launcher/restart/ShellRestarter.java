@@ -12,10 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/**
- * Restarts a node by running the operator's shell command, with the node's name and host
- * substituted for placeholders.
- */
+/** Restarts a node by running the operator's shell command with the node's name and host. */
 final class ShellRestarter implements RollingRestart.Restarter {
   private static final String NODE_PLACEHOLDER = "{node}";
   private static final String HOST_PLACEHOLDER = "{host}";
@@ -25,20 +22,12 @@ final class ShellRestarter implements RollingRestart.Restarter {
   private final Function<String, List<InetAddress>> resolver;
   private final Map<String, List<InetAddress>> addressCache = new HashMap<>();
 
-  /**
-   * Creates a restarter for a command template.
-   *
-   * @throws CommandFailure if the template has no placeholder, so that the command would be the
-   *     same for every node
-   */
+  /** Fails if the template has no placeholder, and so would be the same for every node. */
   ShellRestarter(String template, Duration timeout) {
     this(template, timeout, ShellRestarter::lookUp);
   }
 
-  /**
-   * Creates a restarter with a custom resolver, which returns a host's addresses, or an empty list
-   * if the host is unknown.
-   */
+  /** Takes a resolver that returns a host's addresses, or none if the host is unknown. */
   ShellRestarter(String template, Duration timeout, Function<String, List<InetAddress>> resolver) {
     this.resolver = resolver;
     if (!template.contains(NODE_PLACEHOLDER) && !template.contains(HOST_PLACEHOLDER)) {
@@ -50,7 +39,6 @@ final class ShellRestarter implements RollingRestart.Restarter {
     this.timeout = timeout;
   }
 
-  /** Returns the command that restarts the node. */
   String commandFor(Node node) {
     return OperatorShell.substitute(
         OperatorShell.substitute(template, NODE_PLACEHOLDER, node.name()),

@@ -37,10 +37,7 @@ final class AtomicOutputFile implements Closeable {
     temporary.toFile().deleteOnExit();
   }
 
-  /**
-   * Returns a stream to the file. The stream is unbuffered, so it need not be flushed before {@link
-   * #commit}.
-   */
+  /** Returns an unbuffered stream, which need not be flushed before {@link #commit}. */
   PrintStream stream() {
     return new PrintStream(Channels.newOutputStream(channel), false, StandardCharsets.UTF_8);
   }

@@ -60,10 +60,8 @@ import picocli.CommandLine.Parameters;
 /**
  * Implements {@code flotilla restore}, which bootstraps a new cluster from a backup, a snapshot or
  * Redis RDB files. The command rebuilds each group's state locally, stages it on the empty nodes as
- * a seed (the group's initial snapshot), and then bootstraps the groups from the seeds. A backup is
- * normally restored to a cut, a consistent point across all groups' logs. Repeating the command
- * resumes an interrupted restore. The hidden options are used by {@code flotilla up --restore},
- * which starts a local cluster from a backup.
+ * a seed, and then bootstraps the groups from the seeds. Repeating the command resumes an
+ * interrupted restore. The hidden options are used by {@code flotilla up --restore}.
  */
 @Command(
     name = "restore",
@@ -123,17 +121,11 @@ public final class RestoreCommand implements Callable<Integer> {
       description = "How long to wait for nodes, and then for leaders. Default: ${DEFAULT-VALUE}.")
   private Duration timeout = Duration.ofSeconds(30);
 
-  /**
-   * Whether to print only the backup's cluster id and keyspaces (its etcd-compatible groups), which
-   * {@code flotilla up} needs in order to write a cluster file.
-   */
+  /** Whether to print only the cluster id and keyspaces, for {@code flotilla up}'s cluster file. */
   @Option(names = "--describe", hidden = true)
   private boolean describe;
 
-  /**
-   * Whether {@code --describe} also verifies all data, which {@code flotilla up --fresh} requests
-   * before it deletes the existing cluster.
-   */
+  /** Whether {@code --describe} also verifies all data, before {@code up --fresh} deletes any. */
   @Option(names = "--read-data", hidden = true)
   private boolean readData;
 
@@ -178,7 +170,6 @@ public final class RestoreCommand implements Callable<Integer> {
         }
       } else {
         Overrides explicitOverrides = Overrides.of(overrides, System.getenv());
-        // Also apply the overrides of a running flotilla up process, if there is one.
         run(options.cluster().config(options.cluster().withRunningOverrides(explicitOverrides)));
       }
       return ExitCode.DONE;
@@ -187,7 +178,6 @@ public final class RestoreCommand implements Callable<Integer> {
     } catch (SeedNodeException e) {
       throw new CommandFailure(ExitCode.NO_QUORUM, e.getMessage() + ".", RETRY_ADVICE, e);
     } catch (IOException | StateStorageException e) {
-      // If the disk is full, the message names the space that the work directory needs.
       throw BackupFailures.ofRebuild(e, "twice the data");
     }
   }
@@ -287,9 +277,8 @@ public final class RestoreCommand implements Callable<Integer> {
       RestoreTarget nodes)
       throws IOException, InterruptedException {
     terminal.setInterruptNotice(RETRY_ADVICE);
-    // Wait until every node responds. Then use the highest feature level (cluster-wide format
-    // version) that all nodes support, because nodes of an earlier release could not read metadata
-    // of a higher level.
+    // Use the highest feature level that all nodes support, because nodes of an earlier release
+    // could not read metadata of a higher level.
     int featureLevel = new UpgradeReport(checks.awaitNodes("restore", _ -> false)).commonLevel();
     Optional<List<Seed>> interrupted = nodes.findPendingSeeds();
     jsonOutput.put("resumed", interrupted.isPresent());
@@ -357,10 +346,8 @@ public final class RestoreCommand implements Callable<Integer> {
                 // That clock may have been ahead of wallClockMillis().
                 source.clusterClockMillis(),
                 restoreOptions.minRevision(),
-                // Whether keys keep their remaining TTL instead of their absolute expiry time.
                 restoreOptions.shiftTtl(),
-                // A random id, which distinguishes the restored cluster's history from the
-                // original's.
+                // The id of the new generation.
                 new SecureRandom().nextLong(1, Long.MAX_VALUE)),
             workspace,
             progress);
@@ -380,7 +367,6 @@ public final class RestoreCommand implements Callable<Integer> {
               .formatted(String.join(", ", leaderless)),
           RETRY_ADVICE);
     }
-    // Wait until the nodes have read the groups and the slot assignment from the metadata group.
     checks.awaitLayout(featureLevel, RETRY_ADVICE);
   }
 

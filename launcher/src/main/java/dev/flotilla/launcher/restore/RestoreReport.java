@@ -21,24 +21,16 @@ import org.jspecify.annotations.Nullable;
  * Summarizes the contents of a restored cluster for the operator, as text or JSON. The JSON field
  * {@code floor} is the number at which revisions continue.
  *
- * @param imported the counts of keys and Redis function libraries if the source was RDB files, or
- *     null if it was a backup
+ * @param imported the counts for RDB files, or null if the source was a backup
  */
 record RestoreReport(RestoredCluster cluster, @Nullable CopyReport imported) {
-  /**
-   * Returns all groups except the metadata group. A group's {@code layout()} describes its name and
-   * kind.
-   */
   private List<RestoredCluster.Group> dataGroups() {
     return cluster.groups().stream()
         .filter(group -> !group.layout().getName().equals(GroupView.META))
         .toList();
   }
 
-  /**
-   * Returns {@code mvcc} for a group that stores etcd's keys, and {@code kv} for one that owns
-   * slots.
-   */
+  /** Returns {@code mvcc} for a group of etcd's keys, and {@code kv} for one that owns slots. */
   private static String kind(RestoredCluster.Group group) {
     return group.layout().getKind() == GroupKind.GROUP_KIND_MVCC ? "mvcc" : "kv";
   }
@@ -64,8 +56,7 @@ record RestoreReport(RestoredCluster cluster, @Nullable CopyReport imported) {
           "Expired by now: %d of these keys. With --shift-ttl, keys keep the time that they had left."
               .formatted(cluster.expiredKeys()));
     }
-    // The origin is the log position at which all restored groups start. Revisions continue from
-    // its index.
+    // Revisions continue from the log index at which all restored groups start.
     long revisionFloor = cluster.origin().index();
     lines.add(
         "Revisions continue at %d.%s"

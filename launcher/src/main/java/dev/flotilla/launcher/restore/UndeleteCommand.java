@@ -57,10 +57,8 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Implements {@code flotilla undelete}, a selective point-in-time restore. The command replays a
- * generation (one history of the cluster) from a target (a backup storage location) in a temporary
- * directory, and copies the selected keys into the running cluster or into a file. By default it
- * reads the newest cut, a consistent point across all groups' logs. The archive is the target's
- * content: backups, and copies of the groups' logs.
+ * generation from a target in a temporary directory, by default up to the newest cut, and copies
+ * the selected keys into the running cluster or into a file.
  */
 @Command(
     name = "undelete",
@@ -154,10 +152,7 @@ public final class UndeleteCommand implements Callable<Integer> {
   private final Map<String, @Nullable Object> jsonOutput = Json.object();
   private long overwritten;
 
-  /**
-   * Copies the keys of a replayed backup. Each call of {@code sources} starts a new pass over the
-   * keys.
-   */
+  /** Copies the keys of a replayed backup. Each call of {@code sources} starts a new pass. */
   private interface Destination {
     CopyReport copy(Function<CopyReport, KeySource> sources, ScratchFiles scratch)
         throws InterruptedException;
@@ -182,7 +177,6 @@ public final class UndeleteCommand implements Callable<Integer> {
       throw CommandFailure.failed(
           BackupFailures.toSentence(String.valueOf(e.getMessage())), e.advice(), e);
     } catch (IOException | StateStorageException e) {
-      // If the disk is full, the message says how much space the temporary directory needs.
       throw BackupFailures.ofRebuild(e, "twice the data");
     }
   }
@@ -190,8 +184,6 @@ public final class UndeleteCommand implements Callable<Integer> {
   private CopyReport copyToCluster(RestoreGoal goal) throws IOException, InterruptedException {
     try (FlotillaClient client = options.connect()) {
       int featureLevel;
-      // Fetch the feature level (the cluster-wide version that enables new formats). An exchange
-      // connection sends requests that the public client API lacks.
       try (ExchangeConnection exchange = options.exchange()) {
         featureLevel = exchange.level();
       }
@@ -283,10 +275,8 @@ public final class UndeleteCommand implements Callable<Integer> {
   }
 
   /**
-   * Replays the backup up to the requested point, and copies the selected keys.
-   *
-   * @param keepStoredForm whether keys keep their revisions, and Redis function libraries are
-   *     copied as their internal key instead of as source code
+   * Replays the backup up to the requested point, and copies the selected keys. {@code
+   * keepStoredForm} is the {@code asStored} of {@link BackupKeySource.Selection}.
    */
   private CopyReport replayAndCopy(
       RestoreGoal goal, boolean keepStoredForm, Destination destination)

@@ -7,10 +7,7 @@ import dev.flotilla.redis.view.RedisKeys;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/**
- * The options of {@code flotilla undelete} that select the keys to copy from a backup, and the
- * prefix to write them under.
- */
+/** The options of {@code flotilla undelete} that select keys, and the prefix to copy them to. */
 final class UndeleteScope {
   @Option(
       names = "--database",
@@ -56,10 +53,7 @@ final class UndeleteScope {
     return database != null && (database < 0 || database >= CommandContext.DATABASES);
   }
 
-  /**
-   * Returns the prefix of the selected keys as stored in the backup, including any Redis database
-   * prefix.
-   */
+  /** Returns the selected keys' prefix in the backup, including any Redis database prefix. */
   ByteString sourcePrefix() {
     return storedPrefix(database, prefix);
   }

@@ -15,10 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * Installs a bundle (one machine's cluster file and certificates, from {@code flotilla setup}), and
- * starts the machine's node and balancer as systemd services.
- */
+/** Installs a {@link MachineBundle}, and starts the node and balancer as systemd services. */
 record BundleInstaller(ServiceHost host, MachineBundle bundle) {
   private static final String NAME_VARIABLE = "FLOTILLA_BALANCER_NAME=";
 
@@ -36,7 +33,6 @@ record BundleInstaller(ServiceHost host, MachineBundle bundle) {
     if (!behindNat) {
       checks.requireOwnAddress();
     }
-    // Fails if this machine already stores the data of another node or cluster.
     checks.requireNoOtherData();
     if (!newAuthority) {
       checks.requireSameAuthority();
@@ -52,8 +48,7 @@ record BundleInstaller(ServiceHost host, MachineBundle bundle) {
     }
     boolean isChanged =
         !readInstalled(MachineBundle.CLUSTER_FILE).equals(bundle.text(MachineBundle.CLUSTER_FILE));
-    // The layout file caches the cluster's state, so only a node that has joined the cluster has
-    // one.
+    // Only a node that has joined the cluster has a layout file.
     boolean isMember = LayoutFile.read(host.path(bundle.machine().node().directory())).isPresent();
     writeFiles(user);
     for (String unit : services.keySet()) {

@@ -12,10 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/**
- * Generates and edits a YAML cluster file as text, so that the operator's comments and settings are
- * preserved.
- */
+/** Generates and edits a cluster file as text, to keep the operator's comments and settings. */
 final class ClusterFileText {
   static final int VOTERS_PER_GROUP = 3;
 
@@ -118,11 +115,7 @@ final class ClusterFileText {
     return entry.toString();
   }
 
-  /**
-   * Appends an entry to a top-level list.
-   *
-   * @param template the addresses of an existing entry, whose ports the new entry reuses
-   */
+  /** Appends an entry to a top-level list, reusing the ports of {@code template}. */
   static String add(
       String text,
       String list,
@@ -134,8 +127,7 @@ final class ClusterFileText {
     template.forEach((key, endpoint) -> ports.put(key, endpoint.advertise().port()));
     ports
         .keySet()
-        // Namespaces are additional etcd ports, which serve other groups. They are in a nested
-        // list, which the operator has to add manually.
+        // Namespaces are in a nested list, which the operator has to add manually.
         .removeIf(key -> key.startsWith("namespaces."));
     String entry = entry(name, address, ports).indent(last.group(1).length()).stripTrailing();
     return text.substring(0, last.end()) + "\n" + entry + text.substring(last.end());

@@ -26,11 +26,9 @@ import picocli.CommandLine;
 
 /**
  * The steps of {@code flotilla setup} that act on the running cluster: initialising the cluster,
- * and removing a machine. A machine starts its processes when its bundle (its cluster file and
- * certificates) is installed.
+ * and removing a machine.
  *
- * @param commands builds the picocli parser of another {@code flotilla} command, given the
- *     command's name
+ * @param commands builds the picocli parser of another {@code flotilla} command, given its name
  */
 record ClusterSteps(
     SetupDirectory directory,
@@ -46,9 +44,7 @@ record ClusterSteps(
   /**
    * Bootstraps the cluster, creates the first users and waits for the balancers. Until access
    * control is enabled, balancers admit only clients with certificates, so the cluster is never
-   * unprotected.
-   *
-   * @return the valid tokens, by user
+   * unprotected. Returns the valid tokens, by user.
    */
   Map<String, String> initialise(InitialUsers users, Duration timeout)
       throws IOException, InterruptedException {
@@ -73,8 +69,6 @@ record ClusterSteps(
               : e.advice(),
           e);
     }
-    // The users are stored in the metadata group ("meta"), whose members FileLayout takes from the
-    // cluster file.
     try (ClusterConnection cluster =
             new ClusterConnection(config, RESPONSE_TIMEOUT, /* stateHash= */ false);
         MetaConnection meta =
@@ -133,9 +127,8 @@ record ClusterSteps(
   }
 
   /**
-   * Returns the balancers that are not ready. A ready balancer is alive and passes its readiness
-   * probe. Balancers also emulate Redis Sentinel, and choose one among them to announce as the
-   * Redis master. That choice must have been made for each of the balancer's Sentinel master names.
+   * Returns the balancers that are not ready. A ready balancer is alive, passes its readiness
+   * probe, and has a Redis master chosen for each of its Sentinel master names.
    */
   private static List<String> unreadyBalancers(
       List<ClusterMachine> machines, BalancerRoster roster) {
@@ -184,10 +177,7 @@ record ClusterSteps(
         .toList();
   }
 
-  /**
-   * Removes a node or balancer, ignoring a "not found" error. A process whose bundle was never
-   * installed is unknown to the cluster.
-   */
+  /** Removes a node or balancer, unless it is unknown because its bundle was never installed. */
   private void removeIfKnown(String kind, String name) throws InterruptedException {
     try {
       run(kind, "remove", name);

@@ -12,10 +12,8 @@ import org.jspecify.annotations.Nullable;
  * The addresses and credentials that an application needs to connect, as printed by {@code flotilla
  * setup finish}.
  *
- * @param sentinels the addresses at which the balancers emulate Redis Sentinel
  * @param masterNames the master names that Sentinel clients ask for
- * @param token the user's token, or null if the one that an earlier run of the command saved has
- *     been revoked
+ * @param token the user's token, or null if the one that an earlier run saved has been revoked
  * @param ca the path of the certificate authority's certificate
  */
 record ConnectionDetails(
@@ -27,10 +25,7 @@ record ConnectionDetails(
     String user,
     @Nullable String token,
     String ca) {
-  /**
-   * Collects the addresses of all balancers, and the master names from the first balancer's
-   * settings.
-   */
+  /** Collects the addresses of all balancers, and the first balancer's master names. */
   static ConnectionDetails of(ClusterConfig config, Path tls, @Nullable String token) {
     return new ConnectionDetails(
         addresses(config, "redis-sentinel", ""),

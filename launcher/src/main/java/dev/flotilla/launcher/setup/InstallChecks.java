@@ -23,11 +23,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The checks that run before a bundle (one machine's cluster file and certificates) is installed.
- * The checks reject a bundle that is meant for another machine or cluster, or that is older than
- * the installed one.
- *
- * @param host this machine's operating system
+ * The checks that run before a {@link MachineBundle} is installed. They reject a bundle that is
+ * meant for another machine or cluster, or that is older than the installed one.
  */
 record InstallChecks(ServiceHost host, MachineBundle bundle) {
   private static final String IDENTITY_FILE = "IDENTITY";

@@ -8,11 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/**
- * The IP address or host name of a machine in {@code flotilla setup}.
- *
- * @param host the address in canonical form, so that different notations of one address are equal
- */
+/** A machine's IP address or host name, in canonical form so that notations compare equal. */
 record MachineAddress(String host) {
   private static final Pattern HOST_NAME =
       Pattern.compile("(?=.{1,200}$)([a-z0-9]([a-z0-9-]*[a-z0-9])?\\.)*[a-z]([a-z0-9-]*[a-z0-9])?");
@@ -32,10 +28,7 @@ record MachineAddress(String host) {
         .toList();
   }
 
-  /**
-   * Parses and validates a command-line argument without resolving it, because a name may not be in
-   * DNS yet.
-   */
+  /** Parses and validates an argument without resolving it, as a name may not be in DNS yet. */
   static MachineAddress parse(String argument) {
     String text = argument.strip();
     MachineAddress address = new MachineAddress(text);
@@ -61,9 +54,8 @@ record MachineAddress(String host) {
   }
 
   /**
-   * Returns the YAML value of an endpoint for the cluster file. With a host name, the process
-   * listens on all interfaces, because Debian resolves a machine's own name to the loopback address
-   * 127.0.1.1.
+   * Returns an endpoint's YAML value. With a host name, the process listens on all interfaces,
+   * because Debian resolves a machine's own name to the loopback address 127.0.1.1.
    */
   String endpoint(int port) {
     HostPort advertised = new HostPort(host, port);

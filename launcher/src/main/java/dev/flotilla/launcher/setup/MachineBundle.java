@@ -91,11 +91,7 @@ record MachineBundle(ClusterConfig config, ClusterMachine machine, Map<String, S
     return bytes.toByteArray();
   }
 
-  /**
-   * Reads a bundle from a ZIP stream.
-   *
-   * @throws CommandFailure unless the input has exactly the files of one machine
-   */
+  /** Reads a bundle from a ZIP stream, which must have exactly the files of one machine. */
   static MachineBundle read(InputStream in) throws IOException {
     Map<String, String> files = new LinkedHashMap<>();
     try (ZipInputStream zip = new ZipInputStream(in)) {

@@ -11,10 +11,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Replaces a file atomically and durably. Other users cannot read the file while it is being
- * written.
- */
+/** Replaces a file atomically and durably. Other users cannot read it while it is written. */
 final class PrivateFile {
   static final String SECRET = "rw-------";
   static final String PUBLIC = "rw-r--r--";
@@ -25,11 +22,7 @@ final class PrivateFile {
     write(file, text.getBytes(StandardCharsets.UTF_8), permissions, null);
   }
 
-  /**
-   * Writes a file with the given POSIX permissions.
-   *
-   * @param owner the file's owner, or null for the current user
-   */
+  /** Writes a file with the given POSIX permissions. A null owner is the current user. */
   static void write(Path file, byte[] content, String permissions, @Nullable UserPrincipal owner)
       throws IOException {
     Path temporary = file.resolveSibling(file.getFileName() + ".next");

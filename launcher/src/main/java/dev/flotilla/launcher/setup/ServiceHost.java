@@ -14,36 +14,19 @@ interface ServiceHost {
   /** Maps an absolute path of the machine to the path that this process uses to access it. */
   Path path(Path absolute);
 
-  /**
-   * Returns the user that the services run as.
-   *
-   * @throws CommandFailure if the Flotilla package is not installed, or this process is not running
-   *     as root
-   */
+  /** Returns the services' user. Fails without the Flotilla package, or unless run as root. */
   UserPrincipal serviceUser() throws IOException;
 
   boolean hasAddress(MachineAddress address) throws IOException;
 
-  /**
-   * Checks that the addresses, keyed by setting name, can be bound.
-   *
-   * @throws CommandFailure if any address cannot be bound; the message names each such address
-   */
+  /** Fails unless the addresses, keyed by setting name, can be bound. Names each that cannot. */
   void requireFree(Map<String, HostPort> addresses);
 
   boolean isActive(String unit) throws IOException, InterruptedException;
 
-  /**
-   * Runs {@code systemctl} with the given arguments.
-   *
-   * @throws CommandFailure if the command fails
-   */
+  /** Runs {@code systemctl}, and throws {@code CommandFailure} if it fails. */
   void systemctl(String... arguments) throws IOException, InterruptedException;
 
-  /**
-   * Waits until a systemd unit listens on the address.
-   *
-   * @throws CommandFailure if the service exits or the wait times out
-   */
+  /** Waits until a systemd unit listens on the address. Fails if it exits, or on timeout. */
   void awaitListening(String unit, HostPort address) throws IOException, InterruptedException;
 }

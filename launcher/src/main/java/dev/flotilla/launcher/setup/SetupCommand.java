@@ -36,8 +36,7 @@ import picocli.CommandLine.Spec;
 
 /**
  * Implements the argument parsing and output of {@code flotilla setup}, which provisions a cluster
- * on several machines. Each machine is configured by installing its bundle, a ZIP file with the
- * cluster file and the machine's certificates.
+ * on several machines by installing a {@link MachineBundle} on each.
  */
 @Command(
     name = "setup",
@@ -61,12 +60,7 @@ public final class SetupCommand implements Runnable {
   private final Terminal terminal;
   private final BiFunction<Terminal, String, CommandLine> commands;
 
-  /**
-   * Creates the command.
-   *
-   * @param commands builds the picocli parser of another {@code flotilla} command, given the
-   *     command's name
-   */
+  /** {@code commands} builds the picocli parser of another command, given its name. */
   public SetupCommand(Terminal terminal, BiFunction<Terminal, String, CommandLine> commands) {
     this.terminal = terminal;
     this.commands = commands;

@@ -28,8 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The directory on the operator's machine in which {@code flotilla setup} keeps its state: the
- * cluster file and the subdirectories {@code tls} and {@code bundles}. A bundle is a ZIP file with
- * the cluster file and one machine's certificates.
+ * cluster file and the subdirectories {@code tls} and {@code bundles}.
  */
 final class SetupDirectory {
   private static final String DEFAULT_NAME = "production";
@@ -63,10 +62,7 @@ final class SetupDirectory {
     return file.resolveSibling("bundles");
   }
 
-  /**
-   * Reads the cluster file, ignoring overrides from the environment, which would not apply on the
-   * cluster's machines.
-   */
+  /** Reads the cluster file without the environment's overrides, which the machines lack. */
   ClusterConfig config() throws IOException {
     if (!Files.exists(file)) {
       throw CommandFailure.usage(
@@ -208,10 +204,7 @@ final class SetupDirectory {
         .findFirst();
   }
 
-  /**
-   * Adds a machine to the cluster file if it is absent. A previously removed machine gets its old
-   * node number back.
-   */
+  /** Adds a machine to the cluster file if it is absent. A removed one gets its number back. */
   ClusterMachine add(MachineAddress address) throws IOException {
     if (machine(address).isEmpty()) {
       ClusterConfig config = config();

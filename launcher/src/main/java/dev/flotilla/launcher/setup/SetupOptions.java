@@ -19,10 +19,6 @@ final class SetupOptions {
 
   @Mixin OutputOption output = new OutputOption();
 
-  /**
-   * Returns the directory that holds the cluster's configuration file, its certificates and the
-   * files to install on each machine.
-   */
   SetupDirectory directory() {
     String file =
         clusterFile == null || clusterFile.isEmpty() ? MachineBundle.CLUSTER_FILE : clusterFile;

@@ -21,11 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/**
- * The {@link ServiceHost} that uses this machine's real file system, network interfaces and
- * systemd. {@code flotilla setup install} uses it to install a bundle (the machine's cluster file
- * and certificates).
- */
+/** The {@link ServiceHost} with this machine's real file system, interfaces and systemd. */
 final class SystemdHost implements ServiceHost {
   private static final Duration SYSTEMCTL_TIMEOUT = Duration.ofMinutes(3);
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);

@@ -18,10 +18,7 @@ import org.jline.reader.UserInterruptException;
 import org.jline.terminal.Terminal.Signal;
 import org.jline.terminal.TerminalBuilder;
 
-/**
- * The interactive front end of {@code flotilla shell}, which reads lines with JLine's editing,
- * history and completion.
- */
+/** The interactive front end of {@code flotilla shell}, with JLine's editing and completion. */
 final class Prompt {
   private static final int HISTORY_LINES = 1_000;
 
@@ -29,11 +26,7 @@ final class Prompt {
   private final org.jline.terminal.Terminal console;
   private final LineReader reader;
 
-  /**
-   * Creates a prompt.
-   *
-   * @param terminal receives a warning if the history cannot be saved
-   */
+  /** Creates a prompt. {@code terminal} receives a warning if the history cannot be saved. */
   Prompt(
       ShellSession session, Terminal terminal, org.jline.terminal.Terminal console, Path history) {
     this.session = session;
@@ -63,8 +56,7 @@ final class Prompt {
 
   static void runOnConsole(ShellSession session, Terminal terminal, Map<String, String> environment)
       throws IOException, InterruptedException {
-    // JLine's ffm provider calls the C library directly, so JLine's native libraries need not be
-    // shipped.
+    // With the ffm provider, JLine's native libraries need not be shipped.
     try (org.jline.terminal.Terminal console =
         TerminalBuilder.builder()
             .system(true)
@@ -105,7 +97,6 @@ final class Prompt {
         break;
       }
     }
-    // Reports an error if a transaction was left uncommitted.
     var _ = session.finish();
   }
 
@@ -116,10 +107,7 @@ final class Prompt {
     return session.isInTransaction() ? "     txn> " : "flotilla> ";
   }
 
-  /**
-   * Runs the input on a virtual thread that Ctrl-C interrupts. Interrupting a virtual thread also
-   * aborts a blocking socket read.
-   */
+  /** Runs the input on a virtual thread, so that Ctrl-C also aborts a blocking socket read. */
   private void runInterruptibly(String text) throws InterruptedException {
     Thread command = Thread.ofVirtual().name("shell-command").unstarted(() -> runLines(text));
     AtomicBoolean interrupted = new AtomicBoolean();
@@ -135,10 +123,7 @@ final class Prompt {
     command.join();
   }
 
-  /**
-   * Runs each line of the input, which may have several lines if it was pasted, and stops at the
-   * first failure.
-   */
+  /** Runs each line of the input, which may have been pasted, up to the first failure. */
   private void runLines(String text) {
     for (String line : text.isEmpty() ? List.of("") : text.lines().toList()) {
       if (session.run(line) != ExitCode.DONE || session.hasEnded() || Thread.interrupted()) {

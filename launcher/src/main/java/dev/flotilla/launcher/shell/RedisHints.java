@@ -9,12 +9,7 @@ import java.util.Optional;
 final class RedisHints {
   private RedisHints() {}
 
-  /**
-   * Returns a hint for a command that the shell does not know, or empty if it is not a Redis
-   * command either.
-   *
-   * @param name the command name in lower case
-   */
+  /** Returns a hint for an unknown command, given in lower case, if it is a Redis command. */
   static Optional<String> forCommand(String name) {
     if (!RedisCommandNames.isCommand(name)) {
       return Optional.empty();
@@ -35,11 +30,7 @@ final class RedisHints {
             + ".");
   }
 
-  /**
-   * Returns a hint that translates the options of a Redis SET, or empty if they have no equivalent.
-   *
-   * @param extraArguments the unexpected arguments after the value
-   */
+  /** Returns a hint that translates the options after a Redis SET's value, if possible. */
   static Optional<String> forSet(List<String> extraArguments) {
     return RedisSetOptions.parse(extraArguments)
         .filter(options -> !options.ifPresent())

@@ -57,10 +57,7 @@ import picocli.CommandLine.Spec;
 public final class ShellCommand implements Callable<Integer> {
   private static final Set<String> CLUSTER_ALIASES = Set.of("--balancer", "--config");
 
-  /**
-   * Builds the picocli parsers of the other commands. The factory is injected to avoid a dependency
-   * cycle, because the command tree contains the shell.
-   */
+  /** Builds the other commands' parsers. Injected, as the command tree contains the shell. */
   public interface CommandFactory {
     /** Returns a parser that has only the named command, or all commands if the name is unknown. */
     CommandLine of(Terminal terminal, String name);
@@ -144,15 +141,11 @@ public final class ShellCommand implements Callable<Integer> {
       throw CommandFailure.failed(
           "The commands cannot be read: " + e.getMessage() + ".", "Those before it have run.", e);
     }
-    // Fails if a transaction was begun and not committed.
     int finishCode = session.finish();
     return firstFailure == ExitCode.DONE ? finishCode : firstFailure;
   }
 
-  /**
-   * A standard input that always fails, so that a command cannot consume the shell's next lines as
-   * its data.
-   */
+  /** A standard input that always fails, so that a command cannot consume the shell's lines. */
   private static final class UnavailableInput extends InputStream {
     @Override
     public int read() throws IOException {

@@ -17,9 +17,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import tools.jackson.databind.json.JsonMapper;
 
-/**
- * Provides tab completion in {@code flotilla shell} for commands, options, option values and keys.
- */
+/** Provides tab completion in {@code flotilla shell} for commands, options, values and keys. */
 final class ShellCompleter implements Completer {
   private static final int MAX_KEYS = 100;
   private static final Set<String> KEY_COMMANDS =
@@ -39,11 +37,7 @@ final class ShellCompleter implements Completer {
     }
   }
 
-  /**
-   * Returns the completions of the word that is being typed.
-   *
-   * @param precedingWords the preceding words on the line
-   */
+  /** Returns the completions of the word that is being typed. */
   List<String> candidates(List<String> precedingWords, String partialWord) {
     List<String> words =
         precedingWords.stream().dropWhile(Set.of("flotilla", "help")::contains).toList();
@@ -74,8 +68,6 @@ final class ShellCompleter implements Completer {
           .forEach(found::add);
     } else if (words.isEmpty()) {
       found.addAll(command.subcommands().keySet());
-      // These commands cannot run in the shell, because they install signal handlers or need other
-      // JVM options.
       found.removeAll(ShellSession.STANDALONE_COMMANDS);
       found.addAll(List.of("help", "exit"));
       found.addAll(session.isInTransaction() ? List.of("commit", "abort") : List.of("begin"));
@@ -88,10 +80,7 @@ final class ShellCompleter implements Completer {
     return found.stream().filter(word -> word.startsWith(partialWord)).sorted().toList();
   }
 
-  /**
-   * Lists keys with the prefix. Returns an empty list if the cluster does not respond quickly, or
-   * the user may not list the prefix.
-   */
+  /** Lists keys with the prefix, or none if the cluster is slow or the user may not list them. */
   private List<String> keys(String prefix) {
     ByteArrayOutputStream listed = new ByteArrayOutputStream();
     session.execute(

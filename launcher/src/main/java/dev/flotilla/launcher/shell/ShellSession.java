@@ -25,10 +25,7 @@ import picocli.CommandLine.ParseResult;
  * tracks line continuations and the open transaction.
  */
 final class ShellSession {
-  /**
-   * The commands that cannot run in the shell, because they install signal handlers or need
-   * different JVM options.
-   */
+  /** These cannot run in the shell, as they install signal handlers or need other JVM options. */
   static final Set<String> STANDALONE_COMMANDS =
       Set.of(
           "up node balancer demo lock elect backup restore undelete recover bench simulate shell"
@@ -58,11 +55,7 @@ final class ShellSession {
   /** The open transaction, or null outside {@code begin} and {@code commit}. */
   private volatile @Nullable ShellTransaction transaction;
 
-  /**
-   * Creates a session.
-   *
-   * @param defaults the default option values for all commands, by option name
-   */
+  /** Creates a session with default option values for all commands, by option name. */
   ShellSession(
       ShellCommand.CommandFactory commands, Terminal terminal, Map<String, String> defaults) {
     this.commands = commands;
@@ -75,18 +68,12 @@ final class ShellSession {
     return ended;
   }
 
-  /**
-   * Returns the root command's specification with only the named subcommand, or with all
-   * subcommands if the name is unknown.
-   */
+  /** Returns the root command with only the named subcommand, or all if the name is unknown. */
   CommandSpec commandSpec(String name) {
     return commands.of(terminal, name).getCommandSpec();
   }
 
-  /**
-   * Returns whether the last line ended with a backslash, so that the command continues on the next
-   * line.
-   */
+  /** Returns whether the last line ended with a backslash, so that the command continues. */
   boolean isContinued() {
     return pendingLines > 0;
   }
@@ -95,11 +82,7 @@ final class ShellSession {
     return transaction != null;
   }
 
-  /**
-   * Ends the session after the last line, reporting an uncommitted transaction as an error.
-   *
-   * @return the exit code
-   */
+  /** Ends the session and returns the exit code. An uncommitted transaction is an error. */
   int finish() {
     if (transaction == null) {
       return ExitCode.DONE;
@@ -118,11 +101,7 @@ final class ShellSession {
     return lines;
   }
 
-  /**
-   * Runs a line and prints its result or its error, unless the line is continued.
-   *
-   * @return the exit code
-   */
+  /** Runs a line unless it is continued, prints its result, and returns the exit code. */
   int run(String line) {
     pending.append(isContinued() ? "\n" : "").append(line);
     if (++pendingLines > MAX_CONTINUED_LINES || pending.length() > MAX_LINE_BYTES) {
@@ -186,8 +165,7 @@ final class ShellSession {
     if (!words.getFirst().equals("begin")) {
       throw CommandFailure.usage("No transaction is open.", "One starts with begin.");
     }
-    // Open the transaction even if the begin line is invalid, or the following lines would run
-    // outside a transaction.
+    // Open the transaction even if this line is invalid, or the next ones would run outside it.
     transaction = new ShellTransaction();
     if (words.size() > 1) {
       throw CommandFailure.usage("begin takes nothing; options belong to commit.", "Type abort.");
@@ -279,9 +257,7 @@ final class ShellSession {
     return STANDALONE_COMMANDS.contains(name) ? name : null;
   }
 
-  /**
-   * Converts a parse error, and suggests the shell's equivalent of a line written for redis-cli.
-   */
+  /** Converts a parse error, and suggests the shell's equivalent of a line for redis-cli. */
   private static CommandFailure usageFailure(ParameterException error) {
     CommandSpec command = error.getCommandLine().getCommandSpec();
     List<String> unmatched =
@@ -304,10 +280,7 @@ final class ShellSession {
         hint.orElse("See: " + command.qualifiedName().replaceFirst("flotilla", "help")));
   }
 
-  /**
-   * Stops the threads that a command's TLS options have started to watch certificate files for
-   * changes.
-   */
+  /** Stops the threads that a command's TLS options have started to watch certificate files. */
   private static void release(CommandSpec spec) {
     if (spec.userObject() instanceof TlsOptions tls) {
       tls.release();

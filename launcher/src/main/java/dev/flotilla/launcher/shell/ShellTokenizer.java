@@ -16,10 +16,7 @@ import tools.jackson.core.JsonParser;
  * JSON value is rejected and any other word causes a warning.
  */
 final class ShellTokenizer {
-  /**
-   * The characters that are operators in sh. They are rejected outside quotes, because they would
-   * otherwise end up in keys and values by mistake.
-   */
+  /** The operators of sh, rejected outside quotes so that they do not end up in data by mistake. */
   private static final String OPERATORS = "|&;<>";
 
   /** The characters that need quoting. Quotes around text without any of them are redundant. */
@@ -38,10 +35,7 @@ final class ShellTokenizer {
   private @Nullable CommandFailure error;
   private @Nullable String warning;
 
-  /**
-   * The offset of the last check for JSON. All words within one pair of brackets have the same
-   * offset, so the check is not repeated for them.
-   */
+  /** The offset of the last check for JSON, which the words within one pair of brackets share. */
   private int lastJsonCheck = -1;
 
   /** The number of unquoted brackets that are open. */
@@ -63,10 +57,9 @@ final class ShellTokenizer {
   }
 
   /**
-   * Splits a command into words.
+   * Splits a command into words. Each line but the last must be {@linkplain #isContinued
+   * continued}.
    *
-   * @param line the command, which may span several lines if each but the last {@linkplain
-   *     #isContinued is continued}
    * @param warn receives a warning about the first word that lost quotes or backslashes
    * @throws CommandFailure for an unclosed quote, an unquoted sh operator, or JSON that would lose
    *     its quotes
@@ -82,9 +75,7 @@ final class ShellTokenizer {
     return tokenizer.words;
   }
 
-  /**
-   * Returns whether the line ends with a line continuation, even if the line is otherwise invalid.
-   */
+  /** Returns whether the line ends with a line continuation, even if it is otherwise invalid. */
   static boolean isContinued(String line) {
     return line.endsWith("\\") && new ShellTokenizer(line).continued;
   }
@@ -93,10 +84,7 @@ final class ShellTokenizer {
     return c == ' ' || c == '\t';
   }
 
-  /**
-   * Skips a line continuation (a backslash at the end of a line), and returns whether there was
-   * one.
-   */
+  /** Skips a backslash at the end of a line, and returns whether there was one. */
   private boolean skipContinuation() {
     if (line.charAt(position) != '\\'
         || (position + 1 < line.length() && line.charAt(position + 1) != '\n')) {
@@ -146,10 +134,7 @@ final class ShellTokenizer {
     private boolean hasQuotes;
     private boolean hasTextAfterQuotes;
 
-    /**
-     * Whether the word's quotes look like data rather than shell quoting. Matters only if the word
-     * also has unquoted text.
-     */
+    /** Whether the word's quotes look like data. Matters only if it also has unquoted text. */
     private boolean quotesLookLikeData;
 
     private boolean losesCharacters;

@@ -94,19 +94,12 @@ final class ShellTransaction {
     }
   }
 
-  /**
-   * Makes the commit fail after a line was rejected, because the other lines must not take effect
-   * without it.
-   */
+  /** Makes the commit fail, because the other lines must not take effect without a rejected one. */
   void setRollbackOnly() {
     rollbackOnly = true;
   }
 
-  /**
-   * Returns the operations as input for {@code flotilla txn}.
-   *
-   * @throws CommandFailure if a line was rejected
-   */
+  /** Returns the operations as input for {@code flotilla txn}. Fails if a line was rejected. */
   InputStream input() {
     if (rollbackOnly) {
       throw CommandFailure.usage(

@@ -24,17 +24,13 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Displays the progress of a topology change, such as adding a group, and of its moves (slot
- * migrations) until the change is complete. The cluster carries out the change, so Ctrl-C stops
- * only the display.
+ * Displays the progress of a topology change, such as adding a group, and of its slot moves until
+ * it is complete. The cluster carries out the change, so Ctrl-C stops only the display.
  */
 public final class ChangeDisplay {
   private static final long POLL_MILLIS = 250;
 
-  /**
-   * How long polls may keep failing before the command gives up. Covers an election in the metadata
-   * group or the restart of a balancer.
-   */
+  /** How long polls may fail. Covers an election in the metadata group or a balancer restart. */
   private static final Duration UNAVAILABLE_TIMEOUT = Duration.ofMinutes(1);
 
   /** The maximum time for which a command waits for a change. */
@@ -75,13 +71,12 @@ public final class ChangeDisplay {
   }
 
   /**
-   * Prints the accepted change, and waits for it to complete unless {@code --dry-run} or {@code
-   * --no-wait} is set.
+   * Prints the accepted change, waits for it unless {@code --dry-run} or {@code --no-wait} is set,
+   * and returns the exit code.
    *
    * @param isFinished tests whether no work for the change remains
    * @param isApplied tests whether the final state is the requested one; if not, another command
    *     has reversed the change
-   * @return the exit code
    */
   public int show(
       ChangeResult change,
@@ -112,9 +107,7 @@ public final class ChangeDisplay {
     return ExitCode.DONE;
   }
 
-  /**
-   * Shows progress until the change has finished, and returns the final overview of the cluster.
-   */
+  /** Shows progress until the change has finished, and returns the final overview. */
   public Overview await(Terminal textTerminal, Predicate<Overview> isFinished)
       throws InterruptedException {
     lastResponseNanos = nanoTime.getAsLong();
@@ -160,10 +153,7 @@ public final class ChangeDisplay {
             change.seconds() == 0 ? "" : ", in about " + Amounts.seconds(change.seconds()));
   }
 
-  /**
-   * Returns the lines for {@code flotilla status}: the overall progress, and one line per move. The
-   * list is empty if no change is in progress.
-   */
+  /** Returns a line for the overall progress and one per move, or none without a change. */
   public static List<String> lines(Overview.Progress progress) {
     if (progress.done()) {
       return List.of();
@@ -189,9 +179,8 @@ public final class ChangeDisplay {
   }
 
   /**
-   * Formats the progress, as in {@code 1200 of 4096 slots moved, 48 MiB and about 9 s left}.
-   * Appends the first reason why a move is waiting or has failed, and the first pending step other
-   * than a move.
+   * Formats the progress, as in {@code 1200 of 4096 slots moved, 48 MiB and about 9 s left}, with
+   * the first reason why a move is waiting or has failed, and the first other pending step.
    */
   static String line(Overview.Progress progress) {
     StringJoiner line = new StringJoiner("; ");

@@ -53,10 +53,7 @@ public final class ClusterTable {
 
   private record Row(Group group, Member member) {}
 
-  /**
-   * Returns a row for each member of a group, and for each replica that is no longer or not yet a
-   * member ({@code others}).
-   */
+  /** Returns a row for each member of a group, and for each replica that is not a member. */
   private List<Row> rows() {
     return view.groups().stream()
         .flatMap(group ->
@@ -70,10 +67,7 @@ public final class ClusterTable {
     return diagnosis.isServing();
   }
 
-  /**
-   * Formats a replica's state. {@code REPLACED} means that the node has lost its data, and the
-   * group has not yet admitted its new replica.
-   */
+  /** Formats a replica's state. */
   public static Cell role(Terminal terminal, State state) {
     String text = state.name().toLowerCase(Locale.ROOT);
     return switch (state) {
@@ -85,13 +79,10 @@ public final class ClusterTable {
   }
 
   /**
-   * Returns the table, followed by the summary lines and the findings.
-   *
-   * @param clusterArguments options that select this cluster, appended to suggested commands
+   * Returns the table, the summary lines and the findings, whose suggested commands get {@code
+   * clusterArguments} appended.
    */
   public String text(Terminal terminal, String clusterArguments) {
-    // A leading ">" right-aligns a column. A group's kind says whether it owns slots or is an
-    // etcd-style store.
     Table table =
         new Table(
             "NODE",
@@ -139,7 +130,6 @@ public final class ClusterTable {
     lines.add(BalancerTable.summary(view.balancers()));
     lines.addAll(lockLines(GroupLocks.listFrom(view)));
     lines.addAll(QuotaTable.summary(view.quotas()));
-    // A hot slot receives a large share of its group's requests.
     HotSlot.listFrom(view).forEach(hot -> lines.add(terminal.yellow(hot.text())));
     lines.add(formatFindings(terminal, diagnosis, clusterArguments));
     return String.join(System.lineSeparator(), lines);
@@ -150,9 +140,8 @@ public final class ClusterTable {
   }
 
   /**
-   * Returns the staleness bound of the optional Redis port on which a balancer serves stale reads.
-   * The bound grows with the balancer's round trip to its farthest node, so this method assumes the
-   * longest round trip between any two sites (data centers).
+   * Returns the staleness bound of the Redis port for stale reads. The bound grows with a
+   * balancer's round trip to its farthest node, so this assumes the longest one between sites.
    */
   private static long staleReadsMillis(ClusterView view) {
     return RedisOptions.maxStalenessMillis(SiteRoundTrip.longestNanos(view.roundTrips()));
@@ -162,10 +151,7 @@ public final class ClusterTable {
     return "Reads at the port balancer.redis-stale may be " + millis + " ms old.";
   }
 
-  /**
-   * Returns a line about the keys that transactions have locked, or an empty list if there are
-   * none.
-   */
+  /** Returns a line about the keys that transactions have locked, if there are any. */
   public static List<String> lockLines(List<GroupLocks> oldestFirst) {
     long keys = oldestFirst.stream().mapToLong(GroupLocks::locks).sum();
     return oldestFirst.stream()
@@ -183,11 +169,7 @@ public final class ClusterTable {
         .toList();
   }
 
-  /**
-   * Returns a line with the highest backup age of all targets (backup storage locations), followed
-   * by a line for each target. A target is late if its newest restorable point is older than its
-   * {@code limitMillis}, which is null if no further backup is expected.
-   */
+  /** Returns a line with the highest backup age of all targets, and then a line for each. */
   public static List<String> backupLines(
       List<BackupTarget> targets, @Nullable Long worstAgeMillis) {
     if (targets.stream().anyMatch(target -> !target.ageKnown())) {
@@ -217,10 +199,7 @@ public final class ClusterTable {
         : "the newest restorable point is " + Amounts.seconds(millis / 1_000) + " old";
   }
 
-  /**
-   * Returns lines about nodes without replicas and about the topology change in progress, if there
-   * are any.
-   */
+  /** Returns lines about any nodes without replicas and any topology change in progress. */
   public static List<String> changeLines(List<String> spareNodes, Overview.Progress progress) {
     List<String> lines = new ArrayList<>();
     if (!spareNodes.isEmpty()) {
@@ -263,10 +242,7 @@ public final class ClusterTable {
     return String.join(System.lineSeparator(), lines);
   }
 
-  /**
-   * Returns the number of entries between the replica's applied index and the group's highest known
-   * commit index.
-   */
+  /** Returns how far the replica's applied index is behind the highest known commit index. */
   private static long lag(Row row) {
     return Math.max(0, row.group().commitIndex() - row.member().replica().getAppliedIndex());
   }
@@ -299,10 +275,7 @@ public final class ClusterTable {
     return document;
   }
 
-  /**
-   * Returns a JSON document with the given list under {@code name}, the leaderless groups, and the
-   * findings.
-   */
+  /** Returns a JSON document with the named list, the leaderless groups, and the findings. */
   public static Map<String, @Nullable Object> document(
       String name, List<?> list, ClusterView view, Diagnosis diagnosis) {
     List<String> leaderless =

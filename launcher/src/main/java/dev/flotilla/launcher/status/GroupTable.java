@@ -7,9 +7,8 @@ import dev.flotilla.launcher.terminal.Terminal;
 import java.util.Objects;
 
 /**
- * Formats the list of Raft groups for {@code flotilla groups}. A group of the kind {@code kv} owns
- * slots in proportion to its weight. While slots migrate, the table shows both the current and the
- * desired number.
+ * Formats the list of Raft groups for {@code flotilla groups}. While slots migrate, the table shows
+ * both their current and their desired number.
  */
 public final class GroupTable {
   private GroupTable() {}

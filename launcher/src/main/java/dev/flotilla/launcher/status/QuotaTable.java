@@ -11,10 +11,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 
-/**
- * Formats quotas (storage limits on key prefixes) for the command line. An allowance is extra
- * capacity that a quota is granted when an upgrade recounts its usage by stricter rules.
- */
+/** Formats storage quotas for the command line. */
 public final class QuotaTable {
   private QuotaTable() {}
 

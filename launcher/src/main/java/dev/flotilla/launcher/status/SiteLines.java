@@ -6,9 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Formats the section of {@code flotilla status} about sites (data centers, identified by the
- * nodes' zone), including the effect of losing each site. A site is listed if the placement setting
- * {@code sites} names it; replicas are placed automatically only in listed sites.
+ * Formats the section of {@code flotilla status} about sites, including the effect of losing each.
+ * A site is listed if the placement setting {@code sites} names it.
  */
 public final class SiteLines {
   private SiteLines() {}

@@ -20,10 +20,7 @@ import org.jspecify.annotations.Nullable;
  * applied index must have equal hashes.
  */
 public final class StateComparison {
-  /**
-   * The number of applied indexes that are remembered per group. The lowest are dropped first,
-   * because applied indexes only increase.
-   */
+  /** The applied indexes remembered per group. They only increase, so the lowest go first. */
   private static final int MAX_INDEXES = 10_000;
 
   private static final class GroupHashes {
@@ -73,7 +70,6 @@ public final class StateComparison {
   private void add(ClusterConfig config, ClusterView view) {
     for (ClusterView.Group group : view.groups()) {
       for (ClusterView.Member member : group.members()) {
-        // An active replica is a reachable leader, follower, candidate or learner.
         boolean isActive = member.state().isActive();
         add(
             group.name(),
@@ -84,10 +80,7 @@ public final class StateComparison {
     }
   }
 
-  /**
-   * Records a replica's state hash at an applied index. The hash is null if the replica did not
-   * report one.
-   */
+  /** Records a replica's state hash at an applied index, or null if it reported none. */
   void add(String group, String node, long index, @Nullable String hash) {
     GroupHashes observed = groups.computeIfAbsent(group, key -> new GroupHashes());
     observed.nodes.add(node);

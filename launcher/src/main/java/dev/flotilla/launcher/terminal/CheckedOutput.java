@@ -9,10 +9,7 @@ import java.nio.channels.Pipe;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Wraps standard output and records write failures, which {@link java.io.PrintStream} would
- * swallow.
- */
+/** Wraps standard output and records write failures, which a {@code PrintStream} swallows. */
 public final class CheckedOutput extends FilterOutputStream {
   private volatile @Nullable IOException failure;
 

@@ -46,17 +46,13 @@ public final class StopSignals {
     REPLACED_HANDLERS.putIfAbsent(signal, Signal.handle(signal, handler));
   }
 
-  /**
-   * Restores the handlers that {@link #install} replaced, for a process that outlives a command.
-   */
+  /** Restores the handlers that {@link #install} replaced, if the process outlives a command. */
   public static synchronized void uninstall() {
     REPLACED_HANDLERS.forEach(Signal::handle);
     REPLACED_HANDLERS.clear();
   }
 
-  /**
-   * Sets an action to run before a second Ctrl-C halts the process. The action must return quickly.
-   */
+  /** Sets an action, which must return quickly, to run before a second Ctrl-C halts the process. */
   public void beforeHalt(Runnable action) {
     beforeHalt = action;
   }
@@ -116,11 +112,7 @@ public final class StopSignals {
     }
   }
 
-  /**
-   * Waits for a stop request or for the given future, whichever comes first.
-   *
-   * @return whether a stop was requested
-   */
+  /** Waits for a stop request or the future, and returns whether a stop was requested. */
   public boolean awaitOr(CompletableFuture<?> other) throws InterruptedException {
     try {
       CompletableFuture.anyOf(reason, other).get();

@@ -18,10 +18,7 @@ public final class Table {
   private final boolean[] rightAligned;
   private final List<List<Cell>> rows = new ArrayList<>();
 
-  /**
-   * Creates a table with one column per heading. A heading that starts with {@code >} makes its
-   * column right-aligned.
-   */
+  /** Creates a table with one column per heading. A leading {@code >} right-aligns a column. */
   public Table(String... headings) {
     this.headings = Stream.of(headings).map(text -> text.replaceFirst("^>", "")).toList();
     this.rightAligned = new boolean[headings.length];

@@ -6,14 +6,10 @@ import java.util.Map;
 
 /**
  * Prints a command's output, with colour only on a terminal. The start script detects whether
- * standard output is a terminal, because the JVM can detect that only for input and output
- * together.
+ * standard output is one, because the JVM can detect that only for input and output together.
  */
 public final class Terminal {
-  /**
-   * The system property that the start script sets to {@code true} when standard output is a
-   * terminal.
-   */
+  /** The property that the start script sets to {@code true} if standard output is a terminal. */
   public static final String TTY_PROPERTY = "flotilla.tty";
 
   private final PrintStream out;
@@ -41,10 +37,7 @@ public final class Terminal {
     return new Terminal(System.out, System.err, tty && !dumb, tty && !dumb && !noColor);
   }
 
-  /**
-   * Returns a terminal that discards standard output, to suppress human-readable text in JSON
-   * output mode.
-   */
+  /** Returns a terminal that discards standard output, to suppress text in JSON output mode. */
   public Terminal stderrOnly() {
     return new Terminal(
         new PrintStream(OutputStream.nullOutputStream()),
@@ -70,10 +63,7 @@ public final class Terminal {
     err.flush();
   }
 
-  /**
-   * Prints a progress line that the next output overwrites. Does nothing when standard output is
-   * not a terminal.
-   */
+  /** Prints a progress line that the next output overwrites, but only on a terminal. */
   public synchronized void progress(String text) {
     if (!interactive) {
       return;
@@ -91,10 +81,8 @@ public final class Terminal {
   }
 
   /**
-   * Sets the notice to print if the command is interrupted after this call.
-   *
-   * @param notice what continues or is left incomplete, and what to do about it; empty for no
-   *     notice
+   * Sets the notice to print if the command is interrupted after this call: what continues or is
+   * left incomplete, and what to do about it. An empty string means no notice.
    */
   public void setInterruptNotice(String notice) {
     interruptNotice = notice;

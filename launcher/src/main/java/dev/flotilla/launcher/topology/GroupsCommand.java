@@ -22,10 +22,7 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Implements {@code flotilla groups}, which lists, adds, removes and reweights Raft groups, and
- * follows the resulting slot migrations. {@link ChangeDisplay#show} waits until its first predicate
- * holds, and checks with the second that no other command has reversed the change. {@link
- * ChangeFlags} are options such as {@code --dry-run}, and an {@link Overview} lists the current
- * groups and nodes.
+ * follows the resulting slot migrations.
  */
 @Command(
     name = "groups",

@@ -16,11 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * Implements {@code flotilla limits}, which shows and raises the cluster's maximum value size. In a
- * report, {@code valueBytes} is the limit in effect in every group, and {@code wantedValueBytes} is
- * higher while an increase is being rolled out.
- */
+/** Implements {@code flotilla limits}, which shows and raises the maximum value size. */
 @Command(
     name = "limits",
     description = "Shows the maximum value size.",
@@ -96,10 +92,7 @@ public final class LimitsCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  /**
-   * Warns if the responding balancer's configuration file sets a lower limit than the cluster-wide
-   * one.
-   */
+  /** Warns if the responding balancer's file sets a lower limit than the cluster-wide one. */
   private void warnIfFileLimitIsLower(LimitsReport report) {
     Integer fileLimit = report.fileValueBytes();
     if (fileLimit != null && fileLimit < report.valueBytes()) {

@@ -19,11 +19,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/**
- * Implements {@code flotilla nodes}, which lists the nodes with their health, and pauses, resumes
- * or removes a node. {@link ChangeDisplay#show} waits until its first predicate holds, and then
- * checks with the second that no other command has reversed the change.
- */
+/** Implements {@code flotilla nodes}, which lists, pauses, resumes and removes nodes. */
 @Command(
     name = "nodes",
     description = {
@@ -71,8 +67,7 @@ public final class NodesCommand implements Callable<Integer> {
       HealthSummary health = node.health();
       String problem = problems.get(node.name());
       if (health != null && problem != null) {
-        // A finding is a problem that flotilla status reports. It turns a healthy node's state into
-        // "troubled".
+        // A finding turns a healthy node's state into "troubled".
         health = health.withFinding(problem);
       }
       if (health != null && !health.reason().isEmpty()) {
@@ -148,8 +143,7 @@ public final class NodesCommand implements Callable<Integer> {
    */
   private static boolean isTransferringLeaderships(PlacementReport placement, String name) {
     return placement.steps().stream()
-        // The steps are the cluster's planned placement changes; those of the rule "evacuate" move
-        // leaderships off a node. waitsFor() is the reason why a step is blocked, if it is.
+        // The rule "evacuate" moves leaderships off a node.
         .filter(step -> step.rule().equals("evacuate") && name.equals(step.from()))
         .anyMatch(step -> step.waitsFor().isEmpty());
   }

@@ -18,11 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * Implements {@code flotilla placement}, which shows and controls the planner: the component that
- * automatically repairs and rebalances the placement of replicas and leaders, one step at a time. A
- * step's rule names the policy that calls for it, such as draining a node.
- */
+/** Implements {@code flotilla placement}, which shows and controls the planner. */
 @Command(
     name = "placement",
     description = {
@@ -124,10 +120,7 @@ public final class PlacementCommand implements Callable<Integer> {
         new TopologyApi(options.client()).pinGroup(group, /* pinned= */ false, isDryRun(own)));
   }
 
-  /**
-   * Returns whether {@code --dry-run} was given, either after the subcommand's name ({@code own})
-   * or before it.
-   */
+  /** Returns whether {@code --dry-run} was given after the subcommand ({@code own}) or before. */
   private boolean isDryRun(DryRun own) {
     return own.dryRun || flags.dryRun;
   }

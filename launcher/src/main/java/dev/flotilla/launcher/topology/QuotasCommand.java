@@ -27,10 +27,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Implements {@code flotilla quota}, which lists, sets and removes quotas (storage limits on key
- * prefixes).
- */
+/** Implements {@code flotilla quota}, which lists, sets and removes storage quotas. */
 @Command(
     name = "quota",
     description = {

@@ -1,7 +1,6 @@
 /**
- * Cluster topology commands, which scale a cluster out and in, and manage replica placement, quotas
- * and limits. The commands call a balancer's API, which checks permissions and writes the audit
- * log.
+ * Commands that scale a cluster out and in, and manage replica placement, quotas and limits. They
+ * call a balancer's API, which checks permissions and writes the audit log.
  */
 @NullMarked
 package dev.flotilla.launcher.topology;

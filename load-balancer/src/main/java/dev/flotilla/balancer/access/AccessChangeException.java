@@ -4,10 +4,7 @@ package dev.flotilla.balancer.access;
 public final class AccessChangeException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /**
-   * The reason for the rejection. The texts match etcd's error messages, because etcd clients
-   * compare them.
-   */
+  /** The reason for the rejection. The texts match etcd's, because etcd clients compare them. */
   public enum Reason {
     USER_EXISTS("user name already exists"),
     NO_SUCH_USER("user name not found"),

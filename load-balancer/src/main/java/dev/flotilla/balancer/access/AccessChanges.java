@@ -18,10 +18,7 @@ import java.util.function.UnaryOperator;
  * pure function of the access table, and throws {@link AccessChangeException} if it is invalid.
  */
 public final class AccessChanges {
-  /**
-   * The maximum size of the access table (all users and roles), which is stored as a single value
-   * and read in full after each change.
-   */
+  /** The maximum size of the access table, one value that is read in full after each change. */
   private static final int MAX_BYTES = 1 << 20;
 
   /** The maximum number of tokens per user. Two tokens allow rotation without downtime. */
@@ -38,10 +35,7 @@ public final class AccessChanges {
     };
   }
 
-  /**
-   * Like {@link #enable}, but first adds a token hash for the user {@code root}, creating that user
-   * if necessary.
-   */
+  /** Like {@link #enable}, but first gives {@code root} a token, creating the user if needed. */
   public static UnaryOperator<AccessTable> enableWithRootToken(ByteString rootTokenHash) {
     return table -> {
       boolean known = findUser(table, AccessRules.ROOT) >= 0;
@@ -177,10 +171,7 @@ public final class AccessChanges {
     };
   }
 
-  /**
-   * Denies mass deletion (flushes, prefix deletes and range deletes) to an existing role, or lifts
-   * the denial.
-   */
+  /** Denies mass deletion to an existing role, or lifts the denial. */
   public static UnaryOperator<AccessTable> denyMassDeletion(String name, boolean denied) {
     return changeRole(name, role -> role.setDenyMassDeletion(denied));
   }

@@ -23,7 +23,6 @@ public final class AccessControl {
   private static final String BASIC = "Basic ";
   private static final int HASH_QUEUE_CAPACITY = 64;
 
-  /** The store of users and roles, backed by the cluster or by a file. */
   private final AccessSource source;
 
   private final @Nullable JwtVerifier jwt;
@@ -40,11 +39,7 @@ public final class AccessControl {
           new LinkedBlockingQueue<>(HASH_QUEUE_CAPACITY),
           Thread.ofPlatform().name("passwords").daemon().factory());
 
-  /**
-   * Creates an instance.
-   *
-   * @param jwt the verifier of JSON Web Tokens, or null if such tokens are not accepted
-   */
+  /** Creates an instance, which accepts no JSON Web Tokens if {@code jwt} is null. */
   public AccessControl(AccessSource source, @Nullable JwtVerifier jwt) {
     this.source = source;
     this.jwt = jwt;
@@ -105,10 +100,8 @@ public final class AccessControl {
   }
 
   /**
-   * Authenticates credentials, and returns empty if they are invalid.
-   *
-   * @param authorization the value of an HTTP Authorization header: {@code Bearer TOKEN}, {@code
-   *     Basic} with the token as password, or the bare token that etcd clients send
+   * Authenticates the value of an HTTP Authorization header, and returns empty if it is invalid. It
+   * is {@code Bearer TOKEN}, {@code Basic} with the token as password, or etcd's bare token.
    */
   public Optional<Principal> identify(AccessRules rules, String authorization) {
     if (authorization.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
@@ -123,11 +116,10 @@ public final class AccessControl {
   }
 
   /**
-   * Refreshes the issuer's keys if the credentials are a JSON Web Token with an unknown signing
-   * key, which the issuer may have only just published. Call this method before {@link #identify}.
+   * Refreshes the issuer's keys for a JSON Web Token with an unknown signing key, which the issuer
+   * may have only just published. Call this method before {@link #identify}.
    *
-   * @return a future that always completes normally after the refresh, or null if no refresh is
-   *     needed
+   * @return a future that always completes normally after the refresh, or null if none is needed
    */
   public @Nullable CompletableFuture<Void> awaitJwtKeys(String authorization) {
     return jwt == null || !authorization.contains(".")

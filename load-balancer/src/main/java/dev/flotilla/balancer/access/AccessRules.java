@@ -13,20 +13,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/**
- * An immutable snapshot of the users and roles, indexed for fast permission checks. Besides key
- * ranges, a role grants a privilege level for cluster operations: {@code USER} allows none, {@code
- * OBSERVE} reading the status, {@code OPERATE} actions such as leadership transfers, and {@code
- * ADMIN} everything.
- */
+/** An immutable snapshot of the users and roles, indexed for fast permission checks. */
 public final class AccessRules {
   /** The name of the built-in role with all permissions, and of the superuser. */
   public static final String ROOT = "root";
 
-  /**
-   * The built-in role of client certificates, which grants access to all keys at the privilege
-   * level {@code USER}.
-   */
+  /** The built-in role of client certificates, which grants all keys at level {@code USER}. */
   public static final String CLIENT_ROLE = "certificate:client";
 
   /** The role of monitoring certificates. */
@@ -69,7 +61,6 @@ public final class AccessRules {
     }
   }
 
-  /** Returns whether authentication is disabled. */
   public boolean isAuthDisabled() {
     return !table.getEnabled();
   }
@@ -93,10 +84,7 @@ public final class AccessRules {
         .map(user -> new Principal(user.getName(), Set.of(), hash));
   }
 
-  /**
-   * Returns the principal's permissions, which are empty if the user was removed or the login
-   * credential was revoked.
-   */
+  /** Returns the permissions, which are empty for a removed user or a revoked credential. */
   public Permissions permissions(Principal principal) {
     User user = users.getOrDefault(principal.user(), User.getDefaultInstance());
     ByteString credential = principal.credential();
@@ -112,10 +100,7 @@ public final class AccessRules {
         : permissionsOfRoles(principal.roles(), principal.operationsPerSecond());
   }
 
-  /**
-   * Combines the permissions of the named roles. If any role denies mass deletion (flushes, prefix
-   * and range deletes), the denial overrides all grants, including those of an admin.
-   */
+  /** Combines the named roles. A denial of mass deletion overrides all grants, even an admin's. */
   private Permissions permissionsOfRoles(Set<String> names, int operationsPerSecond) {
     Permissions granted = grantedBy(names, operationsPerSecond);
     boolean denied =

@@ -4,27 +4,20 @@ import dev.flotilla.proto.access.v1.AccessTable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
-/**
- * The store of users and roles, backed by the cluster or by a file. An {@link AccessTable} is their
- * stored form, and {@link AccessRules} index it for permission checks. Implementations must be
- * thread-safe.
- */
+/** The store of users and roles, in the cluster or in a file. It must be thread-safe. */
 @FunctionalInterface
 public interface AccessSource {
   /** A source with authentication disabled, which permits everything. */
   AccessSource OPEN = () -> AccessRules.OPEN;
 
-  /**
-   * Returns the newest known rules. This method is called for each operation, so it must not block.
-   */
+  /** Returns the newest known rules. Called for each operation, so it must not block. */
   AccessRules current();
 
   /**
    * Applies a change to the newest table, and retries after a concurrent update. The default
    * implementation is read-only and rejects every change.
    *
-   * @param change computes the new table, or throws {@link AccessChangeException} if the change is
-   *     invalid
+   * @param change computes the new table, or throws {@link AccessChangeException}
    * @return a future that completes with the new table once this balancer enforces it
    */
   default CompletableFuture<AccessTable> change(UnaryOperator<AccessTable> change) {

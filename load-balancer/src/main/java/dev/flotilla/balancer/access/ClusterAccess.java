@@ -20,12 +20,10 @@ import java.util.function.UnaryOperator;
 public final class ClusterAccess implements AccessSource, AutoCloseable {
   private static final String KEY = StateKeys.ACCESS;
 
-  /** The maximum number of attempts of a change that conflicts with concurrent changes. */
   private static final int MAX_ATTEMPTS = 16;
 
   private final MetaStore meta;
 
-  /** The watch on the key, which delivers each new state as a {@link MetaCopy}. */
   private final MetaFollower follower;
 
   // The rules and their revision are written only while synchronized on this object.

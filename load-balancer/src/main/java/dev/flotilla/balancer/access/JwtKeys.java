@@ -38,10 +38,7 @@ public final class JwtKeys implements AutoCloseable {
   private volatile JWKSet keys = new JWKSet();
   private boolean failing;
 
-  /**
-   * The future of the on-demand refresh that has been requested but has not started, or null if
-   * there is none.
-   */
+  /** The on-demand refresh that has been requested but has not started, or null. */
   private final AtomicReference<@Nullable CompletableFuture<Void>> pendingRefresh =
       new AtomicReference<>();
 
@@ -75,10 +72,9 @@ public final class JwtKeys implements AutoCloseable {
   }
 
   /**
-   * Requests a refresh. The future always completes normally, either after a refresh that started
-   * after this call or on timeout. Rate-limited callers wait for the next refresh. If they were
-   * rejected, forged tokens could use up the rate limit, and a valid token with a new key would
-   * fail.
+   * Requests a refresh. The future always completes normally, after a refresh that started after
+   * this call or on timeout. Rate-limited callers wait for the next refresh, because forged tokens
+   * could otherwise use up the rate limit and make a valid token with a new key fail.
    */
   CompletableFuture<Void> requestRefresh() {
     CompletableFuture<Void> created = new CompletableFuture<>();

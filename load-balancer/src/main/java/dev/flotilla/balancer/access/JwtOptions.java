@@ -7,8 +7,7 @@ import java.net.URI;
  *
  * @param issuer the required value of the {@code iss} claim
  * @param audience the value that the {@code aud} claim must contain
- * @param keys the location of the issuer's public keys as a JWK set (RFC 7517): a file, or an HTTPS
- *     URL
+ * @param keys the file or HTTPS URL of the issuer's public keys, as a JWK set (RFC 7517)
  * @param rolesClaim the claim that names roles; dots select nested claims
  * @param operationsPerSecond the rate limit of each subject, or 0 for no limit
  */

@@ -37,10 +37,7 @@ public final class JwtVerifier {
   /** The user name prefix that distinguishes the issuer's subjects from the cluster's own users. */
   private static final String USER_PREFIX = "jwt:";
 
-  /**
-   * The roles that are ignored in tokens, because an unrelated group at the issuer may have the
-   * same name.
-   */
+  /** Ignored in tokens, because an unrelated group at the issuer may have the same name. */
   private static final Set<String> BUILT_IN_ROLES =
       Set.of(AccessRules.ROOT, AccessRules.CLIENT_ROLE, AccessRules.MONITOR_ROLE);
 
@@ -61,9 +58,7 @@ public final class JwtVerifier {
   private final InstantSource clock;
   private final WarningLimit warnings;
 
-  /**
-   * Caches verified tokens, because checking a signature costs several times as much as a request.
-   */
+  /** Caches verified tokens, because a signature check costs as much as several requests. */
   private final Cache<String, Principal> verified =
       Caffeine.newBuilder()
           .maximumWeight(MAX_CACHED_CHARS)
@@ -99,11 +94,8 @@ public final class JwtVerifier {
   }
 
   /**
-   * Refreshes the issuer's keys if the token is valid except for an unknown signing key, as after a
-   * key rotation.
-   *
-   * @return a future that completes after the refresh, or null if {@link #identify} can decide
-   *     immediately
+   * Refreshes the issuer's keys if the token is valid except for an unknown signing key. Returns
+   * the future of the refresh, or null if {@link #identify} can decide immediately.
    */
   @Nullable CompletableFuture<Void> awaitKeys(String token) {
     if (verified.getIfPresent(token) != null) {
@@ -174,10 +166,7 @@ public final class JwtVerifier {
         options.operationsPerSecond());
   }
 
-  /**
-   * Looks up a possibly nested claim. Tries the full name before splitting at dots, because some
-   * issuers use URLs as claim names.
-   */
+  /** Looks up a possibly nested claim. Tries the full name first, as some issuers use URLs. */
   private static @Nullable Object claim(Map<?, ?> claims, String name) {
     int dot = name.indexOf('.');
     return !claims.containsKey(name)

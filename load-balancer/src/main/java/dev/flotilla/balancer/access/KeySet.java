@@ -8,10 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * An immutable set of key intervals, used for permission checks. Overlapping and adjacent intervals
- * are merged.
- */
+/** An immutable set of key intervals, in which overlapping and adjacent ones are merged. */
 final class KeySet {
   static final KeySet ALL = new KeySet(List.of(KeyInterval.ALL));
   static final KeySet NONE = new KeySet(List.of());
@@ -28,9 +25,8 @@ final class KeySet {
   }
 
   /**
-   * Converts the start key {@code \0} (named {@code UNBOUNDED} for its meaning as an etcd range
-   * end) to the empty key. The two are equivalent, because keys are never empty and {@code \0} is
-   * therefore the smallest key.
+   * Converts the start key {@code \0} to the empty key. The two are equivalent, because keys are
+   * never empty and {@code \0} is therefore the smallest key.
    */
   private static KeyInterval normaliseStart(KeyInterval interval) {
     return interval.start().equals(KeyInterval.UNBOUNDED)

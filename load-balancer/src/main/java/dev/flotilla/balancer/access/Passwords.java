@@ -8,14 +8,9 @@ import java.util.random.RandomGenerator;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 
-/**
- * Hashes passwords with PBKDF2. A hash takes about 50 ms of CPU time, to slow brute-force attacks.
- */
+/** Hashes passwords with PBKDF2, in about 50 ms of CPU time each to slow brute-force attacks. */
 public final class Passwords {
-  /**
-   * The PBKDF2 iteration count, which is low enough for a busy machine to meet the 2 s timeout of
-   * etcd clients.
-   */
+  /** Low enough for a busy machine to meet the 2 s timeout of etcd clients. */
   private static final int ITERATIONS = 50_000;
 
   private static final int SALT_BYTES = 16;
@@ -23,9 +18,7 @@ public final class Passwords {
 
   private Passwords() {}
 
-  /**
-   * Hashes a password with a new salt from {@code random}, which must be cryptographically secure.
-   */
+  /** Hashes a password with a salt from {@code random}, which must be cryptographically secure. */
   public static PasswordHash hash(String password, RandomGenerator random) {
     byte[] salt = new byte[SALT_BYTES];
     random.nextBytes(salt);
@@ -37,10 +30,8 @@ public final class Passwords {
   }
 
   /**
-   * Checks a password. Takes the same time without a stored hash, so that timing does not reveal
-   * which users exist.
-   *
-   * @param stored the stored hash, or the protobuf default instance if there is no password
+   * Checks a password. Takes the same time without a stored hash (the protobuf default instance),
+   * so that timing does not reveal which users exist.
    */
   static boolean matches(String password, PasswordHash stored) {
     boolean exists = stored.getIterations() > 0;

@@ -4,10 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import java.util.List;
 
-/**
- * A caller's privilege level for cluster operations, key permissions and rate limit. The levels are
- * cumulative, from {@code ANYONE}, which needs no login, to {@code ADMIN}. Instances are immutable.
- */
+/** A caller's {@link Privilege}, key permissions and rate limit. Instances are immutable. */
 public final class Permissions {
   /** The permissions of an unauthenticated caller. */
   public static final Permissions NONE =
@@ -82,10 +79,7 @@ public final class Permissions {
     return writable.containsAll(keys);
   }
 
-  /**
-   * Returns whether the caller may delete writable keys in bulk: by prefix, by range, or with
-   * Redis's FLUSHDB.
-   */
+  /** Returns whether the caller may delete writable keys by prefix, by range or with FLUSHDB. */
   public boolean mayMassDelete() {
     return mayMassDelete;
   }

@@ -1,9 +1,6 @@
 package dev.flotilla.balancer.access;
 
-/**
- * The privilege levels for cluster operations, which apply in addition to key permissions. Each
- * level includes the previous ones.
- */
+/** The cumulative privilege levels for cluster operations, in addition to key permissions. */
 public enum Privilege {
   /** Requires no authentication. Covers health probes, the dashboard's static files and login. */
   ANYONE,
@@ -13,10 +10,7 @@ public enum Privilege {
   OBSERVE,
   /** Allows transferring leaderships, compacting history and injecting faults. */
   OPERATE,
-  /**
-   * Allows managing users and roles. Includes access to all keys, because an administrator could
-   * grant that access anyway.
-   */
+  /** Allows managing users and roles. Includes all keys, which an admin could grant anyway. */
   ADMIN;
 
   public boolean includes(Privilege needed) {

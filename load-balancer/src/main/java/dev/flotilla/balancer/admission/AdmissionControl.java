@@ -30,22 +30,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The balancer's admission control, which checks the permissions, sizes and quotas of the requests
- * of all protocols. A caller is the client that sends a request, identified by its user or else its
- * address. Its quota is its share of the balancer's memory and requests in flight. An admitted
- * request gets a {@link Permit}. Thread-safe.
+ * of all protocols. A {@link Caller}'s quota is its share of the balancer's memory and requests in
+ * flight. An admitted request gets a {@link Permit}. Thread-safe.
  */
 public final class AdmissionControl {
-  /**
-   * Requests and values up to this size reserve no memory. Only the number of requests in flight
-   * limits them.
-   */
+  /** Requests and values up to this size reserve no memory. Only their number is limited. */
   public static final int SMALL_BYTES = KvRequest.SMALL_RESPONSE_BYTES;
 
   private static final long SWEEP_NANOS = 1_000_000_000L;
 
   final KvService service;
 
-  /** Reads values, and reserves memory before fetching a large one. */
   final ValueReader valueReader;
 
   final RequestBudget requests;
@@ -56,10 +51,6 @@ public final class AdmissionControl {
   /** The number of open connections on all ports. */
   final AtomicInteger connections = new AtomicInteger();
 
-  /**
-   * Slows bulk reads of large values while the balancer is busy, so that they cannot use all CPU
-   * time.
-   */
   final BulkReadThrottle bulkThrottle = new BulkReadThrottle(System::nanoTime);
 
   private final OperationRecorder recorder = new OperationRecorder();
@@ -70,9 +61,8 @@ public final class AdmissionControl {
   private final AuditTrail audit;
 
   /**
-   * The current limit on value sizes. Until the cluster-wide setting arrives through {@link
-   * #updateValueLimit}, this is the highest possible limit, which is safe because the groups
-   * enforce the setting too.
+   * Until {@link #updateValueLimit} supplies the cluster-wide setting, this is the highest possible
+   * limit, which is safe because the groups enforce the setting too.
    */
   private volatile int maxValueBytes;
 
@@ -150,8 +140,7 @@ public final class AdmissionControl {
 
   /**
    * Returns the size limit for values that the groups do not check, such as the elements of a Redis
-   * collection. Until the cluster's limit is known, this is the lowest possible one, that of older
-   * releases.
+   * collection. Until the cluster's limit is known, this is the lowest, that of older releases.
    */
   public int conservativeMaxValueBytes() {
     return knowsValueLimit ? maxValueBytes : ValueLimits.LEGACY_MAX_BYTES;
@@ -197,18 +186,12 @@ public final class AdmissionControl {
     return audit;
   }
 
-  /**
-   * Registers the anonymous caller of a new connection. Call {@link #disconnect} when it closes.
-   */
+  /** Registers a new connection's anonymous caller. Call {@link #disconnect} when it closes. */
   public Caller connect(String address) {
     return connect(address, null);
   }
 
-  /**
-   * Registers a caller. All addresses of a user share one quota.
-   *
-   * @param principal the caller's identity, or null if it is not authenticated
-   */
+  /** Registers a caller, with a null principal if anonymous. A user's addresses share a quota. */
   public Caller connect(String address, @Nullable Principal principal) {
     String name = principal == null ? address : "user " + principal.user();
     synchronized (usages) {
@@ -247,10 +230,7 @@ public final class AdmissionControl {
     return permit.countAs(kind) ? permit : null;
   }
 
-  /**
-   * Returns a permit that does not count as a request in flight until {@link Permit#countAs} is
-   * called.
-   */
+  /** Returns a permit that does not count as in flight until {@link Permit#countAs} is called. */
   public Permit newUncountedPermit(Caller caller) {
     return new Permit(this, caller);
   }
@@ -264,7 +244,6 @@ public final class AdmissionControl {
           scan.range().start().size() <= limits.maxKeyBytes()
               ? null
               : refused(FailureCode.TOO_LARGE, "the range begins after a key that is too long");
-      // These requests carry no key or value to validate.
       case KvRequest.WriteProbe _,
           KvRequest.Sizes _,
           KvRequest.Count _,
@@ -275,10 +254,7 @@ public final class AdmissionControl {
     };
   }
 
-  /**
-   * Validates a transaction and the sizes of its keys and values. Returns the first invalid
-   * operation's error, or null if all are valid.
-   */
+  /** Validates a transaction and its sizes. Returns the first error, or null if there is none. */
   KvAnswer.@Nullable OpFailed checkOperations(KvRequest.Txn txn) {
     KvAnswer.OpFailed invalid = txn.validate();
     for (int i = 0; invalid == null && i < txn.ops().size(); i++) {
@@ -312,9 +288,7 @@ public final class AdmissionControl {
     return refused(FailureCode.UNAVAILABLE, "the audit log cannot be written");
   }
 
-  /**
-   * Returns a rejection. Its group and term are 0, because the request has not reached any group.
-   */
+  /** Returns a rejection whose group and term are 0, because the request reached no group. */
   static KvAnswer.Failed refused(FailureCode code, String message) {
     return new KvAnswer.Failed(0, 0, code, OutcomeCode.NOT_APPLIED, message);
   }

@@ -55,11 +55,7 @@ public record AdmissionLimits(
         maxTimeout);
   }
 
-  /**
-   * Returns limits that are sized for this process's heap.
-   *
-   * @param maxValueBytes the maximum value size, or null to use the cluster-wide limit
-   */
+  /** Returns limits for this process's heap. A null {@code maxValueBytes} uses the cluster's. */
   public static AdmissionLimits of(
       int maxKeyBytes, @Nullable Integer maxValueBytes, Duration maxTimeout) {
     int redisBytes = maxValueBytes == null ? ValueLimits.MAX_REDIS_BYTES : maxValueBytes;

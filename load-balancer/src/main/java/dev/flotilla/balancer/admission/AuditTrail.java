@@ -38,10 +38,7 @@ public final class AuditTrail implements AutoCloseable {
   private static final long CLOSE_MILLIS = 1_000;
   private static final long DELETION_SUMMARY_CHECK_MILLIS = 5_000;
 
-  /**
-   * The limit on logged denials per user, or per address of an anonymous client. A flood of denials
-   * would rotate older lines out of the log.
-   */
+  /** The limit per user or anonymous address. A flood would rotate older lines out of the log. */
   private static final int MAX_DENIALS_PER_SECOND = 20;
 
   /** Longer keys are truncated. */
@@ -64,22 +61,14 @@ public final class AuditTrail implements AutoCloseable {
     ALL
   }
 
-  /**
-   * The settings of the audit log.
-   *
-   * @param required whether an action is rejected if it cannot be logged
-   */
+  /** The settings of the log. If it is required, an action that cannot be logged is rejected. */
   public record Options(Operations operations, boolean required) {
     public static final Options DEFAULT = new Options(Operations.NONE, /* required= */ false);
   }
 
   /** The destination of audit lines. */
   public interface Sink {
-    /**
-     * Writes one line.
-     *
-     * @throws IOException if the line was not written, in which case it is retried
-     */
+    /** Writes one line, which is retried after an {@link IOException}. */
     void write(String line) throws IOException;
   }
 
@@ -88,12 +77,10 @@ public final class AuditTrail implements AutoCloseable {
   private final BlockingQueue<String> lines = new ArrayBlockingQueue<>(MAX_QUEUED_LINES);
   private final Counter dropped;
 
-  /** Rate-limits the records of mass deletions, and periodically summarizes the suppressed ones. */
   private final DeletionLogLimiter deletions;
 
   private final Thread writer = Thread.ofVirtual().name("audit").unstarted(this::writeAll);
 
-  /** Catches failed writes, and reports them in the process's log and metrics. */
   private final PeriodicTask writeTask = Tasks.PROCESS.named("audit-log");
 
   private volatile boolean failing;
@@ -102,11 +89,7 @@ public final class AuditTrail implements AutoCloseable {
     this(options, sink, _ -> {}, registry);
   }
 
-  /**
-   * Creates the log and starts its writer thread.
-   *
-   * @param onDeletion also receives the record of each mass deletion, and must not block
-   */
+  /** Starts the writer thread. {@code onDeletion} gets each mass deletion and must not block. */
   public AuditTrail(
       Options options, Sink sink, Consumer<MassDeletion> onDeletion, MeterRegistry registry) {
     this.options = options;
@@ -130,11 +113,7 @@ public final class AuditTrail implements AutoCloseable {
     logDenial(caller, event("log-in-refused", caller.name()).put("text", reason));
   }
 
-  /**
-   * Logs a denied request.
-   *
-   * @param text the operation, or the path
-   */
+  /** Logs a denied request, whose text is the operation or the path. */
   public void logDenial(Caller caller, String text, List<ByteString> keys) {
     String truncated = text.substring(0, Math.min(text.length(), MAX_DENIAL_BYTES));
     ObjectNode event = event("denied", caller.name()).put("text", truncated);
@@ -149,12 +128,7 @@ public final class AuditTrail implements AutoCloseable {
     }
   }
 
-  /**
-   * Logs an administrative action.
-   *
-   * @param text the action, such as {@code step-down g1}
-   * @param result what happened, in one sentence
-   */
+  /** Logs an administrative action, such as {@code step-down g1}, with a one-sentence result. */
   public void logAdminAction(Caller caller, String text, String result) {
     offer(event("admin", caller.name()).put("text", text).put("result", result));
   }
@@ -175,10 +149,8 @@ public final class AuditTrail implements AutoCloseable {
   }
 
   /**
-   * Logs a mass deletion, such as a flush or a delete by prefix. This method must be called before
-   * the first key is deleted.
-   *
-   * @return false if the deletion must be rejected because it cannot be logged
+   * Logs a mass deletion. Must be called before the first key is deleted. Returns false if the
+   * deletion must be rejected because it cannot be logged.
    */
   public boolean logMassDeletion(Caller caller, MassDeletion.Builder deletion) {
     if (mustRejectActions()) {
@@ -199,9 +171,7 @@ public final class AuditTrail implements AutoCloseable {
         .put("caller", deletion.getCaller());
   }
 
-  /**
-   * Returns whether permitted writes or, if {@code writes} is false, permitted reads are logged.
-   */
+  /** Returns whether permitted writes, or else permitted reads, are logged. */
   public boolean logsOperations(boolean writes) {
     return switch (options.operations) {
       case NONE -> false;
@@ -210,11 +180,7 @@ public final class AuditTrail implements AutoCloseable {
     };
   }
 
-  /**
-   * Logs a permitted operation before it is executed.
-   *
-   * @return false if the operation must be rejected because it cannot be logged
-   */
+  /** Logs a permitted operation before it runs. If this returns false, it must be rejected. */
   public boolean logOperation(Caller caller, String text, List<ByteString> keys) {
     if (options.required && failing) {
       return false;

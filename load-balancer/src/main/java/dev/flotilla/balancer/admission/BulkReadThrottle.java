@@ -4,9 +4,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
 /**
- * Throttles bulk reads of large values while the balancer is busy. Memory limits are not enough,
- * because a fast reader can stay within its share of the memory and still use all CPU time. The
- * rate is limited per caller: a user, or the address of an anonymous client. Thread-safe.
+ * Throttles each caller's bulk reads of large values while the balancer is busy. Memory limits are
+ * not enough, because a fast reader can stay within its share and use all CPU time. Thread-safe.
  */
 final class BulkReadThrottle {
   static final long CALLER_BYTES_PER_SECOND = 8 << 20;

@@ -9,20 +9,14 @@ import org.jspecify.annotations.Nullable;
 
 /** The identity and address of a request's sender. Thread-safe. */
 public final class Caller {
-  /**
-   * The resource counters and rate limits that all connections of one user or anonymous address
-   * share.
-   */
+  /** Shared by all connections of one user or anonymous address. */
   final Usage usage;
 
   private final String address;
   private final @Nullable Principal principal;
   private volatile Resolved resolved = new Resolved(AccessRules.OPEN, Permissions.NONE);
 
-  /**
-   * The caller's permissions, cached for one version of the rules. The initial entry is a
-   * placeholder for {@link AccessRules#OPEN}, the rules while authentication is disabled.
-   */
+  /** The caller's permissions, cached for one version of the rules. */
   private record Resolved(AccessRules rules, Permissions permissions) {}
 
   Caller(Usage usage, String address, @Nullable Principal principal) {
@@ -40,10 +34,7 @@ public final class Caller {
     return principal;
   }
 
-  /**
-   * Returns this caller with a different principal, for permission checks. Resource usage is still
-   * charged to this caller.
-   */
+  /** Returns this caller with another principal. Resource usage is still charged to this one. */
   @SuppressWarnings("ReferenceEquality") // identity comparison is intended
   public Caller withPrincipal(@Nullable Principal login) {
     return login == principal ? this : new Caller(usage, address, login);
@@ -79,9 +70,8 @@ public final class Caller {
 
   /**
    * Returns the caller's permissions under the given rules. While authentication is disabled,
-   * everything is permitted, except that a caller with a non-admin TLS certificate may only access
-   * keys and read the cluster's status. A certificate's principal is recognized by having no
-   * credential (token or password hash).
+   * everything is permitted, except that a non-admin TLS certificate may only access keys and read
+   * the status. A certificate's principal is recognized by having no credential.
    */
   public Permissions permissions(AccessRules rules) {
     if (rules.isAuthDisabled()) {

@@ -32,13 +32,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A permit from {@link AdmissionControl} to run one operation at a time. The permit authorises and
- * executes the operations of one {@link Caller} (a user or an anonymous address), and tracks the
- * memory reserved for the request and response. Close it after writing the response. A batch (a
- * request with many independent operations) has one permit, and a child permit for each running
- * operation.
- *
- * <p>A keyspace request ({@link MvccRequest}) addresses the ordered keys of an etcd group. All
- * other requests address the hash-sharded keys.
+ * executes the operations of one {@link Caller}, and tracks the memory reserved for the request and
+ * response. Close it after writing the response. A batch has one permit, and a child permit for
+ * each running operation. A keyspace request is an {@link MvccRequest}.
  */
 public final class Permit implements AutoCloseable {
   /** Data is in memory twice: as received and as forwarded. */
@@ -57,10 +53,7 @@ public final class Permit implements AutoCloseable {
 
   private boolean closed;
 
-  /**
-   * The kind of in-flight request that this permit counts as, or null if it is not counted, for
-   * example because its batch's permit is.
-   */
+  /** The kind that this permit counts as, or null if it is not counted, as in a batch. */
   private @Nullable RequestKind countedKind;
 
   private long receivedBytes;
@@ -76,16 +69,12 @@ public final class Permit implements AutoCloseable {
   // ---- requests in flight ----
 
   /**
-   * Counts this permit as an in-flight request of the given kind, replacing any previous kind. Each
-   * kind has its own limit; an {@code OPERATION} reads or changes data.
-   *
-   * @return false, without changing anything, if too many such requests are in flight or this
-   *     permit is closed
+   * Counts this permit as an in-flight request of the given kind, replacing any previous kind.
+   * Returns false, and changes nothing, if too many are in flight or this permit is closed.
    */
   public synchronized boolean countAs(RequestKind kind) {
     if (kind == RequestKind.OPERATION || kind == RequestKind.REDIS_COMMANDS) {
-      // This count tells throttleBulk whether the balancer is busy, in which case it slows down
-      // batches that read large values.
+      // This count tells throttleBulk whether the balancer is busy.
       admission.bulkThrottle.countRequest();
     }
     if (closed || !admission.requests.tryReserve(caller.usage, kind)) {
@@ -108,10 +97,7 @@ public final class Permit implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns a child permit that is covered by this batch's own count, for running one operation at
-   * a time.
-   */
+  /** Returns a child that this batch's own count covers, for running one operation at a time. */
   public Permit sequentialChild() {
     Permit child = admission.newUncountedPermit(caller);
     child.context = context;
@@ -119,10 +105,7 @@ public final class Permit implements AutoCloseable {
     return child;
   }
 
-  /**
-   * Returns a permit for another concurrent operation of this batch, or null if too many are in
-   * flight.
-   */
+  /** Returns a permit for another concurrent operation, or null if too many are in flight. */
   public @Nullable Permit tryConcurrentChild() {
     Permit child = sequentialChild();
     return child.countAs(RequestKind.BATCHED) ? child : null;
@@ -131,9 +114,8 @@ public final class Permit implements AutoCloseable {
   // ---- memory ----
 
   /**
-   * Counts bytes of the request as they arrive. Its first {@code SMALL_BYTES} reserve no memory.
-   *
-   * @return false when there is no memory for them
+   * Counts bytes of the request as they arrive, and returns false if there is no memory for them.
+   * Its first {@code SMALL_BYTES} reserve no memory.
    */
   public boolean tryReserveReceived(int bytes) {
     receivedBytes += bytes;
@@ -144,10 +126,7 @@ public final class Permit implements AutoCloseable {
     return missing <= 0 || bodyMemory().tryAdd(missing);
   }
 
-  /**
-   * Returns the memory reservation for requests and responses, for a connection that has many of
-   * them in flight.
-   */
+  /** Returns the reservation for requests and responses, for a connection with many in flight. */
   public Reservation bodyMemory() {
     Reservation known = bodyMemory;
     return known != null ? known : openBodyMemory();
@@ -188,9 +167,8 @@ public final class Permit implements AutoCloseable {
   }
 
   /**
-   * Reserves memory for a response, waiting up to the timeout.
-   *
-   * @return a future of whether the memory was reserved, which is false once the permit is closed
+   * Reserves memory for a response, waiting up to the timeout. The future says whether it was
+   * reserved, and is false once the permit is closed.
    */
   public CompletableFuture<Boolean> reserve(int bytes, long timeoutNanos) {
     return bodyMemory()
@@ -215,26 +193,17 @@ public final class Permit implements AutoCloseable {
 
   // ---- operation statistics ----
 
-  /**
-   * Starts tracking an operation that this permit does not execute itself. The returned operation
-   * must be ended.
-   */
+  /** Starts tracking an operation that this permit does not execute. It must be ended. */
   public TrackedOperation beginOperation(CallerProtocol protocol, String command, boolean writes) {
     return new TrackedOperation(this, protocol, command, writes, null);
   }
 
-  /**
-   * Starts tracking a keyspace request that arrived over HTTP. The returned operation must be
-   * ended.
-   */
+  /** Starts tracking a keyspace request that arrived over HTTP. The operation must be ended. */
   public TrackedOperation beginOperation(MvccRequest request) {
     return TrackedOperation.of(this, request);
   }
 
-  /**
-   * Sets the {@link OperationRecord#context}, such as a trace context, for this permit and for
-   * child permits created later.
-   */
+  /** Sets the {@link OperationRecord#context} for this permit and for later child permits. */
   public void setContext(@Nullable Object value) {
     context = value;
   }
@@ -275,10 +244,9 @@ public final class Permit implements AutoCloseable {
   }
 
   /**
-   * Sends a request. A write without a custom timeout or an identity (a client id and sequence
-   * number for deduplication) may share a Raft command with other callers' writes. The options'
-   * retry policy is the operation's {@link PhaseTimer}, which measures latency. The timer takes
-   * that role in order to be notified of every wait and retry.
+   * Sends a request. A write without a custom timeout or an identity may share a Raft command with
+   * other callers' writes. The options' retry policy is the operation's {@link PhaseTimer}, so that
+   * it is notified of every wait and retry.
    */
   private CompletableFuture<KvAnswer> send(KvRequest request, CallOptions options) {
     return request instanceof KvRequest.Write write
@@ -289,10 +257,7 @@ public final class Permit implements AutoCloseable {
         : admission.service.execute(request, options);
   }
 
-  /**
-   * Executes another attempt of a write that {@link #execute} has already recorded in the
-   * statistics.
-   */
+  /** Executes another attempt of a write that {@link #execute} has already recorded. */
   public CompletableFuture<KvAnswer> executeAgain(KvRequest.Write request, CallOptions options) {
     KvAnswer.Failed refused = authorize(request);
     return refused == null
@@ -321,10 +286,7 @@ public final class Permit implements AutoCloseable {
 
   /**
    * Executes operations together, each as {@link #execute} does. A child permit must already have
-   * been obtained for each.
-   *
-   * @param options if these have a client identity, the operations use consecutive sequence numbers
-   *     that start at the identity's
+   * been obtained for each. With a client identity, they use consecutive sequence numbers from it.
    */
   public List<CompletableFuture<KvAnswer>> executeAll(
       List<? extends KvRequest> requests, CallOptions options) {
@@ -389,11 +351,7 @@ public final class Permit implements AutoCloseable {
             AdmissionControl.refused(FailureCode.FORBIDDEN, "permission denied"));
   }
 
-  /**
-   * Reads a value that {@link #execute} found too large for its answer.
-   *
-   * @param seen the answer that lacks the value
-   */
+  /** Reads a value that {@link #execute} found too large for its answer {@code seen}. */
   public CompletableFuture<KvAnswer> readLarge(
       KvRequest.Read get, KvAnswer.Found seen, CallOptions options) {
     return admission.valueReader.readLarge(get, seen, options, this::reserve);
@@ -413,7 +371,6 @@ public final class Permit implements AutoCloseable {
   // ---- permissions ----
 
   private KvAnswer.@Nullable Failed authorize(KvRequest request) {
-    // Validate the sizes of the key and the value first.
     KvAnswer.Failed refused = admission.check(request);
     return refused != null ? refused : checkPermissions(request);
   }
@@ -427,8 +384,7 @@ public final class Permit implements AutoCloseable {
 
   /** Authorises a keyspace request. Returns the refusal, or null if allowed. */
   public KvAnswer.@Nullable Failed authorize(MvccRequest request) {
-    // Compacting the history and advancing the store's revision are administrative actions, so they
-    // are always checked and audited.
+    // Administrative actions are always checked and audited.
     boolean audited =
         request instanceof MvccRequest.Execute write
             ? write.command().hasCompact()
@@ -448,10 +404,7 @@ public final class Permit implements AutoCloseable {
     return refused;
   }
 
-  /**
-   * Audits the range deletes of both branches, because the audit record must precede the
-   * transaction, when the branch is not yet known.
-   */
+  /** Audits both branches' range deletes, because the record must precede the transaction. */
   private KvAnswer.@Nullable Failed auditRangeDeletes(MvccRequest.Execute write) {
     String keyspace =
         admission.service.layout().group(write.group()).map(GroupView::name).orElse("unknown");
@@ -480,10 +433,8 @@ public final class Permit implements AutoCloseable {
   }
 
   /**
-   * Authorises a delete of all keys in a range. Returns the refusal, or null if allowed.
-   *
-   * @param revealsKeys whether the response reveals keys of the range that are not deleted yet,
-   *     which requires read permission
+   * Authorises a delete of all keys in a range. Returns the refusal, or null if allowed. A response
+   * that reveals keys that are not deleted yet requires read permission.
    */
   public KvAnswer.@Nullable Failed authorizeDelete(KeyInterval keys, boolean revealsKeys) {
     return checkAccess(
@@ -492,9 +443,7 @@ public final class Permit implements AutoCloseable {
         /* rateLimited= */ true);
   }
 
-  /**
-   * Authorises and audits the start of a delete by prefix. Returns the refusal, or null if allowed.
-   */
+  /** Authorises and audits the start of a delete by prefix. Returns the refusal, or null. */
   public KvAnswer.@Nullable Failed beginDelete(KeyInterval keys, boolean revealsKeys) {
     KvAnswer.Failed refused = authorizeDelete(keys, revealsKeys);
     return refused != null || audit().logMassDeletion(caller, MassDeletions.ofPrefix(keys))
@@ -502,9 +451,7 @@ public final class Permit implements AutoCloseable {
         : AdmissionControl.auditFailure();
   }
 
-  /**
-   * Authorises a size report on the keys in these ranges. Returns the refusal, or null if allowed.
-   */
+  /** Authorises a size report on the keys in these ranges. Returns the refusal, or null. */
   public KvAnswer.@Nullable Failed authorizeSizes(List<KeyInterval> ranges) {
     return checkAccess(
         RequiredAccess.sizes(ranges),
@@ -512,18 +459,14 @@ public final class Permit implements AutoCloseable {
         /* rateLimited= */ true);
   }
 
-  /**
-   * Authorises a copy of a whole keyspace, which is always audited. Returns the refusal, or null if
-   * allowed.
-   */
+  /** Authorises and always audits a copy of a whole keyspace. Returns the refusal, or null. */
   public KvAnswer.@Nullable Failed authorizeSnapshot() {
     return checkAccess(RequiredAccess.snapshot(), /* audited= */ true, /* rateLimited= */ true);
   }
 
   /**
-   * Charges a Redis command to the caller's rate limit, and audits it. Key permissions are checked
-   * later, while the command runs, because a script need not declare its keys. Returns the refusal,
-   * or null if allowed.
+   * Charges a Redis command to the caller's rate limit, audits it, and returns the refusal or null.
+   * Key permissions are checked while the command runs, because a script need not declare its keys.
    */
   public KvAnswer.@Nullable Failed countCommand(
       String name, boolean writes, Supplier<List<ByteString>> keys) {

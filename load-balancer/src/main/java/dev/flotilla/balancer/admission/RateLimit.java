@@ -4,10 +4,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A rate limiter that allows a burst of one second's operations (the generic cell rate algorithm).
- * Thread-safe.
- */
+/** A thread-safe rate limiter (generic cell rate algorithm) with a burst of one second. */
 final class RateLimit {
   private static final long SECOND_NANOS = 1_000_000_000L;
 

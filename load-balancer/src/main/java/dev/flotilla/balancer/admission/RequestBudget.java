@@ -25,10 +25,7 @@ final class RequestBudget {
   /** The maximum number of long-lived calls, such as watches. Each uses a few kilobytes. */
   private static final int MAX_WAITING = 40_000;
 
-  /**
-   * The pool of a request kind, and the total and per-caller occupancy up to which that kind is
-   * admitted.
-   */
+  /** A request kind's pool, and the total and per-caller occupancy up to which it is admitted. */
   private record Limit(int pool, int max, int callerMax) {
     /** Returns a limit of which one caller may use only a fixed fraction. */
     static Limit shared(int pool, int max) {
@@ -43,11 +40,7 @@ final class RequestBudget {
     limits = Stream.of(RequestKind.values()).map(kind -> limit(kind, maxOperations)).toList();
   }
 
-  /**
-   * Returns the limit for a request kind. {@code BATCHED} is an additional concurrent operation of
-   * a batch request. Status queries have no total limit, so that one caller cannot block another
-   * caller's health probes.
-   */
+  /** Status queries have no total limit, so that no caller can block another's health probes. */
   private static Limit limit(RequestKind kind, int maxOperations) {
     return switch (kind) {
       case OPERATION -> Limit.shared(OPERATIONS, maxOperations);

@@ -1,9 +1,6 @@
 package dev.flotilla.balancer.admission;
 
-/**
- * The categories by which {@link RequestBudget} limits the requests in flight. Each request has
- * exactly one.
- */
+/** The categories by which {@link RequestBudget} limits requests. Each has exactly one. */
 public enum RequestKind {
   /** A request that reads or changes data. */
   OPERATION,
@@ -14,15 +11,9 @@ public enum RequestKind {
    * does. Batches may use only half of the limit on {@link #OPERATION} requests in flight.
    */
   BATCHED,
-  /**
-   * A query about the cluster's state, which is served regardless of how many operations are in
-   * flight.
-   */
+  /** A query about the cluster's state, which is served however many operations are in flight. */
   QUERY,
-  /**
-   * A query that needs no authentication, such as a health probe. Some query capacity is reserved
-   * for this kind.
-   */
+  /** A query without authentication, such as a health probe, with reserved query capacity. */
   PROBE,
   /**
    * A long-lived call that mostly waits, such as a watch. These calls are limited separately from

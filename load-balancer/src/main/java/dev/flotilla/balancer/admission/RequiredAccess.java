@@ -28,9 +28,6 @@ import java.util.Locale;
  * counter's sum.
  *
  * @param name the operation's name, such as {@code put}, {@code txn} or {@code grant_lease}
- * @param privilege the required privilege level. From lowest to highest, {@code USER} is any
- *     authenticated user, {@code OBSERVE} adds monitoring, {@code OPERATE} maintenance, and {@code
- *     ADMIN} everything
  * @param uses the keys and ranges that the request reads or writes
  */
 record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> uses) {
@@ -54,10 +51,7 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
         .toList();
   }
 
-  /**
-   * Returns whether any branch has a range delete. Unlike {@link #deletedRanges}, this copies no
-   * keys.
-   */
+  /** Returns whether any branch has a range delete, without copying keys. */
   static boolean hasRangeDelete(TxnRequest txn) {
     return hasRangeDelete(txn.getSuccessList()) || hasRangeDelete(txn.getFailureList());
   }
@@ -72,10 +66,7 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
     return false;
   }
 
-  /**
-   * Returns the message that explains why access is denied. The message mentions only keys that the
-   * caller has sent.
-   */
+  /** Explains why access is denied, mentioning only keys that the caller has sent. */
   String denialMessage(Permissions granted, Caller caller) {
     Principal principal = caller.principal();
     String who = principal == null ? "the caller" : principal.user();
@@ -129,10 +120,7 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
         List.of(new KeyRangeAccess(keys, reads, /* writes= */ true)));
   }
 
-  /**
-   * Returns the access that a request on sharded keys (those mapped to slots, unlike etcd's)
-   * requires. A write probe is a health check that commits an entry without changing any key.
-   */
+  /** Returns the access that a request on sharded keys requires. */
   static RequiredAccess of(KvRequest request) {
     Privilege privilege =
         request instanceof KvRequest.WriteProbe ? Privilege.OBSERVE : Privilege.USER;
@@ -153,8 +141,7 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
   /**
    * Returns the access that a request to an etcd group requires.
    *
-   * @throws IllegalArgumentException if the request is internal, so that no protocol lets a client
-   *     make it
+   * @throws IllegalArgumentException if the request is internal, so that no client can make it
    */
   static RequiredAccess of(MvccRequest request) {
     List<KeyRangeAccess> uses = new ArrayList<>();
@@ -183,8 +170,6 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
       // those, so LeasePermissions reads and checks them.
       case TXN, GRANT_LEASE, REVOKE_LEASE, RENEW_LEASES -> Privilege.USER;
       case COMPACT -> Privilege.OPERATE;
-      // Advances the store's revision, so that data copied from another etcd store continues above
-      // that store's revisions.
       case RAISE_REVISION -> Privilege.ADMIN;
       case CONFIGURE, TICK, OP_NOT_SET -> throw new IllegalArgumentException("an internal command");
     };

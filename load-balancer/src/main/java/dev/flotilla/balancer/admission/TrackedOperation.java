@@ -25,8 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks an HTTP or etcd operation while it runs, and reports it to the load statistics and the
- * slow log when it ends. The request's {@link Permit}, from admission control, identifies the
- * caller. An instance is used by one thread at a time.
+ * slow log when it ends. An instance is used by one thread at a time.
  */
 public final class TrackedOperation implements OperationRecord {
   private final Permit permit;
@@ -36,10 +35,7 @@ public final class TrackedOperation implements OperationRecord {
   private final long startNanos = System.nanoTime();
   private final PhaseTimer timer;
 
-  /**
-   * The id of the etcd group that stores the keys, or {@code SHARDED} for hash-sharded keys, or
-   * {@code SHARDED_RANGE} for a range of those.
-   */
+  /** The id of the keys' etcd group, or {@code SHARDED}, or {@code SHARDED_RANGE} for a range. */
   private int keyspace = SHARDED;
 
   private List<ByteString> keys = List.of();
@@ -50,12 +46,7 @@ public final class TrackedOperation implements OperationRecord {
   private String error = "";
   private long endNanos;
 
-  /**
-   * Starts timing an operation.
-   *
-   * @param shared the latency timer of the batch that the operation belongs to, or null if it is
-   *     sent alone
-   */
+  /** Starts timing an operation, with its batch's timer, or null if it is sent alone. */
   TrackedOperation(
       Permit permit,
       CallerProtocol protocol,
@@ -127,12 +118,7 @@ public final class TrackedOperation implements OperationRecord {
     return CommandOperation.of(op).key(op);
   }
 
-  /**
-   * Sets the operation's keys and request size.
-   *
-   * @param keyspaceId the id of the etcd group that stores the keys, or one of the constants for
-   *     sharded keys
-   */
+  /** Sets the operation's {@link #keyspace}, keys and request size. */
   public TrackedOperation withKeys(int keyspaceId, List<ByteString> names, long bytes) {
     keyspace = keyspaceId;
     keys = names;
@@ -140,12 +126,8 @@ public final class TrackedOperation implements OperationRecord {
     return this;
   }
 
-  /**
-   * Returns options with which the time spent waiting for the Raft groups is added to this
-   * operation's latency timer.
-   */
+  /** Returns options that add the time spent waiting for groups to this operation's timer. */
   public CallOptions withTimer(CallOptions options) {
-    // The identity is the caller's id for deduplicating retries.
     return new CallOptions(options.timeoutNanos(), options.identity(), timer);
   }
 
@@ -173,11 +155,7 @@ public final class TrackedOperation implements OperationRecord {
     end(isServerFault ? OperationOutcome.FAILED : OperationOutcome.REJECTED, code.name(), 0);
   }
 
-  /**
-   * Records the operation with the given outcome.
-   *
-   * @param code the error code, or an empty string if there is none
-   */
+  /** Records the operation with the given outcome and error code, which may be empty. */
   public void end(OperationOutcome result, String code, long answerBytes) {
     outcome = result;
     error = code;

@@ -18,7 +18,6 @@ record TxnAdmission(AdmissionControl admission, Caller caller, KvRequest.Txn txn
 
   /** Returns the rejection, or null if the transaction may be sent. */
   @Nullable KvAnswer authorize() {
-    // Validate the operations, including the sizes of their keys and values.
     KvAnswer.OpFailed invalid = admission.checkOperations(txn);
     if (invalid != null) {
       return invalid;
@@ -46,10 +45,7 @@ record TxnAdmission(AdmissionControl admission, Caller caller, KvRequest.Txn txn
     return rateLimitError != null ? rateLimitError : audit(needed);
   }
 
-  /**
-   * Writes a separate audit line for each operation, because a single line lists only a limited
-   * number of keys.
-   */
+  /** Writes an audit line for each operation, because one line lists only so many keys. */
   private KvAnswer.@Nullable Failed audit(List<RequiredAccess> needed) {
     AuditTrail audit = admission.audit();
     for (int i = 0; i < needed.size(); i++) {

@@ -6,10 +6,7 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 final class Usage {
   final String name;
 
-  /**
-   * The number of requests in flight in each pool: data operations, status queries and long-lived
-   * calls.
-   */
+  /** The number of requests in flight in each pool of the {@link RequestBudget}. */
   final AtomicIntegerArray requests = new AtomicIntegerArray(RequestBudget.POOLS);
 
   final RateLimit rate = new RateLimit();
@@ -17,27 +14,17 @@ final class Usage {
   /** Limits how many of the caller's denied requests are written to the audit log. */
   final RateLimit denials = new RateLimit();
 
-  /**
-   * When this user or address may next read a large value in a batch request. A busy balancer
-   * throttles such reads, because they could use all CPU time. Guarded by the {@link
-   * BulkReadThrottle}.
-   */
+  /** When the caller may next read a large value. Guarded by the {@link BulkReadThrottle}. */
   long nextBulkReadNanos;
 
-  /**
-   * The number of open connections. Guarded by the lock on the map in which {@link
-   * AdmissionControl} keeps all instances.
-   */
+  /** The open connections. Guarded by the lock on {@link AdmissionControl}'s map of usages. */
   int connections;
 
   Usage(String name) {
     this.name = name;
   }
 
-  /**
-   * Whether this entry can be removed. It outlives connections, so that reconnecting does not reset
-   * rate limits.
-   */
+  /** Whether this can be removed. It outlives connections, so reconnecting resets no rate limit. */
   boolean isIdle(long nowNanos) {
     return connections == 0 && rate.isIdle(nowNanos) && denials.isIdle(nowNanos);
   }

@@ -6,14 +6,10 @@ import dev.flotilla.balancer.watch.KeyFeeds;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Assembles the balancer's HTTP routes for data: the endpoint for form posts, the REST API, and the
- * endpoint from which clients fetch the layout (the groups and their slots).
- */
+/** Assembles the balancer's HTTP routes for data: form posts, the REST API and the layout. */
 public final class BalancerApi {
   private BalancerApi() {}
 
-  /** Returns the routes. The {@code feeds} supply the key changes that watches deliver. */
   public static List<Route> routes(KvCalls calls, KeyFeeds feeds) {
     List<Route> routes = new ArrayList<>();
     routes.add(new FormApi(calls).route());

@@ -25,9 +25,7 @@ import java.util.concurrent.CompletableFuture;
  * Serves {@code POST /v1/kv:batch}, which takes up to 1,000 independent operations. The operations
  * run concurrently in no particular order, and each has its own status. With {@code X-Client-Id},
  * they are deduplicated by consecutive sequence numbers that start at {@code X-Request-Seq}.
- * Without that header, writes that start together are combined into shared Raft commands. The
- * batch's {@link Permit} from admission control runs operations with the HTTP client's permissions,
- * and each running operation holds a child permit.
+ * Without that header, writes that start together are combined into shared Raft commands.
  *
  * <p>Results are streamed, so a batch needs memory for only a few of its values, and a client that
  * reads slowly delays its own operations. If the client disconnects, operations that have not
@@ -53,18 +51,13 @@ final class BatchApi {
   private WebResponse batch(WebRequest request) {
     OperationParser.BATCH.checkHeaders(request);
     List<KvRequest> operations = OperationParser.batch(request.body());
-    // Reject the whole batch if a key or value has an invalid size.
     operations.forEach(calls::check);
     CallOptions options = CallHeaders.parse(request);
     return new WebResponse(200)
         .stream(WebResponse.JSON, out -> run(request.permit(), operations, options, out));
   }
 
-  /**
-   * A started operation.
-   *
-   * @param millisLeft the key's remaining TTL after the operation
-   */
+  /** A started operation, and the key's remaining TTL after it. */
   private record RunningOperation(
       KvRequest operation,
       CallOptions options,
@@ -167,7 +160,6 @@ final class BatchApi {
       return answer;
     }
     try {
-      // Sleeps if necessary, to limit the rate at which batches read large values.
       batch.throttleBulk(found.valueBytes());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -176,10 +168,7 @@ final class BatchApi {
     return KvCalls.await(running.permit().readLarge(get, found, running.options()));
   }
 
-  /**
-   * Closes the operation's permit once the operation completes. An operation counts as in flight
-   * until then, even if its result is discarded.
-   */
+  /** Closes the permit once the operation completes, even if its result is discarded before. */
   private static void releaseWhenDone(RunningOperation running) {
     running.millisLeft().whenComplete((_, _) -> running.permit().close());
   }

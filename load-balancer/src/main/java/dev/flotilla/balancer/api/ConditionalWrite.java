@@ -70,8 +70,7 @@ final class ConditionalWrite {
     // Only the first attempt may wait in the admission queue, which a default timeout excludes.
     boolean hasDefaultTimeout = number == 0 && options.timeoutNanos() == 0;
     CallOptions next = options(number, hasDefaultTimeout ? 0 : remainingNanos);
-    // Operations run through the request's permit from admission control. Later attempts use
-    // executeAgain(), so that the load statistics count the write only once.
+    // Later attempts use executeAgain(), so that the load statistics count the write only once.
     return (number == 0
             ? request.permit().execute(write, next)
             : request.permit().executeAgain(write, next))
@@ -102,8 +101,7 @@ final class ConditionalWrite {
 
   /**
    * Returns the options of an attempt. Each attempt is a different command with the same sequence
-   * number, so it gets a separate client id for deduplication: the attempt number is added to the
-   * low half of the 128-bit id.
+   * number, so it gets its own client id, with the attempt number added to the low half.
    */
   private CallOptions options(int number, long timeoutNanos) {
     CallerIdentity caller = options.identity();

@@ -35,10 +35,6 @@ final class FormApi {
   private static final String FOUND = "{\"response\":\"1|";
   private static final String END = "\",\"error_code\":\"SUCCESS\"}";
 
-  /**
-   * Executes key-value operations, and converts their results to HTTP headers and errors
-   * ("problems").
-   */
   private final KvCalls calls;
 
   FormApi(KvCalls calls) {
@@ -54,10 +50,7 @@ final class FormApi {
         .withErrors(FormApi::error);
   }
 
-  /**
-   * Returns the size of a body that holds the longest key twice and the longest value once, all
-   * percent-encoded.
-   */
+  /** Returns the body size for the longest key twice and the longest value, percent-encoded. */
   static int maxBodyBytes(AdmissionLimits limits) {
     return Math.toIntExact(
         Math.min(
@@ -86,7 +79,6 @@ final class FormApi {
               new JsonBytes(value.size() + 64).raw(FOUND).escaped(value).raw(END).toBuffer();
           default -> throw calls.unexpected(answer);
         };
-    // The metadata is the answering group, its term and the key's revision.
     return WebResponse.json(200, body).meta(calls.responseMeta(answer));
   }
 
@@ -127,9 +119,7 @@ final class FormApi {
     }
     requireText(key, "key");
     if (get) {
-      // A value above SMALL_RESPONSE_BYTES is fetched by a second read, after memory has been
-      // reserved for
-      // it.
+      // A larger value is fetched by a second read, after memory is reserved for it.
       return KvRequest.Read.ofValue(key, KvRequest.SMALL_RESPONSE_BYTES, Consistency.LINEARIZABLE);
     }
     if (delete) {
@@ -149,10 +139,7 @@ final class FormApi {
     }
   }
 
-  /**
-   * The fields {@code key} and {@code request} of a form body, decoded to bytes; null when missing.
-   * Other fields are ignored.
-   */
+  /** The decoded fields {@code key} and {@code request} of a form body, null when missing. */
   private record FormFields(byte @Nullable [] key, byte @Nullable [] request) {
     private static final byte[] KEY = ascii("key");
     private static final byte[] REQUEST = ascii("request");

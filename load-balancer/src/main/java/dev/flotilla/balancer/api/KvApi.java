@@ -26,25 +26,19 @@ import java.util.function.Function;
 
 /**
  * Serves the HTTP operations on a single key, {@code /v1/kv/KEY}. Values are raw bytes, and
- * revisions are exposed as ETags. A key's change revision, unlike its revision, also advances when
- * only the expiry changes.
+ * revisions are exposed as ETags.
  */
 final class KvApi {
   private static final String OCTETS = "application/octet-stream";
   private static final String PREFIX = "/v1/kv/";
   private static final String PATH = PREFIX + "{key}";
 
-  /** Executes requests, and converts their failures to HTTP errors. */
   private final KvCalls calls;
 
   KvApi(KvCalls calls) {
     this.calls = calls;
   }
 
-  /**
-   * Returns the routes. The third argument of {@code Route.data}, which creates a route that
-   * accesses keys, is the maximum size of the request body.
-   */
   List<Route> routes() {
     return List.of(
         Route.data("PUT", PATH, calls.admission().limits().maxValueBytes(), this::put),
@@ -118,12 +112,7 @@ final class KvApi {
         condition -> Writes.delete(key, condition, returnsValue(query)));
   }
 
-  /**
-   * Writes under the request's conditions, with a compare-and-set loop if no single command can
-   * express them.
-   *
-   * @param creates whether the command may create its key
-   */
+  /** Writes under the request's conditions, with a {@link ConditionalWrite} if necessary. */
   private CompletableFuture<WebResponse> writeIf(
       WebRequest request, boolean creates, Function<Condition, KvRequest.Write> command) {
     Preconditions conditions = Preconditions.of(request);
@@ -152,10 +141,7 @@ final class KvApi {
             (answer, millisLeft) -> writeResponse(operation, answer, millisLeft));
   }
 
-  /**
-   * Builds the response to a write. The body is a counter's new sum, or the value if the caller
-   * requested it. The {@code meta} headers identify the group that served the request.
-   */
+  /** Builds a write's response. Its body is a counter's sum, or the value if it was requested. */
   private WebResponse writeResponse(
       KvRequest.Write operation, KvAnswer answer, OptionalLong millisLeft) {
     int status = KvCalls.status(operation, answer);
@@ -211,15 +197,11 @@ final class KvApi {
             .map(KvApi::consistency)
             .orElse(Consistency.LINEARIZABLE);
     Preconditions conditions = Preconditions.ofRead(request);
-    // A value above SMALL_RESPONSE_BYTES is fetched by a second read, after memory has been
-    // reserved for
-    // it.
+    // A larger value is fetched by a second read, after memory is reserved for it.
     KvRequest.Read get =
         KvRequest.Read.ofValue(key, head ? 0 : KvRequest.SMALL_RESPONSE_BYTES, consistency);
     CallOptions options = CallHeaders.parse(request);
-    // The permit, which the request received when it was admitted, checks the user's permissions
-    // and runs the operation. HEAD needs no value, so it uses execute(), which never makes the
-    // second read.
+    // HEAD needs no value, so it uses execute(), which never makes the second read.
     return (head ? request.permit().execute(get, options) : request.permit().read(get, options))
         .thenCompose(answer -> {
           if (answer instanceof KvAnswer.Found found) {
@@ -233,9 +215,8 @@ final class KvApi {
   }
 
   /**
-   * Builds the error for a read of a key that holds another type, such as a Redis hash. The
-   * response includes the key's revision and expiry, which callers need for conditional writes and
-   * TTL queries.
+   * Builds the error for a read of a key of another type, such as a Redis hash. It includes the
+   * key's revision and expiry, which callers need for conditional writes and TTL queries.
    */
   private CompletableFuture<WebResponse> wrongTypeResponse(
       WebRequest request, KvRequest.Read get, KvAnswer.Failed failed) {

@@ -7,17 +7,10 @@ import dev.flotilla.client.discovery.BalancerSource;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.request.KvService;
 
-/**
- * Serves the cluster layout (the groups, their members' addresses and the slot assignment) to
- * clients, which then connect to the nodes directly. {@link BalancerSource} is the client side of
- * this endpoint.
- */
+/** Serves the layout to clients ({@link BalancerSource}), which then connect to the nodes. */
 record LayoutApi(KvService service) {
 
-  /**
-   * Returns the route. Like the routes for operators, it is served even under overload, but any
-   * user may call it.
-   */
+  /** Returns the route, which is served even under overload, and to any user. */
   Route route() {
     return Route.operatorGet(BalancerSource.PATH, _ -> layout()).withPrivilege(Privilege.USER);
   }

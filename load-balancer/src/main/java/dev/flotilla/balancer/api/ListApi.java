@@ -31,7 +31,6 @@ final class ListApi {
 
   private final KvCalls calls;
 
-  /** Lists the keys of all groups in one order. */
   private final MergingScan scanner;
 
   ListApi(KvCalls calls) {
@@ -39,7 +38,6 @@ final class ListApi {
     this.scanner = calls.newScanner();
   }
 
-  /** Returns the route, which accepts no request body. */
   Route route() {
     return Route.data("GET", "/v1/kv", 0, this::list);
   }
@@ -55,7 +53,6 @@ final class ListApi {
     calls.check(scan);
     CallOptions options = CallHeaders.parse(request);
     reserve(request.permit(), withValues ? KvRequest.Scan.MAX_PAGE_BYTES : keyBytes(limit));
-    // The permit checks the client's permissions, and then runs the scan.
     KvAnswer answer = KvCalls.await(request.permit().list(scanner, scan, options));
     return switch (answer) {
       case KvAnswer.Keys page -> WebResponse.json(200, body(page).toBuffer());
@@ -88,10 +85,7 @@ final class ListApi {
         KvRequest.Scan.MAX_PAGE_BYTES, limit * calls.admission().limits().maxKeyBytes());
   }
 
-  /**
-   * Waits until the request's permit (from admission control) has reserved memory for the largest
-   * possible page. Small pages need no reservation.
-   */
+  /** Waits until memory is reserved for the largest possible page, unless that is small. */
   private void reserve(Permit permit, int bytes) {
     long timeoutNanos = calls.admission().limits().maxTimeout().toNanos();
     if (bytes > AdmissionControl.SMALL_BYTES
@@ -125,8 +119,7 @@ final class ListApi {
       if (key.isCollection()) {
         json.raw(",\"type\":").string(ValueTypes.name(key.type()));
       }
-      // Unlike "size", "bytes" covers a whole Redis collection, including its name and separately
-      // stored pages.
+      // Unlike "size", "bytes" covers a whole Redis collection, with its name and pages.
       if (key.collectionBytes() > 0) {
         json.raw(",\"bytes\":").number(key.collectionBytes());
       }

@@ -49,10 +49,7 @@ enum OperationParser {
   static final int MAX_BYTES = 8 << 20;
   private static final int MAX_OPERATIONS = TxnLimits.MAX_PUBLIC_OPS;
 
-  /**
-   * The field for a condition on a key's change revision, which advances when the value or the
-   * expiry changes. The revision that {@code if_revision} tests ignores changes of the expiry.
-   */
+  /** Unlike {@code if_revision}, this condition also detects a change of the expiry. */
   private static final String CHANGE_REVISION = "if_change_revision";
 
   /**
@@ -104,11 +101,7 @@ enum OperationParser {
     return Stream.concat(FIELDS.getOrDefault(op, List.of()).stream(), Stream.of(more)).toList();
   }
 
-  /**
-   * Checks that the request is JSON and has no HTTP preconditions.
-   *
-   * @throws HttpProblem with status 400 or 415 otherwise
-   */
+  /** Fails with status 400 or 415 unless the request is JSON and has no HTTP preconditions. */
   void checkHeaders(WebRequest request) {
     String type = request.header("Content-Type");
     if (type == null || !type.toLowerCase(Locale.ROOT).startsWith(WebResponse.JSON)) {
@@ -119,11 +112,9 @@ enum OperationParser {
   }
 
   /**
-   * Parses the operations of a batch. A get omits a value above {@code SMALL_RESPONSE_BYTES}. The
-   * balancer fetches such a value with a second read, after reserving memory for it.
+   * Parses a batch. A get omits a value above {@code SMALL_RESPONSE_BYTES} for a second read.
    *
-   * @throws HttpProblem with status 400 if the body is invalid, or 413 if it has too many
-   *     operations
+   * @throws HttpProblem with status 400 if the body is invalid, or 413 for too many operations
    */
   static List<KvRequest> batch(byte[] body) {
     return BATCH.parse(
@@ -135,12 +126,7 @@ enum OperationParser {
                 : write(op, json));
   }
 
-  /**
-   * Parses a transaction.
-   *
-   * @throws HttpProblem with status 400 if the body is invalid, or 413 if it has too many
-   *     operations
-   */
+  /** Parses a transaction. Fails with status 400 if invalid, or 413 for too many operations. */
   static KvRequest.Txn transaction(byte[] body) {
     return new KvRequest.Txn(TRANSACTION.parse(body, OperationParser::transactionCommand));
   }
@@ -184,10 +170,7 @@ enum OperationParser {
     }
   }
 
-  /**
-   * Adds the index of the offending operation to a transaction's error, in the format that all
-   * transaction errors use. A batch's error is returned unchanged.
-   */
+  /** Adds the offending operation's index to a transaction's error, but not to a batch's. */
   private HttpProblem withOperationIndex(HttpProblem problem, int index) {
     return this == BATCH
         ? problem
@@ -262,10 +245,7 @@ enum OperationParser {
     };
   }
 
-  /**
-   * Parses the {@code ttl} field. A JSON number is parsed as text, so that the error reports the
-   * missing unit instead of the wrong type.
-   */
+  /** Parses the {@code ttl} field as text, so that a number's error reports the missing unit. */
   private static long ttlMillis(JsonNode json) {
     JsonNode ttl = json.path("ttl");
     return RequestValues.ttlMillis(ttl.isNumber() ? ttl.toString() : text(json, "ttl"));

@@ -5,9 +5,7 @@ import dev.flotilla.balancer.http.JsonBytes;
 import dev.flotilla.client.routing.request.KvAnswer;
 import java.util.OptionalLong;
 
-/**
- * Writes the JSON fields that the per-operation results of batches and transactions have in common.
- */
+/** Writes the JSON fields that the results of batches and transactions have in common. */
 final class OperationResults {
   private OperationResults() {}
 
@@ -18,13 +16,7 @@ final class OperationResults {
     }
   }
 
-  /**
-   * Appends the fields of an operation that was applied, each after a comma. The change revision is
-   * the revision of the last change to the key's value or expiry, whereas {@code revision} ignores
-   * changes of the expiry.
-   *
-   * @param isAdd whether the operation incremented a counter, whose new value is then appended
-   */
+  /** Appends an applied operation's fields, each after a comma, and a counter's new value. */
   static void appendApplied(JsonBytes json, KvAnswer answer, boolean isAdd) {
     if (!(answer instanceof KvAnswer.Absent)) {
       json.raw(",\"revision\":").number(KvCalls.revision(answer));

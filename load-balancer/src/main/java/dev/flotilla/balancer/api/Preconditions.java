@@ -20,30 +20,18 @@ record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
   private static final String IF_NONE_MATCH = "If-None-Match";
   private static final Preconditions NONE = new Preconditions(null, null);
 
-  /**
-   * Matches one element of an ETag list. A tag may contain commas, and a list may have empty
-   * elements.
-   */
+  /** Matches one element of an ETag list. A tag may contain commas, and elements may be empty. */
   private static final Pattern TAG =
       Pattern.compile("[ \t,]*+(W/)?\"([^\"]*+)\"[ \t]*+(,[ \t,]*+|$)");
 
-  /**
-   * The parsed value of one header.
-   *
-   * @param any whether the header is {@code *}
-   * @param revisions the tags that are valid revisions; other tags can never match
-   */
+  /** One header: {@code *}, or its tags that are valid revisions. Other tags can never match. */
   record Tags(boolean any, Set<Long> revisions) {
     boolean match(long revision) {
       return revision != 0 && (any || revisions.contains(revision));
     }
   }
 
-  /**
-   * Parses the preconditions of a write.
-   *
-   * @throws HttpProblem with status 400 if a header is malformed
-   */
+  /** Parses the preconditions of a write. A malformed header fails with status 400. */
   static Preconditions of(WebRequest request) {
     String ifMatch = request.header(IF_MATCH);
     String ifNoneMatch = request.header(IF_NONE_MATCH);
@@ -74,11 +62,7 @@ record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
     return tags;
   }
 
-  /**
-   * Parses a header's value, or returns null if it is malformed.
-   *
-   * @param weak whether weak tags are included
-   */
+  /** Parses a header's value, with or without weak tags, or returns null if it is malformed. */
   private static @Nullable Tags parse(String text, boolean weak) {
     if (text.equals("*")) {
       return new Tags(/* any= */ true, Set.of());

@@ -31,11 +31,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves {@code DELETE /v1/kv}, which deletes the keys that have a prefix and returns their count.
  * Keys are deleted page by page until none is left or the client disconnects. With {@code limit},
- * the request deletes one page and returns a cursor. The request's {@link Permit}, from admission
- * control, checks permissions and reserves memory.
+ * the request deletes one page and returns a cursor.
  */
 final class PrefixDeleteApi {
-  /** Gives access to the key-value store, and converts its failures to HTTP errors ("problems"). */
   private final KvCalls calls;
 
   private final RangeDelete deletes;
@@ -47,7 +45,6 @@ final class PrefixDeleteApi {
             .limitedBy(calls.admission().queue()::bulkUnits);
   }
 
-  /** Returns the route, which accepts a request body of 0 bytes. */
   Route route() {
     return Route.data("DELETE", "/v1/kv", 0, this::delete);
   }
@@ -59,7 +56,6 @@ final class PrefixDeleteApi {
     KeyInterval range = prefix.intersect(new KeyInterval(ListApi.cursor(query), null));
     Optional<Integer> limit = query.text("limit").map(ListApi::limit);
     CallOptions options = CallHeaders.parse(request);
-    // The identity is the client id and sequence number that deduplicate retries of one write.
     if (options.identity() != null
         || request.header("If-Match") != null
         || request.header("If-None-Match") != null) {
@@ -76,8 +72,6 @@ final class PrefixDeleteApi {
         range.equals(prefix) || limit.isEmpty()
             ? request.permit().beginDelete(prefix, limit.isPresent())
             : request.permit().authorizeDelete(prefix, /* revealsKeys= */ true);
-    // Tracks the request for the load statistics. SHARDED_RANGE says that the key is the start of a
-    // range, and so belongs to no single slot.
     TrackedOperation operation =
         request
             .permit()
@@ -160,10 +154,7 @@ final class PrefixDeleteApi {
               });
     }
 
-    /**
-     * Continues after a page, if the user still has write permission and the separate permission to
-     * delete by prefix ("mass delete").
-     */
+    /** Continues after a page, if the user may still write and mass-delete the keys. */
     private void onStep(Progress progress) {
       if (progress.isDone() || limit.isPresent()) {
         completion.complete(progress);

@@ -41,11 +41,9 @@ final class RemainingTtl {
   }
 
   /**
-   * Returns the remaining TTL once the operation has completed. If the follow-up read fails, the
-   * result is empty, because the operation's own response must still reach the HTTP client.
-   *
-   * @param permit executes the read with that client's permissions
-   * @param options the operation's options, whose timeout also covers the read
+   * Returns the remaining TTL once the operation has completed, within the operation's timeout. If
+   * the follow-up read fails, the result is empty, because the operation's own response must still
+   * reach the HTTP client.
    */
   static CompletableFuture<OptionalLong> after(
       KvRequest operation,
@@ -152,10 +150,7 @@ final class RemainingTtl {
             });
   }
 
-  /**
-   * Returns the TTL that the command specifies, or 0 if there is none. {@code TOUCH} changes only a
-   * key's TTL.
-   */
+  /** Returns the TTL that the command specifies, or 0 if there is none. */
   static long ttlMillis(Command command) {
     return switch (command.getOpCase()) {
       case ADD -> command.getAdd().getTtlMillis();

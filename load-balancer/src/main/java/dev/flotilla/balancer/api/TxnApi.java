@@ -30,7 +30,6 @@ final class TxnApi {
   private static final String BEGIN = "{\"results\":[";
   private static final String END = "]}";
 
-  /** Converts the results of key-value operations to HTTP headers and errors ("problems"). */
   private final KvCalls calls;
 
   TxnApi(KvCalls calls) {
@@ -87,10 +86,7 @@ final class TxnApi {
     };
   }
 
-  /**
-   * Builds the response, whose {@code meta} headers identify the group that served it. Large values
-   * are streamed, because JSON escaping can make them six times as large.
-   */
+  /** Builds the response, streaming large values, which JSON escaping can enlarge sixfold. */
   private WebResponse results(
       KvRequest.Txn txn, KvAnswer.Committed committed, IntFunction<OptionalLong> ttls) {
     WebResponse response = new WebResponse(200).meta(calls.responseMeta(committed));
@@ -135,8 +131,7 @@ final class TxnApi {
     KvAnswer answer = committed.answer(index, op);
     json.number(KvCalls.status(CommandOperation.of(op).createsKey(), answer));
     OperationResults.appendApplied(json, answer, op.hasAdd());
-    // The change revision is that of the last change to the key's value or expiry, and 0 for an
-    // absent key.
+    // An absent key has change revision 0.
     if (answer instanceof KvAnswer.Absent) {
       json.raw(",\"change_revision\":0");
     }

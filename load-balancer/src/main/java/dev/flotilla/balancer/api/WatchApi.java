@@ -26,9 +26,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Serves {@code GET /v1/kv:watch}, which streams key changes as server-sent events (WHATWG HTML,
  * section 9.2). Each message is delivered atomically, so a client that resumes from its last event
- * id sees every change exactly once. That id is a {@link WatchPosition}: the first unseen log index
- * of each group. {@link KeyFeeds} supplies the changes of all groups, and the request's {@link
- * Permit}, from admission control, checks permissions and limits the number of open watches.
+ * id, a {@link WatchPosition}, sees every change exactly once.
  */
 final class WatchApi {
   /** The field that tells a client to wait one second before it reconnects. */
@@ -45,8 +43,6 @@ final class WatchApi {
   }
 
   Route route() {
-    // A data route is open to any authenticated user. The 0 is the maximum size of the request
-    // body.
     return Route.data("GET", "/v1/kv:watch", 0, this::watch);
   }
 
@@ -135,19 +131,13 @@ final class WatchApi {
       return json.toByteArray();
     }
 
-    /**
-     * Sends a progress event. The event has a data field, because some libraries ignore the id of a
-     * message without one.
-     */
+    /** Sends a progress event. It has a data field, as some libraries otherwise ignore the id. */
     @Override
     public void onProgress(WatchPosition position) {
       events.body.write(utf8("event: position\nid: " + position + "\ndata: {\"changes\":[]}\n\n"));
     }
 
-    /**
-     * Notifies the client that changes before this position are lost, so it must list the keys
-     * again.
-     */
+    /** Tells the client that changes before this position are lost, so it must list keys again. */
     @Override
     public void onResumedAfterLoss(WatchPosition position) {
       events.body.write(utf8("event: missed\nid: " + position + "\ndata: {}\n\n"));

@@ -55,9 +55,8 @@ public final class Writes {
   }
 
   /**
-   * Builds a counter increment. Both bounds are set even if they restrict nothing. Deduplication
-   * recognises a retry only if it has the same fields as the first attempt, so an increment must
-   * always be encoded the same way.
+   * Builds a counter increment. Both bounds are set even if they restrict nothing, because
+   * deduplication recognises a retry only if it has the same fields as the first attempt.
    */
   public static Write add(byte[] key, long delta, long min, long max, long ttlMillis) {
     Add.Builder add =

@@ -8,17 +8,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/**
- * An event loop and the read cache that is confined to it.
- *
- * @param cache the cache. Its class is named after roll calls: ReadIndex-style requests with which
- *     the cache confirms a group's leader, and learns which keys have changed
- */
+/** An event loop and the read cache that is confined to it. */
 public record CacheLoop(EventLoop loop, RollCalls cache) {
-  /**
-   * Returns an environment whose timer runs tasks on the given loop. Tasks that become due after
-   * the loop has shut down never run.
-   */
+  /** Returns an environment whose timer runs tasks on the loop, until the loop shuts down. */
   public static RouterEnvironment confine(RouterEnvironment environment, EventLoop loop) {
     return new RouterEnvironment(environment.ticker(), new LoopTimer(loop), environment.random());
   }
@@ -40,7 +32,6 @@ public record CacheLoop(EventLoop loop, RollCalls cache) {
       }
     }
 
-    /** Returns the process-wide registry to which periodic tasks report their failures. */
     @Override
     public Tasks tasks() {
       return Tasks.PROCESS;

@@ -40,19 +40,15 @@ public final class CacheLoops implements ReadCaches, AutoCloseable {
   private final List<CacheLoop> all = new ArrayList<>();
   private final List<Runnable> closers = new ArrayList<>();
 
-  /**
-   * Returns the default number of loops, which is half of the cores. Scripts, the garbage collector
-   * and the kernel need the other half.
-   */
+  /** Returns half of the cores. Scripts, the garbage collector and the kernel need the rest. */
   public static int defaultCount(int cores) {
     return Math.clamp(cores / 2, 1, MAX_DEFAULT_LOOPS);
   }
 
   /**
-   * Creates the caches, which are {@link RollCalls} instances.
+   * Creates the caches.
    *
    * @param count the number of the network's loops to use, either 1 or all of them
-   * @param router sends requests to the groups' leaders
    * @param shared the router's connections, which are reused if the network has only one loop
    */
   public CacheLoops(
@@ -123,9 +119,8 @@ public final class CacheLoops implements ReadCaches, AutoCloseable {
   }
 
   /**
-   * Opens node connections for one loop, whose addresses follow the layout (the groups and their
-   * members). The connections are internal: nodes omit their requests from the statistics of direct
-   * application traffic.
+   * Opens node connections for one loop, whose addresses follow the layout. They are internal, so
+   * nodes omit their requests from the statistics of direct application traffic.
    */
   private NodeConnections connect(Router router, Network network) {
     GrpcConnections connections =

@@ -7,10 +7,8 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * The combined metrics of a balancer's read caches. A roll call is the quorum check by which a
- * cache confirms a group's leader, learns which keys were invalidated, and fetches missing records.
- * A fallback is an uncached read at the leader, and a stale read is served without waiting for a
- * roll call.
+ * The combined metrics of a balancer's read caches. A fallback is an uncached read at the leader,
+ * and a stale read is served without waiting for a roll call.
  */
 public final class CacheMetrics implements CacheEvents {
   private final LongAdder rollCalls;
@@ -22,10 +20,7 @@ public final class CacheMetrics implements CacheEvents {
   private final LongAdder groupInvalidations;
   private final LongAdder bytes = new LongAdder();
 
-  /**
-   * Registers the meters. The registry references the counters weakly, so the caller must retain
-   * this object.
-   */
+  /** Registers the meters, which are weakly referenced, so the caller must retain this object. */
   public CacheMetrics(MeterRegistry registry) {
     rollCalls =
         counter(

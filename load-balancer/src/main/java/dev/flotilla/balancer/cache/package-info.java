@@ -1,7 +1,6 @@
 /**
  * Shared-nothing read caches, one for each of a balancer's event loops. Each cache validates its
- * records with its own ReadIndex-style quorum checks, in which a group's leader also reports the
- * keys that have changed.
+ * records with its own roll calls.
  */
 @NullMarked
 package dev.flotilla.balancer.cache;

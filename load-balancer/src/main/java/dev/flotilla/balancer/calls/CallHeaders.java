@@ -18,10 +18,7 @@ public final class CallHeaders {
   public static final String CLIENT_ID = "X-Client-Id";
   static final String REQUEST_SEQ = "X-Request-Seq";
 
-  /**
-   * The caller has the responses to all sequence numbers below this header's value, and will not
-   * retry them.
-   */
+  /** The caller has the responses to all lower sequence numbers, and will not retry them. */
   static final String ACKED_BELOW = "X-Acked-Below";
 
   static final String TIMEOUT = "X-Timeout";
@@ -30,11 +27,7 @@ public final class CallHeaders {
 
   private CallHeaders() {}
 
-  /**
-   * Returns the options that the request's headers specify.
-   *
-   * @throws HttpProblem with status 400 if a header is invalid
-   */
+  /** Returns the options in the request's headers. An invalid header fails with status 400. */
   public static CallOptions parse(WebRequest request) {
     String clientId = request.header(CLIENT_ID);
     String seq = request.header(REQUEST_SEQ);

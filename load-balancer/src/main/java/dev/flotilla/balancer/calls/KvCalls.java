@@ -25,8 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes key-value operations for the HTTP routes through admission control, and maps results and
- * failures to HTTP statuses. A {@link Permit} is an admitted request's handle for executing
- * operations, and {@link ResponseMeta} holds the group, term and revision for the response headers.
+ * failures to HTTP statuses.
  */
 public final class KvCalls {
   private final KvService service;
@@ -35,12 +34,7 @@ public final class KvCalls {
   /** Group names by id, filled on demand. Ids are never reused, so entries never become stale. */
   private final Map<Integer, String> groupNames = new ConcurrentHashMap<>();
 
-  /**
-   * Creates an instance.
-   *
-   * @param service used only to look up where keys are placed; operations go through admission
-   *     control
-   */
+  /** {@code service} only locates keys. Operations go through admission control. */
   public KvCalls(KvService service, AdmissionControl admission) {
     this.service = service;
     this.admission = admission;
@@ -59,10 +53,7 @@ public final class KvCalls {
     return new MergingScan(service, System::nanoTime, KvCalls::schedule);
   }
 
-  /**
-   * Schedules a task outside the event loops. This method serves as a {@link
-   * RouterEnvironment.Timer}.
-   */
+  /** Schedules a task outside the event loops, as a {@link RouterEnvironment.Timer}. */
   public static RouterEnvironment.Cancellable schedule(long delayNanos, Runnable task) {
     Executor later = CompletableFuture.delayedExecutor(delayNanos, TimeUnit.NANOSECONDS);
     CompletableFuture<Void> scheduled = CompletableFuture.runAsync(task, later);
@@ -70,9 +61,8 @@ public final class KvCalls {
   }
 
   /**
-   * Executes an operation with the identity (a client id and sequence number, which deduplicate
-   * retries) and timeout from the request's headers. The future completes with {@link HttpProblem}
-   * when the operation fails.
+   * Executes an operation with the identity and timeout from the request's headers. The future
+   * completes with {@link HttpProblem} when the operation fails.
    */
   public CompletableFuture<KvAnswer> execute(WebRequest request, KvRequest call) {
     CallOptions options = CallHeaders.parse(request);
@@ -84,9 +74,8 @@ public final class KvCalls {
 
   /**
    * Adds a warning to the retryable failure of a write that has a sequence number. The failure only
-   * says that this attempt had no effect. An earlier attempt with the same number may have timed
-   * out and still take effect. If the client retried with a new number, the write could then be
-   * applied twice.
+   * says that this attempt had no effect. An earlier one may have timed out and still take effect,
+   * so a retry with a new number could apply the write twice.
    */
   public static KvAnswer withRetryWarning(KvRequest call, CallOptions options, KvAnswer answer) {
     if (options.identity() != null
@@ -110,11 +99,7 @@ public final class KvCalls {
     return request.permit().read(get, CallHeaders.parse(request)).thenApply(this::requireSuccess);
   }
 
-  /**
-   * Executes an operation and waits for it.
-   *
-   * @throws HttpProblem when the operation fails
-   */
+  /** Executes an operation and waits for it. Throws {@link HttpProblem} when it fails. */
   public KvAnswer execute(Permit permit, KvRequest call, CallOptions options) {
     return requireSuccess(withRetryWarning(call, options, await(permit.execute(call, options))));
   }
@@ -127,8 +112,7 @@ public final class KvCalls {
   }
 
   /**
-   * Waits on the request's virtual thread. No timeout is needed, because every operation completes
-   * by its deadline.
+   * Waits on the request's virtual thread. Every operation completes by its deadline.
    *
    * @throws HttpProblem when the server shuts down first; the outcome is then unknown
    */
@@ -143,11 +127,7 @@ public final class KvCalls {
     }
   }
 
-  /**
-   * Validates an operation without executing it.
-   *
-   * @throws HttpProblem if the operation would be rejected regardless of its key's state
-   */
+  /** Throws {@link HttpProblem} if the operation would be rejected whatever its key's state. */
   public void check(KvRequest request) {
     KvAnswer.Failed refused = admission.check(request);
     if (refused != null) {
@@ -185,7 +165,6 @@ public final class KvCalls {
     return switch (answer) {
       case KvAnswer.Written written -> written.revision();
       case KvAnswer.WrittenWithValue returned -> returned.revision();
-      // A counter increment would have left its allowed range.
       case KvAnswer.OutOfBounds refused -> refused.revision();
       case KvAnswer.ConditionFailed failed -> failed.revision();
       case KvAnswer.Found found -> found.revision();
@@ -196,8 +175,6 @@ public final class KvCalls {
           KvAnswer.ExpiredFieldKeys _,
           KvAnswer.Failed _ ->
           0;
-      // These are outcomes of whole transactions. KeyReserved means that an older writer has
-      // reserved a contended key to get its turn.
       case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.KeyReserved _ -> 0;
     };
   }
@@ -207,11 +184,7 @@ public final class KvCalls {
     return status(mayCreateKey(operation), answer);
   }
 
-  /**
-   * Returns the HTTP status of an applied operation.
-   *
-   * @param creates whether the operation may create its key
-   */
+  /** Returns the HTTP status of an applied operation that may or may not create its key. */
   public static int status(boolean creates, KvAnswer answer) {
     return switch (answer) {
       case KvAnswer.Written written when creates -> written.existed() ? 200 : 201;
@@ -277,9 +250,7 @@ public final class KvCalls {
         detail);
   }
 
-  /**
-   * Returns the error for a result whose type does not match the request, which indicates a bug.
-   */
+  /** Returns the error for a result whose type does not match the request, which is a bug. */
   public HttpProblem unexpected(KvAnswer answer) {
     return HttpProblem.internal(
         responseMeta(answer), "the group's answer does not fit the request");

@@ -1,7 +1,6 @@
 /**
- * Request handling that the HTTP data APIs and the operator's routes share. This package parses an
- * operation's headers, executes the operation through admission control, and maps the result to an
- * HTTP status or a problem document.
+ * Request handling that the HTTP data APIs and the operator's routes share: parsing an operation's
+ * headers, executing it through admission control, and mapping the result to an HTTP response.
  */
 @NullMarked
 package dev.flotilla.balancer.calls;

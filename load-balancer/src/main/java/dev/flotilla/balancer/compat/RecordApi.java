@@ -51,10 +51,6 @@ public final class RecordApi {
 
   private static final long MAX_WAIT_SECONDS = 5;
 
-  /**
-   * Executes key-value operations, and converts their results to HTTP headers and errors
-   * ("problems").
-   */
   private final KvCalls calls;
 
   /** Serialises this balancer's appends, so that a rejected append can release its number. */
@@ -69,7 +65,6 @@ public final class RecordApi {
   }
 
   private WebResponse write(WebRequest request) {
-    // Rejects If-Match and If-None-Match, which this API cannot honour.
     request.requireUnconditional();
     Map<String, String> fields = JsonBody.strings(request.body(), Set.of("data"), Set.of("source"));
     byte[] value =
@@ -83,7 +78,6 @@ public final class RecordApi {
   /**
    * Appends a record and waits for the result. A write whose outcome is unknown is not retried.
    *
-   * @param permit the request's handle from admission control, through which operations run
    * @throws HttpProblem if the append fails
    */
   private WebResponse append(Permit permit, byte[] record) {
@@ -109,8 +103,7 @@ public final class RecordApi {
 
   /**
    * Advances the counter past the consecutive records that follow an existing one, using
-   * exponential search. This is needed for data in the earliest storage format (version 1), which
-   * has records but no counter.
+   * exponential search. Data in storage format 1 has records but no counter.
    */
   private void skipRecordsAfter(Permit permit, long existingId) {
     long last = existingId;
@@ -122,8 +115,7 @@ public final class RecordApi {
       last += exists(permit, last + step) ? step : 0;
     }
     if (last > existingId) {
-      // The bounds reject this if another balancer has moved the counter. The next attempt checks
-      // again.
+      // The bounds reject this if another balancer moved the counter. The next attempt rechecks.
       add(permit, last - existingId, last, last);
     }
   }
@@ -175,10 +167,7 @@ public final class RecordApi {
     }
   }
 
-  /**
-   * Adds {@code delta} to the counter, unless the result would be outside the bounds {@code min}
-   * and {@code max}.
-   */
+  /** Adds {@code delta} to the counter, unless the result would be outside the bounds. */
   private KvAnswer add(Permit permit, long delta, long min, long max) {
     Command.Builder add = Command.newBuilder();
     add.getAddBuilder()

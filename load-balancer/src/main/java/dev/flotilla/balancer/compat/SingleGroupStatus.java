@@ -7,12 +7,7 @@ import tools.jackson.databind.node.ObjectNode;
 public final class SingleGroupStatus {
   private SingleGroupStatus() {}
 
-  /**
-   * Copies the group's leader, size and members to the top level of the status document.
-   *
-   * @param group the element of the document's {@code groups} array that describes the only data
-   *     group
-   */
+  /** Copies the only data group's leader, size and members to the top level of the status. */
   public static void addTo(ObjectNode status, JsonNode group) {
     status.set("leader", group.path("leaderNode"));
     status.set("clusterSize", group.path("size"));

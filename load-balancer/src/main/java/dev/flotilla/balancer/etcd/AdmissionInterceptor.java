@@ -38,9 +38,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Authenticates each gRPC call of the etcd API and passes it through admission control. While the
- * call runs, its {@link Permit} (the caller's permissions and reserved memory) is in the gRPC
- * context. A call that exceeds the limits fails with {@code RESOURCE_EXHAUSTED} and etcd's error
- * text.
+ * call runs, its {@link Permit} is in the gRPC context. A call that exceeds the limits fails with
+ * {@code RESOURCE_EXHAUSTED} and etcd's error text.
  */
 public final class AdmissionInterceptor implements ServerInterceptor {
   /** The permit of the current call. The interceptor closes it. */
@@ -129,8 +128,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
       String address,
       @Nullable String sentToken) {
     AccessRules rules = admission.access().rules();
-    // A port with TLS requires a certificate. With authentication enabled, a token is accepted
-    // instead.
+    // A TLS port requires a certificate or, with authentication enabled, a token.
     if (rules.isAuthDisabled() && !CertificateCheck.isAcceptedClient(session)) {
       String advice = "show a client certificate, as with --cert and --key";
       throw Status.UNAUTHENTICATED.withDescription(advice).asRuntimeException();
@@ -161,9 +159,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     return permit;
   }
 
-  /**
-   * Returns the error for a caller that may not call the method, or null if the call is allowed.
-   */
+  /** Returns the error for a caller that may not call the method, or null if it may. */
   private @Nullable StatusRuntimeException accessError(
       Caller caller, boolean unknownToken, MethodDescriptor<?, ?> method) {
     if (unknownToken) {
@@ -189,11 +185,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     admission.disconnect(permit.caller());
   }
 
-  /**
-   * Returns the gRPC context for an admitted call.
-   *
-   * @param hasLeader the value of etcd's {@code hasleader} header, or null if it is absent
-   */
+  /** Returns an admitted call's gRPC context, given etcd's {@code hasleader} header or null. */
   public static Context context(Context parent, Permit permit, @Nullable String hasLeader) {
     Context admitted = parent.withValue(PERMIT, permit);
     return "true".equals(hasLeader) ? admitted.withValue(NEEDS_LEADER, true) : admitted;

@@ -22,10 +22,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks the live balancers that serve one group over the etcd API, for etcd's member list. The
- * metadata group ({@code meta}) is an etcd-style store of the cluster's configuration. Each
- * balancer registers a leased key there, and watches the keys of the other balancers with a {@link
- * MetaFollower}. While the metadata group has no leader, the list remains unchanged.
+ * Tracks the live balancers that serve one group over the etcd API, for etcd's member list. Each
+ * balancer registers a leased key in the metadata group, and watches the keys of the others. While
+ * that group has no leader, the list remains unchanged.
  */
 public final class BalancerList implements AutoCloseable {
   private static final int TTL_SECONDS = 30;
@@ -38,7 +37,6 @@ public final class BalancerList implements AutoCloseable {
   private final String clientUrl;
   private final Timer timer;
 
-  /** Reports the failures of registrations and renewals, which the timer schedules. */
   private final PeriodicTask registrationTask;
 
   private final MetaFollower follower;
@@ -65,10 +63,7 @@ public final class BalancerList implements AutoCloseable {
                         .toList());
   }
 
-  /**
-   * Registers this balancer in the list of a group. Returns empty if the cluster has no metadata
-   * group.
-   */
+  /** Registers this balancer for a group, or returns empty if there is no metadata group. */
   public static Optional<BalancerList> join(
       List<GroupView> groups,
       MvccService service,
@@ -109,8 +104,7 @@ public final class BalancerList implements AutoCloseable {
     return meta.execute(grant, CallOptions.DEFAULT)
         .thenCompose(granted -> {
           long id = granted.result().getLease();
-          // The key is named after the lease, because balancers behind one address have the same
-          // URL.
+          // The key is named after the lease, because balancers behind one address share a URL.
           PutRequest.Builder put =
               PutRequest.newBuilder()
                   .setKey(ByteString.copyFromUtf8(prefix + Long.toHexString(id)))
@@ -135,10 +129,7 @@ public final class BalancerList implements AutoCloseable {
                 : register().thenApply(_ -> true));
   }
 
-  /**
-   * Deregisters this balancer. If the metadata group does not respond in time, the key expires with
-   * its lease.
-   */
+  /** Deregisters. If the metadata group does not respond in time, the key's lease expires. */
   @Override
   public void close() {
     closed = true;

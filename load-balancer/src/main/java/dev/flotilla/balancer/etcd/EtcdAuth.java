@@ -41,18 +41,12 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/**
- * etcd's Auth service. It manages the same cluster-wide users and roles as the HTTP API. A call's
- * {@link Permit}, from admission control, supplies the caller, its permissions and the audit log.
- */
+/** etcd's Auth service. It manages the same cluster-wide users and roles as the HTTP API. */
 record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
 
   /**
-   * A change to the users and roles.
-   *
-   * @param text the description for the audit log
-   * @param change the update function, which is available immediately unless a password is being
-   *     hashed
+   * A change to the users and roles, with its description for the audit log. The update function is
+   * available immediately unless a password is being hashed.
    */
   private record Change(String text, CompletableFuture<UnaryOperator<AccessTable>> change) {
     Change(String text, UnaryOperator<AccessTable> change) {
@@ -240,10 +234,8 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
   // ---- responses ----
 
   /**
-   * Registers a read-only method that is served from this balancer's copy of the access rules.
-   *
-   * @param concernsCaller tests whether a request concerns the calling user, who then needs no
-   *     administrator privilege
+   * Registers a read-only method that is served from this balancer's copy of the access rules. A
+   * request that concerns the calling user needs no administrator privilege.
    */
   private <Q, A extends Message> void addReadMethod(
       MethodDescriptor<Q, A> method,
@@ -253,8 +245,7 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
         method,
         (request, call) -> {
           Permit permit = call.permit();
-          // A certificate or JWT that lists roles does not refer to a stored user, even if one has
-          // the same name.
+          // A certificate or JWT that lists roles is no stored user, even if one has the same name.
           Principal principal = permit.caller().principal();
           boolean aboutCaller =
               principal != null
@@ -299,10 +290,7 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
             .thenApply(_ -> response));
   }
 
-  /**
-   * Translates errors, and adds the header with the store's current revision, which every response
-   * of this service has.
-   */
+  /** Translates errors, and adds the header with the store's current revision. */
   private <A extends Message> CompletableFuture<A> toResponse(
       EtcdCall call, CompletableFuture<A> response) {
     return response
@@ -326,8 +314,6 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
       case AccessChangeException refused ->
           EtcdErrors.error(
               switch (refused.reason()) {
-                // NEEDED_FOR_MANAGEMENT rejects removing the root user or its role while
-                // authentication is enabled.
                 case NO_USER_NAME, NO_ROLE_NAME, PERMISSION_NOT_GIVEN, NEEDED_FOR_MANAGEMENT ->
                     Status.INVALID_ARGUMENT;
                 default -> Status.FAILED_PRECONDITION;

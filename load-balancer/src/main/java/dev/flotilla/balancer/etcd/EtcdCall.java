@@ -13,11 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The context of an etcd call in progress.
  *
- * @param permit the client's permissions and memory quota
  * @param deadline the client's deadline, or null to use the default request timeout
  * @param needsLeader whether the call fails instead of waiting while there is no leader
- * @param operation collects the call's latency breakdown, or null if the call is not recorded in
- *     the load statistics
+ * @param operation collects the call's latency breakdown, or null if the call is not recorded
  */
 record EtcdCall(
     Permit permit,
@@ -36,7 +34,6 @@ record EtcdCall(
     return new EtcdCall(permit, deadline, needsLeader, recorded);
   }
 
-  /** Returns the call of the current gRPC context. */
   static EtcdCall current() {
     Permit permit = AdmissionInterceptor.PERMIT.get();
     if (permit == null) {
@@ -46,10 +43,7 @@ record EtcdCall(
         permit, Context.current().getDeadline(), AdmissionInterceptor.NEEDS_LEADER.get());
   }
 
-  /**
-   * Returns the options for this call's next request to the Raft group that stores etcd's keys,
-   * with the remaining timeout.
-   */
+  /** Returns the options for this call's next request to the group, with the remaining timeout. */
   CallOptions options() {
     CallOptions remaining =
         deadline == null ? CallOptions.DEFAULT : new CallOptions(remainingNanos(), null);
@@ -62,9 +56,7 @@ record EtcdCall(
     return principal == null ? "" : principal.user();
   }
 
-  /**
-   * Reserves memory for part of the response. The future fails if none becomes available in time.
-   */
+  /** Reserves memory for part of the response. The future fails if none is available in time. */
   CompletableFuture<@Nullable Void> reserve(int bytes) {
     return permit
         .reserve(bytes, Math.min(remainingNanos(), MEMORY_WAIT_NANOS))

@@ -31,8 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records etcd calls for the load statistics and the slow log. Each call counts as one operation,
- * regardless of how many requests it sends to the Raft group that stores etcd's keys. An operation
- * is recorded through the {@link Permit} that admission control gave the call.
+ * regardless of how many requests it sends to the group.
  */
 final class EtcdCallRecorder {
   private static final Set<Status.Code> SERVER_FAULTS =
@@ -70,8 +69,7 @@ final class EtcdCallRecorder {
               operation.end(OperationOutcome.OK, "", sizeOf(answer));
             } else {
               Status.Code code = EtcdErrors.statusOf(error).getCode();
-              // A rejection by admission control, such as a rate limit, counts as the client's
-              // fault.
+              // A rejection by admission control counts as the client's fault.
               boolean isServerFault =
                   SERVER_FAULTS.contains(code) && !call.permit().wasLastRefused();
               operation.end(
@@ -83,10 +81,7 @@ final class EtcdCallRecorder {
     };
   }
 
-  /**
-   * Records a call immediately, without its duration. This suits calls that mostly wait, such as
-   * those for a lock.
-   */
+  /** Records a call at once, without its duration, which suits calls that mostly wait. */
   void count(MethodDescriptor<?, ?> method, Object request, Permit permit) {
     begin(nameOf(method), request, permit).end(OperationOutcome.OK, "", 0);
   }

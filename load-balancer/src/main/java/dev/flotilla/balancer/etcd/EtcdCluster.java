@@ -11,16 +11,12 @@ import java.util.stream.Stream;
 /**
  * etcd's Cluster service. Its members are the live balancers: clients connect to the listed
  * addresses, and the nodes do not serve etcd's API.
- *
- * @param identity this balancer's etcd ids and client URL
- * @param host the surrounding Flotilla cluster, which supplies the URLs of the live balancers
  */
 record EtcdCluster(EtcdIdentity identity, HostCluster host) {
   private static final String UNSUPPORTED =
       "members are added and removed with the flotilla command";
 
   void addTo(MethodTable methods) {
-    // A local method is answered without querying the store.
     methods.addLocal(ClusterGrpc.getMemberListMethod(), _ -> memberList());
     methods.addFailing(ClusterGrpc.getMemberAddMethod(), _ -> EtcdErrors.unsupported(UNSUPPORTED));
     methods.addFailing(ClusterGrpc.getMemberRemoveMethod(), request -> refusal(request.getID()));

@@ -5,10 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.concurrent.CompletionException;
 
-/**
- * Creates the gRPC errors of the etcd API. Clients compare the messages with etcd's, so they must
- * match exactly.
- */
+/** Creates the gRPC errors of the etcd API. Clients compare the messages, so they must be exact. */
 final class EtcdErrors {
   static final String PREFIX = "etcdserver: ";
 
@@ -69,12 +66,7 @@ final class EtcdErrors {
     return code.withDescription(PREFIX + text).asRuntimeException();
   }
 
-  /**
-   * Maps a status of the state machine to etcd's error.
-   *
-   * @param message the state machine's detail message, which is omitted where the text must match
-   *     etcd's
-   */
+  /** Maps a status to etcd's error. The detail is omitted where the text must match etcd's. */
   static StatusRuntimeException of(dev.flotilla.proto.mvcc.v1.Status status, String message) {
     return switch (status) {
       case STATUS_KEY_MISSING -> error(Status.INVALID_ARGUMENT, "key is not provided");
@@ -133,9 +125,8 @@ final class EtcdErrors {
   }
 
   /**
-   * The error for the Lock and Election services, which report failures as UNKNOWN. A call that has
-   * asked to fail instead of waiting for a leader keeps UNAVAILABLE, so that its client tries
-   * another endpoint.
+   * The error for the Lock and Election services, which report failures as UNKNOWN. A call that
+   * does not wait for a leader keeps UNAVAILABLE, so that its client tries another endpoint.
    */
   static StatusRuntimeException ofLock(Throwable error, EtcdCall call) {
     Status status = statusOf(error);

@@ -6,10 +6,7 @@ import dev.flotilla.proto.health.v1.HealthCheckResponse.ServingStatus;
 import dev.flotilla.proto.health.v1.HealthGrpc;
 import io.grpc.Status;
 
-/**
- * The gRPC health service. Always reports the server as SERVING, locally and without querying any
- * node.
- */
+/** The gRPC health service, which always reports SERVING without querying any node. */
 final class EtcdHealth {
   private EtcdHealth() {}
 

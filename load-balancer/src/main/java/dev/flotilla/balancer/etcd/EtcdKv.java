@@ -31,12 +31,7 @@ import java.util.function.Predicate;
 
 /**
  * Implements etcd's KV service: reads, writes, transactions and compaction. One Raft group stores
- * all keys. A call's permit holds the client's permissions, and the balancer memory that is
- * reserved for the response.
- *
- * @param feed the shared reader of the group's history, which serves all watches
- * @param cluster the Flotilla cluster that hosts the group
- * @param reclaimer waits until compacted history has been removed from storage
+ * all keys.
  */
 record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaimer reclaimer) {
 
@@ -170,8 +165,7 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
             && !anyOperation(
                 txn, op -> op.hasRequestRange() && !op.getRequestRange().getSerializable());
     MvccRequest.Read request =
-        // With 0, a stale read does not wait for the replica to apply a particular log index. The
-        // last argument says whether the response may be large.
+        // With 0, a stale read does not wait for the replica to apply a particular log index.
         new MvccRequest.Read(
             store.group(),
             Query.newBuilder().setTxn(txn).build(),
@@ -229,10 +223,7 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
             answer -> CompactionResponse.newBuilder().setHeader(store.header(answer)).build());
   }
 
-  /**
-   * Raises the store's revision, which is an extension for migrations from etcd. The command
-   * requires the feature level (the cluster-wide version that enables new formats) of release 0.2.
-   */
+  /** Raises the store's revision, an extension for migrations. Requires release 0.2's level. */
   private CompletableFuture<RaiseRevisionResponse> raiseRevision(
       RaiseRevision request, EtcdCall call) {
     if (cluster.featureLevel() < Levels.V0_2) {

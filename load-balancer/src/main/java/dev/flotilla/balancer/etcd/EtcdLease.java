@@ -24,15 +24,11 @@ import java.util.concurrent.CompletableFuture;
  * access to other users' leases is restricted. A call's permit holds the client's permissions.
  */
 final class EtcdLease {
-  /**
-   * The memory to reserve for each further page of a response. The Raft group returns lease ids, or
-   * a lease's keys, in pages of up to 1,000.
-   */
+  /** The memory to reserve for each further page, of up to 1,000 lease ids or keys. */
   private static final int PAGE_BYTES = 64 << 10;
 
   private final EtcdStore store;
 
-  /** The registry of long-lived calls, such as keep-alive streams. */
   private final OpenCalls calls;
 
   private final LeaseRenewals renewals;

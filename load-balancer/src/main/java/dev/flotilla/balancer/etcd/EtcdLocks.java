@@ -34,10 +34,6 @@ import org.jspecify.annotations.Nullable;
 final class EtcdLocks {
   private static final String NOT_LEADER = "election: not leader";
 
-  /**
-   * The state that all waiting calls share. A lock's queue is the set of its contenders' keys, and
-   * {@code calls} tracks the open gRPC calls so that a shutdown can end them.
-   */
   private final LockQueues queues;
 
   private final EtcdStore store;
@@ -47,10 +43,6 @@ final class EtcdLocks {
     this.store = queues.store;
   }
 
-  /**
-   * Registers the gRPC methods. A unary handler returns a future of its response, whereas the other
-   * handlers send their responses to the client's {@link StreamObserver}.
-   */
   void addTo(MethodTable methods, Supplier<ReplyBudget.@Nullable Account> replyMemory) {
     methods.addLockMethod(LockGrpc.getLockMethod(), this::lock);
     methods.addUnary(LockGrpc.getUnlockMethod(), withLockErrors(this::unlock));
@@ -64,10 +56,7 @@ final class EtcdLocks {
             new LeaderObserver(queues.calls, request.getName(), client, replyMemory.get()));
   }
 
-  /**
-   * Converts failures to the gRPC status that etcd's Lock and Election services use, which is
-   * normally UNKNOWN.
-   */
+  /** Converts failures with {@link EtcdErrors#ofLock}. */
   private static <Q, A> UnaryHandler<Q, A> withLockErrors(UnaryHandler<Q, A> handler) {
     return (request, call) ->
         handler
@@ -151,10 +140,7 @@ final class EtcdLocks {
     return store.execute(txn.build(), call);
   }
 
-  /**
-   * Returns the create revision that the leader's key must have. Revision 0 would match a missing
-   * key, so it is replaced by -1, which never matches.
-   */
+  /** Returns the leader key's create revision, with -1 for 0, which would match a missing key. */
   private static long expectedCreateRevision(LeaderKey leader) {
     return leader.getRev() == 0 ? -1 : leader.getRev();
   }

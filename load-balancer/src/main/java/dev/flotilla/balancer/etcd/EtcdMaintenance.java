@@ -16,18 +16,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/**
- * etcd's Maintenance service: status, hashes, alarms and defragmentation.
- *
- * @param cluster the etcd cluster that clients see. Its members are the balancers, one of which is
- *     nominally the leader, and its {@code host} is the underlying Flotilla cluster
- */
+/** etcd's Maintenance service: status, hashes, alarms and defragmentation. */
 record EtcdMaintenance(EtcdStore store, EtcdCluster cluster, SpaceReclaimer space) {
 
-  /**
-   * Registers the service's methods. {@code store.state} reads the store's current revision, size
-   * and hash. A "local" method is answered without querying the store.
-   */
   void addTo(MethodTable methods) {
     methods.addUnary(MaintenanceGrpc.getStatusMethod(), (_, call) -> readStatus(call::options));
     methods.addUnary(
@@ -127,10 +118,7 @@ record EtcdMaintenance(EtcdStore store, EtcdCluster cluster, SpaceReclaimer spac
         .build();
   }
 
-  /**
-   * Returns the store's hash as 32 bits. The result is never 0, because the JSON gateway would omit
-   * that value.
-   */
+  /** Returns the store's hash as 32 bits, but never 0, which the JSON gateway would omit. */
   private static int hash(MvccAnswer.Read state) {
     int hash = Long.hashCode(state.result().getState().getHash());
     return hash == 0 ? 1 : hash;

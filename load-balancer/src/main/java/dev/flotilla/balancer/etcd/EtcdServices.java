@@ -23,9 +23,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Assembles etcd's gRPC services on top of one Raft group that stores ordered, multi-version keys.
- */
+/** Assembles etcd's gRPC services on top of one Raft group with ordered, multi-version keys. */
 public final class EtcdServices implements AutoCloseable {
   /**
    * The etcd version reported to clients. Some clients request a watch's progress only from this
@@ -33,15 +31,11 @@ public final class EtcdServices implements AutoCloseable {
    */
   public static final String VERSION = "3.5.13";
 
-  /**
-   * How long closing waits for the keys of lock waiters to be deleted. As in etcd, a client that
-   * waits for a lock queues up by storing a key.
-   */
+  /** How long closing waits for the keys of lock waiters to be deleted. */
   private static final int CLOSE_SECONDS = 1;
 
   private final EtcdMaintenance maintenance;
 
-  /** The long-lived calls in progress, such as watch streams and waits for locks. */
   private final OpenCalls openCalls;
 
   private final HostCluster host;
@@ -53,13 +47,8 @@ public final class EtcdServices implements AutoCloseable {
   /**
    * Creates the services.
    *
-   * @param service executes requests on the Raft group
    * @param clusterId hashed into the numeric cluster id that clients see
-   * @param clientUrl the URL of this balancer's etcd port, such as {@code http://10.0.0.1:2379},
-   *     which the member list advertises
-   * @param host the surrounding Flotilla cluster
-   * @param access the users and roles, which clients can change through the Auth service
-   * @param environment the clock, timer and source of randomness
+   * @param clientUrl the URL of this balancer's etcd port, which the member list advertises
    * @param loop an event loop, which must run its tasks sequentially
    * @param network the network that the server of these services uses
    */
@@ -79,7 +68,6 @@ public final class EtcdServices implements AutoCloseable {
     this.lockQueues = new LockQueues(openCalls);
     this.host = host;
     EtcdCluster cluster = new EtcdCluster(store.identity(), host);
-    // Lets physical compaction and defragmentation wait until the disk space is freed.
     SpaceReclaimer reclaimer = new SpaceReclaimer(store, host, environment.timer());
     this.maintenance = new EtcdMaintenance(store, cluster, reclaimer);
     this.snapshots = new SnapshotCalls(store, host, clusterId);

@@ -18,20 +18,16 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Sends commands and queries to the Raft group that stores etcd's keys. The returned futures fail
- * with etcd's errors.
- *
- * <p>The methods that take an {@link EtcdCall} check the client's permissions, which the call's
- * permit holds. The methods that take {@link CallOptions} are for the balancer's own requests.
+ * with etcd's errors. The methods that take an {@link EtcdCall} check the client's permissions.
+ * Those that take {@link CallOptions} are for the balancer's own requests.
  */
 record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   /** The maximum size of a request, which is the same as in etcd. */
   static final int MAX_REQUEST_BYTES = 3 << 19;
 
   /**
-   * The query for a group's revision, size and hash. {@code followsMoves} declares that the sender
-   * can handle slot migrations, and a group that has migrated slots rejects the query without it.
-   * The etcd group has no slots, but the handler of etcd's Defragment call also sends this query to
-   * the groups that do.
+   * The query for a group's revision, size and hash. Defragment also sends it to the groups with
+   * slots, and one that has migrated slots rejects the query without {@code followsMoves}.
    */
   private static final Query STATE =
       Query.newBuilder().setState(GetState.newBuilder().setFollowsMoves(true)).build();

@@ -30,11 +30,8 @@ public final class FastPathCall {
   }
 
   /**
-   * Executes the request.
+   * Executes the request. The first three arguments are those of {@link EtcdCall}.
    *
-   * @param permit the client's permissions and memory quota
-   * @param deadline the client's deadline, or null to use the default timeout
-   * @param needsLeader whether the call fails instead of waiting while there is no Raft leader
    * @param done receives the response and OK, or null and the error; may be called on any thread
    */
   public void execute(
@@ -55,8 +52,7 @@ public final class FastPathCall {
 
   /**
    * Maps a failure to a status. A request that is retried until its deadline fails with the last
-   * transient error, such as a missing leader. This method converts that error to
-   * DEADLINE_EXCEEDED.
+   * transient error, such as a missing leader, which becomes DEADLINE_EXCEEDED.
    */
   private static Status failure(Throwable error, @Nullable Deadline deadline) {
     Status status = EtcdErrors.statusOf(error);

@@ -14,19 +14,12 @@ import java.util.concurrent.CompletableFuture;
  * group that stores etcd's keys. Only {@link #checkpoint} blocks.
  */
 public interface HostCluster {
-  /**
-   * Returns the feature level, the cluster-wide version that enables new formats. See {@link
-   * dev.flotilla.proto.level.Levels}.
-   */
   int featureLevel();
 
   /** Whether the group refuses writes because its leader's disk is full. */
   boolean isDiskFull();
 
-  /**
-   * Returns the URLs at which the live balancers serve the group. This balancer's URL may be
-   * missing.
-   */
+  /** Returns the live balancers' URLs for the group. This balancer's URL may be missing. */
   Collection<String> clientUrls();
 
   String groupName();
@@ -37,10 +30,7 @@ public interface HostCluster {
    */
   SourceCheckpoint checkpoint() throws SourceException;
 
-  /**
-   * Returns the ids of the groups that store the keys of the Redis and HTTP APIs. Unlike etcd's
-   * keys, these are sharded over the groups by slot.
-   */
+  /** Returns the ids of the groups of the sharded keyspace. */
   List<Integer> shardedGroups();
 
   /** Sends an already serialized request to one of the {@link #shardedGroups}. */

@@ -13,10 +13,7 @@ import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves one client's {@code LeaseKeepAlive} stream. Unlike in etcd, a lease is owned by the user
- * who created it. A call's permit holds the client's permissions, which include {@code USER} as
- * long as its login is valid. Responses are sent in request order, on the inherited gRPC stream
- * {@code client}. {@link OpenCalls} is the registry of long-lived calls such as this one. State is
+ * Serves one client's {@code LeaseKeepAlive} stream. Responses are sent in request order. State is
  * confined to the event loop.
  */
 final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
@@ -24,10 +21,7 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
   /** Maximum number of unanswered renewals per stream. */
   private static final int MAX_STREAM_RENEWALS = 1_000;
 
-  /**
-   * The maximum number of leases whose ownership check is cached. Checking any other lease costs a
-   * read.
-   */
+  /** The most leases whose ownership check is cached. Checking any other lease costs a read. */
   private static final int MAX_CACHED_LEASES = 1_000;
 
   private final LeaseRenewals renewals;
@@ -160,10 +154,7 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
     loop.execute(this::end);
   }
 
-  /**
-   * Returns false. The stream need not be ended when the Raft group loses its leader, because each
-   * renewal then fails anyway.
-   */
+  /** Returns false, because without a leader each renewal fails anyway. */
   @Override
   boolean needsLeader() {
     return false;

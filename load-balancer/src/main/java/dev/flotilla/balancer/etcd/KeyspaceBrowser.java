@@ -26,10 +26,9 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the keys, locks and leases of an etcd keyspace (the keys that one group serves over the
- * etcd API) page by page, for one dashboard request. The caller (the dashboard's user) has the same
- * permissions as on the etcd port; its {@link Permit} holds them, and the memory reserved for the
- * request. The methods block, and throw etcd's errors as {@link io.grpc.StatusRuntimeException}.
+ * Lists the keys, locks and leases of an etcd keyspace page by page, for one dashboard request. The
+ * caller has the same permissions as on the etcd port. The methods block, and throw etcd's errors
+ * as {@link io.grpc.StatusRuntimeException}.
  */
 public final class KeyspaceBrowser {
   private static final int PAGE_BYTES = 1 << 20;
@@ -39,25 +38,13 @@ public final class KeyspaceBrowser {
 
   private static final int MAX_KEYS_PER_LEASE = 5;
 
-  /**
-   * A page of results.
-   *
-   * @param next the cursor of the next page, or null if this is the last page
-   */
+  /** A page of results, and the cursor of the next page, or null if this is the last. */
   public record Page<T, C>(List<T> items, @Nullable C next) {}
 
-  /**
-   * A lease in a listing.
-   *
-   * @param keys the first few attached keys that the caller may read
-   */
+  /** A lease in a listing, with the first few attached keys that the caller may read. */
   public record LeaseEntry(long id, LeaseInfo info, List<ByteString> keys, boolean moreKeys) {}
 
-  /**
-   * A lock or election in a listing.
-   *
-   * @param holder the holder's key, without its value
-   */
+  /** A lock or election in a listing, with the holder's key but not its value. */
   public record LockEntry(ByteString name, KeyValue holder, int waiters) {}
 
   private final EtcdStore store;
@@ -74,10 +61,7 @@ public final class KeyspaceBrowser {
     return read(range, limit, /* keysOnly= */ false);
   }
 
-  /**
-   * Reads one page only, without the total key count of an etcd range response, which may take long
-   * to compute.
-   */
+  /** Reads one page, without etcd's total key count, which may take long to compute. */
   private Page<KeyValue, ByteString> read(KeyInterval range, int limit, boolean keysOnly) {
     if (range.isEmpty()) {
       return new Page<>(List.of(), null);
@@ -142,11 +126,8 @@ public final class KeyspaceBrowser {
   }
 
   /**
-   * Lists the leases that the caller may see. A lease is owned by the user who created it. The
-   * cursor is always one of these leases, so that it does not reveal the id of another user's
-   * lease.
-   *
-   * @param after the last id of the previous page, or null for the first page
+   * Lists the leases that the caller may see, after the given id or, if null, from the start. The
+   * cursor is always one of them, so that it does not reveal the id of another user's lease.
    */
   public Page<LeaseEntry, Long> leases(@Nullable Long after, int limit) {
     ListLeases.Builder list = ListLeases.newBuilder();

@@ -18,10 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves etcd's {@code Election.Observe} call, which streams the current leader and then every
- * change of the leader or its value. An election is stored as a lock, whose holder is the leader.
- * The observer watches the leader's key through the feed, the shared reader of the store's change
- * events. When that key is deleted, the observer reads the leader at the revision of the deletion,
- * so no leader is skipped. State is confined to the event loop.
+ * change of the leader or its value. The observer watches the leader's key. When that is deleted,
+ * it reads the leader at the revision of the deletion, so no leader is skipped. State is confined
+ * to the event loop.
  */
 final class LeaderObserver extends OpenCall<LeaderResponse> {
   private final ByteString name;
@@ -46,17 +45,12 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
               }
             });
     loop.execute(() -> {
-      // Registers this stream among the open calls, which a shutdown ends.
       calls.add(this);
       readLeader(0);
     });
   }
 
-  /**
-   * Reads the leader and starts watching it.
-   *
-   * @param revision the revision at which to read, or 0 for the current one
-   */
+  /** Reads the leader at the revision, or the current one for 0, and starts watching it. */
   private void readLeader(long revision) {
     // feed.add() needs the store's current and compacted revisions (its state), because a feed
     // without other watchers starts after that current revision. Read the state first, so that the
@@ -94,11 +88,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
     watch(watched, range.getKvsCount() > 0, readRevision + 1, storeState);
   }
 
-  /**
-   * Watches for the next change of the leader.
-   *
-   * @param hasLeader true if the interval is the leader's key, false if it is the election's prefix
-   */
+  /** Watches the leader's key or, without a leader, the election's prefix, for the next change. */
   private void watch(
       KeyInterval interval, boolean hasLeader, long from, MvccAnswer.Read storeState) {
     // False means that the events need no previous values.
@@ -154,23 +144,18 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
     switch (error.getCode()) {
       case OUT_OF_RANGE -> readLeader(0); // compacted meanwhile
       case UNAVAILABLE, RESOURCE_EXHAUSTED -> {
-        // The client has asked to fail while there is no Raft leader, which is unrelated to the
-        // election's leader.
+        // This is about the Raft leader, not the election's leader.
         if (call.needsLeader()) {
           fail(error);
         } else {
           loop.after(LockQueues.RETRY_NANOS, () -> readLeader(revision));
         }
       }
-      // ofLock() maps the error to UNKNOWN, as etcd's Lock and Election services do.
       default -> fail(EtcdErrors.ofLock(error.asRuntimeException(), call).getStatus());
     }
   }
 
-  /**
-   * Ends the call if the client has lost its read permission. The call's permit, from admission
-   * control, gives the client's current permissions. Called once per second.
-   */
+  /** Ends the call if the client has lost its read permission. */
   @Override
   void tick(long nowNanos) {
     if (!call.permit().permissions().mayRead(KeyInterval.ofPrefix(LockKeys.prefix(name)))) {

@@ -38,11 +38,7 @@ final class LeaseRenewals {
     this.loop = loop;
   }
 
-  /**
-   * Queues a renewal. This method must be called on the event loop.
-   *
-   * @return a future that completes on the event loop, in the order of the calls
-   */
+  /** Queues a renewal. Must be called on the event loop, where the futures complete in order. */
   CompletableFuture<LeaseKeepAliveResponse> renew(long lease) {
     Renewal renewal = new Renewal(lease, new CompletableFuture<>());
     waiting.add(renewal);
@@ -78,10 +74,7 @@ final class LeaseRenewals {
         });
   }
 
-  /**
-   * Sends the command. Failures are reported through the future and never thrown, because the
-   * renewals of all clients wait for that future.
-   */
+  /** Sends the command. Never throws, because the renewals of all clients await the future. */
   private CompletableFuture<MvccAnswer.Executed> execute(RenewLeases renew) {
     Command command = Command.newBuilder().setRenewLeases(renew).build();
     return CompletableFuture.completedFuture(command)

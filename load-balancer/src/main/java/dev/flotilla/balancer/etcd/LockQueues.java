@@ -15,9 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state that all calls waiting for etcd locks and elections ({@link LockWaiter}) share. A
- * lock's queue is the set of its contenders' keys in the store. This class is confined to the event
- * loop.
+ * The state that all {@link LockWaiter}s share. A lock's queue is the set of its contenders' keys
+ * in the store. This class is confined to the event loop.
  */
 final class LockQueues {
   private static final Logger LOG = LoggerFactory.getLogger(LockQueues.class);
@@ -31,7 +30,6 @@ final class LockQueues {
 
   final EtcdStore store;
 
-  /** Tracks the long-lived etcd calls, and provides their event loop. */
   final OpenCalls calls;
 
   /** Assigns sequence numbers, so that a retried write takes effect once. */
@@ -84,9 +82,8 @@ final class LockQueues {
   }
 
   /**
-   * Reads the key that holds a lock, with its value. The response has no key if there is no holder.
-   *
-   * @param revision the revision at which to read, or 0 for the current one
+   * Reads the key that holds a lock, with its value, at the revision (0 for the current one). The
+   * response has no key if there is no holder.
    */
   static CompletableFuture<RangeResponse> readHolder(
       EtcdStore store, EtcdCall call, ByteString name, long revision) {

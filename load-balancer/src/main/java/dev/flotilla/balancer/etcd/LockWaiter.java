@@ -22,10 +22,9 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * An etcd {@code Lock} or {@code Campaign} call that waits to acquire a lock. The waiter performs
- * the reads and writes that its {@link Contender}, the lock protocol's state machine, requests. If
- * the call ends without success, the waiter deletes its key from the lock's queue. State is
- * confined to the event loop.
+ * An etcd {@code Lock} or {@code Campaign} call that waits to acquire a lock. It performs the reads
+ * and writes that its {@link Contender} requests. If the call ends without success, the waiter
+ * deletes its key from the lock's queue. State is confined to the event loop.
  */
 final class LockWaiter<A> extends OpenCall<A> {
   /**
@@ -42,7 +41,6 @@ final class LockWaiter<A> extends OpenCall<A> {
   /** Time to live of the lease created for a call without one. It is never renewed. */
   private static final int LEASE_SECONDS = 60;
 
-  /** The state that the balancer's lock calls share. */
   private final LockQueues queues;
 
   private final ByteString name;
@@ -61,8 +59,6 @@ final class LockWaiter<A> extends OpenCall<A> {
   /**
    * Starts waiting. This constructor must be called from the gRPC service method.
    *
-   * @param name the name of the lock or election
-   * @param value the value to store in the waiter's key
    * @param lease the lease for the lock's key, or 0 to create one
    * @param expiredMessage the error text to use if the lease ends while the call waits
    */
@@ -152,8 +148,7 @@ final class LockWaiter<A> extends OpenCall<A> {
 
   /**
    * Retries a write until its outcome is known, even after the call has ended. A key that was
-   * written unnoticed would not be removed, and could acquire the lock for a client that no longer
-   * waits.
+   * written unnoticed would stay, and could acquire the lock for a client that no longer waits.
    */
   private void write(TxnRequest txn, CallerIdentity identity, int attemptsLeft) {
     CallOptions options = new CallOptions(ended ? 0 : call.options().timeoutNanos(), identity);
@@ -217,10 +212,7 @@ final class LockWaiter<A> extends OpenCall<A> {
         });
   }
 
-  /**
-   * Watches a key through the shared feed of the group's events, and rechecks the lock's queue when
-   * the key is deleted.
-   */
+  /** Watches a key, and rechecks the lock's queue when the key is deleted. */
   private void awaitDelete(ByteString awaited, long from, MvccAnswer.Read storeState) {
     Watcher watcher =
         new Watcher(KeyInterval.ofKey(awaited), false, from) {
@@ -285,8 +277,7 @@ final class LockWaiter<A> extends OpenCall<A> {
 
   private void removeKey() {
     if (!granted) {
-      // leave() returns the transaction that deletes the key, if this call is responsible for
-      // deleting it.
+      // Only the call that is responsible for the key deletes it.
       contender.leave().ifPresent(queues::removeKey);
     }
   }

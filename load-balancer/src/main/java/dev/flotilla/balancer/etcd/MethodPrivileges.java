@@ -14,9 +14,8 @@ import io.grpc.MethodDescriptor;
 import java.util.Map;
 
 /**
- * The privilege that each gRPC method of the etcd API requires. Key permissions are checked
- * separately. In ascending order, the privileges are {@code ANYONE}, {@code USER}, {@code OPERATE}
- * (cluster maintenance) and {@code ADMIN}.
+ * The {@link Privilege} that each gRPC method of the etcd API requires. Key permissions are checked
+ * separately.
  */
 public final class MethodPrivileges {
   private static final Map<String, Privilege> BY_SERVICE =

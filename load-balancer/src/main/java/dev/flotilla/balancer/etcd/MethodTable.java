@@ -20,16 +20,12 @@ import java.util.function.Function;
  * handler returns a response or fails with etcd's error, and the table sends either to the client.
  */
 final class MethodTable {
-  /**
-   * Handles a unary call. The future fails with a {@link StatusRuntimeException} to report an
-   * error.
-   */
+  /** Handles a unary call. The future reports an error with a {@link StatusRuntimeException}. */
   @FunctionalInterface
   interface UnaryHandler<Q, A> {
     CompletableFuture<A> handle(Q request, EtcdCall call);
   }
 
-  /** The service builders, keyed by service name. */
   private final Map<String, ServerServiceDefinition.Builder> services = new LinkedHashMap<>();
 
   private final EtcdCallRecorder recorder;
@@ -66,9 +62,7 @@ final class MethodTable {
     addObserverBased(method, (request, client) -> client.onError(reason.apply(request)));
   }
 
-  /**
-   * Registers a single-request method whose handler sends the responses and ends the call itself.
-   */
+  /** Registers a single-request method whose handler responds and ends the call itself. */
   <Q, A> void addObserverBased(
       MethodDescriptor<Q, A> method, BiConsumer<Q, StreamObserver<A>> handler) {
     add(
@@ -78,11 +72,7 @@ final class MethodTable {
             : ServerCalls.<Q, A>asyncServerStreamingCall(handler::accept));
   }
 
-  /**
-   * Registers a method that waits for a lock. Works like {@link #addObserverBased}, and also counts
-   * each call in the load statistics. The call's permit, from admission control, identifies the
-   * caller.
-   */
+  /** Like {@link #addObserverBased}, but also counts each call in the load statistics. */
   <Q, A> void addLockMethod(
       MethodDescriptor<Q, A> method, BiConsumer<Q, StreamObserver<A>> handler) {
     addObserverBased(
@@ -105,10 +95,7 @@ final class MethodTable {
         .addMethod(method, handler);
   }
 
-  /**
-   * Builds the services, with an interceptor that exposes each call's connection attributes to its
-   * handler.
-   */
+  /** Builds the services, with an interceptor that gives handlers the connection's attributes. */
   List<ServerServiceDefinition> definitions() {
     return services.values().stream()
         .map(service -> ServerInterceptors.intercept(service.build(), new CallAttributes()))

@@ -13,7 +13,6 @@ import io.grpc.stub.StreamObserver;
 abstract class OpenCall<A> {
   final EtcdStore store;
 
-  /** The shared reader of the store's change events, which serves all watches. */
   final EventFeed feed;
 
   final TaskLoop loop;

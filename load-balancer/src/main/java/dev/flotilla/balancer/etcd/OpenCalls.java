@@ -21,21 +21,16 @@ final class OpenCalls {
   /** The timeout of the read that tests whether the store has a leader. */
   private static final CallOptions LEADER_CHECK = new CallOptions(3 * TICK_NANOS, null);
 
-  /**
-   * The number of consecutive failed checks after which the leader is considered lost. A single
-   * timeout may only mean that the leader is busy.
-   */
+  /** The consecutive failed checks that mean a lost leader. One may only mean that it is busy. */
   private static final int MAX_TIMEOUTS = 3;
 
   final EtcdStore store;
 
-  /** The shared reader of the store's change events, which serves all watches. */
   final EventFeed eventFeed;
 
   final TaskLoop loop;
   private final Set<OpenCall<?>> calls = new LinkedHashSet<>();
 
-  /** Wraps the periodic check of all calls, and reports its failures. */
   private final PeriodicTask ticks;
 
   private volatile int count;
@@ -93,7 +88,6 @@ final class OpenCalls {
             Status.UNAVAILABLE.withDescription(
                 EtcdErrors.invalidToken().getStatus().getDescription()));
       } else {
-        // Runs the call's own periodic checks.
         open.tick(now);
       }
     }

@@ -19,8 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes one etcd {@code Range} request. The range is read in pages, all at the same revision,
- * and memory is reserved through the call's permit (its admission to the balancer) as the response
- * grows.
+ * and memory is reserved as the response grows.
  */
 final class RangeCall {
   /** Size limit of a page. Its last value may exceed the limit. */
@@ -29,10 +28,7 @@ final class RangeCall {
   /** Size limit of the first page, which needs no memory reservation. Most ranges fit in it. */
   private static final int FIRST_PAGE_BYTES = 16 << 10;
 
-  /**
-   * The factor by which a response through the JSON gateway needs more memory, because of base64
-   * and growing buffers.
-   */
+  /** A JSON response needs this much more memory, because of base64 and growing buffers. */
   private static final int JSON_FACTOR = 4;
 
   /** The response size that is always allowed, even in JSON and with a small memory budget. */

@@ -27,14 +27,10 @@ import java.util.concurrent.TimeUnit;
 /**
  * Serves etcd's {@code Maintenance.Snapshot} call by streaming a checkpoint of the store's Raft
  * group as an {@link EtcdSnapshotFile}. Each call runs on a virtual thread, which reads from a node
- * (the checkpoint's source) only as fast as the client consumes the bytes. A call's permit holds
- * the client's permissions.
+ * only as fast as the client consumes the bytes.
  */
 final class SnapshotCalls implements AutoCloseable {
-  /**
-   * The maximum number of concurrent calls. Each call pins a checkpoint on a node and reads all of
-   * it.
-   */
+  /** Each concurrent call pins a checkpoint on a node and reads all of it. */
   static final int MAX_CALLS = 2;
 
   /** The time after which a call fails if its client reads nothing. */
@@ -48,7 +44,6 @@ final class SnapshotCalls implements AutoCloseable {
 
   private final EtcdStore store;
 
-  /** The Flotilla cluster that hosts the etcd store. */
   private final HostCluster host;
 
   private final String clusterId;
@@ -139,7 +134,6 @@ final class SnapshotCalls implements AutoCloseable {
             EtcdSnapshotHeader.newBuilder()
                 .setCluster(clusterId)
                 .setGroupName(host.groupName())
-                // The feature level is the cluster-wide version that enables new formats.
                 .setLevel(host.featureLevel())
                 .setTakenMillis(System.currentTimeMillis())
                 .setCheckpoint(checkpoint.description())

@@ -13,11 +13,7 @@ import java.util.function.Predicate;
 /**
  * Implements etcd's physical compaction and defragmentation by waiting until groups have reclaimed
  * their disk space. Only each group's leader is polled; the other replicas do the same work
- * concurrently. The etcd group holds all keys of the etcd API, whereas the sharded groups divide
- * the other protocols' keys among them by slot.
- *
- * @param store sends requests to the etcd group
- * @param cluster lists the sharded groups, and sends commands to them
+ * concurrently.
  */
 record SpaceReclaimer(EtcdStore store, HostCluster cluster, Timer timer) {
   private static final long POLL_NANOS = 50_000_000L;
@@ -25,10 +21,7 @@ record SpaceReclaimer(EtcdStore store, HostCluster cluster, Timer timer) {
   /** Limits the wait to ten minutes. The group continues the work after the call has timed out. */
   private static final int MAX_POLLS = 12_000;
 
-  /**
-   * The command that makes a group reclaim disk space. The flag is carried by a tick, a log entry
-   * that otherwise only gives the state machine the current time.
-   */
+  /** The command that makes a group reclaim disk space. */
   private static final Command RECLAIM =
       Command.newBuilder().setTick(Tick.newBuilder().setReclaimSpace(true)).build();
 
@@ -43,10 +36,7 @@ record SpaceReclaimer(EtcdStore store, HostCluster cluster, Timer timer) {
     return await(store, StoreState::getRemoving, call);
   }
 
-  /**
-   * Reclaims disk space in the etcd group and in all sharded groups, and completes when they have
-   * finished.
-   */
+  /** Reclaims disk space in the etcd group and all sharded groups, and completes afterwards. */
   CompletableFuture<?> defragment(EtcdCall call) {
     CompletableFuture<?> done =
         awaitRemoval(call)

@@ -23,9 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves one client's etcd {@code Watch} stream, which multiplexes any number of watches. Requests
- * are handled one at a time, so responses keep their order. State is confined to the event loop of
- * the feed, the shared reader of the store's change events. A call's permit holds the client's
- * permissions and memory quota.
+ * are handled one at a time, so responses keep their order. State is confined to the feed's loop.
  */
 final class WatchStream extends OpenCall<WatchResponse> implements StreamObserver<WatchRequest> {
 
@@ -203,10 +201,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     }
   }
 
-  /**
-   * Returns whether the client still has to log in. {@code USER} is the privilege of any
-   * authenticated user.
-   */
+  /** Returns whether the client still has to log in. */
   private boolean isAnonymous() {
     return call.permit().caller().principal() == null
         && !call.permit().permissions().includes(Privilege.USER);
@@ -380,8 +375,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
         watches.values().stream()
             .mapToLong(watch -> watch.nextRevision() - 1)
             .reduce(reached, Math::max);
-    // A watch may start at a revision that does not exist yet. hasSeen() is whether a watch has
-    // received all its events up to the revision.
+    // A watch may start at a revision that does not exist yet.
     boolean exists = revision <= Math.max(reached, feed.nextRevision() - 1);
     if (!exists || !watches.values().stream().allMatch(watch -> feed.hasSeen(watch, revision))) {
       return;
@@ -396,10 +390,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     }
   }
 
-  /**
-   * Cancels watches that lost their permission, and sends requested progress notifications. Called
-   * once per second.
-   */
+  /** Cancels watches that lost their permission, and sends requested progress notifications. */
   @Override
   void tick(long nowNanos) {
     if (isAnonymous() && ++anonymousTicks > MAX_ANONYMOUS_TICKS) {

@@ -27,13 +27,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 
 /**
  * Serves {@code POST /v1/exchange}, in which the Java client sends a batch of protobuf calls (an
- * exchange). A call reads, writes or watches either the keys that are spread over the groups by
- * slot ({@code KvService}), or a keyspace, which is an etcd-style store in one group ({@code
- * MvccService}). {@link KeyFeeds} supplies the changes for watches on the former.
+ * exchange). A call reads, writes or watches either the sharded keys or an etcd keyspace.
  *
  * <p>The calls run concurrently, and each response is written as soon as it is ready. Until then, a
- * call holds a permit, which counts it against its client's limit on requests in flight. A client
- * that reads slowly thus delays only its own calls.
+ * call holds a permit, so a client that reads slowly delays only its own calls.
  */
 public final class ExchangeApi {
   private final KvService service;
@@ -59,7 +56,6 @@ public final class ExchangeApi {
       throw HttpProblem.refused(
           415, "UNSUPPORTED_MEDIA_TYPE", "an exchange is " + CallFormat.CONTENT_TYPE);
     }
-    // Rejects the headers If-Match and If-None-Match.
     request.requireUnconditional();
     Body body = parse(request.body());
     String cluster = service.layout().clusterId();
@@ -117,8 +113,7 @@ public final class ExchangeApi {
     try {
       for (int written = 0; written < all.size(); written++) {
         while (started < all.size()) {
-          // The batch's own permit covers one call at a time. Each further concurrent call needs
-          // admission.
+          // The batch's own permit covers one call at a time. Each further one needs admission.
           Permit permit = running.isEmpty() ? batch.sequentialChild() : batch.tryConcurrentChild();
           if (permit == null) {
             break; // continue after a call completes

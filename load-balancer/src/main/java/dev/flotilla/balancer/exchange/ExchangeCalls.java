@@ -23,12 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Executes the individual calls of an exchange (a batch of protobuf calls that the Java client
- * sends in one HTTP request). Calls on etcd-style ordered keyspaces are delegated to {@link
- * ExchangeKeyspaces}. The request's {@link Permit} from admission control authorizes and runs each
- * operation.
- *
- * @param scanner lists keys by merging the sorted keys of all groups
+ * Executes the calls of an {@link ExchangeApi} request, partly through {@link ExchangeKeyspaces}.
  */
 record ExchangeCalls(
     KvService service, MergingScan scanner, ExchangeKeyspaces keyspaces, ExchangeWatches watches) {
@@ -70,11 +65,7 @@ record ExchangeCalls(
                 : refuse(FailureCode.OVERLOADED, "there is no memory for a page"));
   }
 
-  /**
-   * Executes one call.
-   *
-   * @param elapsedNanos the time since the HTTP request arrived
-   */
+  /** Executes one call, {@code elapsedNanos} after the HTTP request arrived. */
   CompletableFuture<Answer.Builder> execute(Call call, Permit permit, long elapsedNanos) {
     long remainingNanos = TimeUnit.MILLISECONDS.toNanos(call.getTimeoutMillis()) - elapsedNanos;
     if (remainingNanos <= 0) {
@@ -87,7 +78,6 @@ record ExchangeCalls(
     try {
       return switch (call.getOpCase()) {
         case DESCRIBE -> CompletableFuture.completedFuture(describe(permit));
-        // Returns each group's current log position, from which a new watch would start.
         case POSITION -> watches.position(call.getPosition(), permit, options);
         case BEGIN_DELETION -> beginDeletion(CallFormat.keys(call.getBeginDeletion()), permit);
         case WATCH -> refuse(FailureCode.BAD_REQUEST, "a watch needs a request of its own");
@@ -110,13 +100,9 @@ record ExchangeCalls(
     }
   }
 
-  /**
-   * Authorizes and audits a delete by prefix, which the client then performs with scans and
-   * deletes.
-   */
+  /** Authorizes and audits a delete by prefix, which the client then performs step by step. */
   private static CompletableFuture<Answer.Builder> beginDeletion(KeyInterval keys, Permit permit) {
-    // The client's scans need read permission. A user without it is rejected not here, but at the
-    // first scan.
+    // A user without read permission is rejected not here, but at the client's first scan.
     KvAnswer.Failed refused =
         permit.permissions().mayRead(keys)
             ? permit.beginDelete(keys, /* revealsKeys= */ true)
@@ -126,10 +112,7 @@ record ExchangeCalls(
         : refuse(refused.code(), refused.message());
   }
 
-  /**
-   * Returns the layout (the groups, their members and the slot assignment), the caller's user name,
-   * and a flag that this balancer supports watches on key names without values.
-   */
+  /** Returns the layout, the user name, and a flag that watches on key names alone work. */
   private Answer.Builder describe(Permit permit) {
     return Answer.newBuilder()
         .setDescription(
@@ -191,8 +174,6 @@ record ExchangeCalls(
       throw new IllegalArgumentException("a command needs a client id");
     }
     String user = user(permit);
-    // The client has the responses to all sequence numbers below ackedBelow, and will not retry
-    // them.
     return new CallOptions(
         options.timeoutNanos(),
         user.isEmpty()

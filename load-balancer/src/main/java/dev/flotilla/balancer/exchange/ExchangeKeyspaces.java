@@ -35,17 +35,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes the Java client's calls ({@code POST /v1/exchange}) on ordered keyspaces, which are
- * etcd-style key sets that one group stores. Each command and query is rebuilt from only the fields
- * that a client may set. Methods throw {@link IllegalArgumentException} for a call that is not
- * allowed.
- *
- * <p>A call's {@link Permit} from admission control checks permissions and rate limits, and
- * reserves memory. {@code withPageMemory} reserves enough for one page of results before it runs
- * the call.
+ * Executes the calls of an {@link ExchangeApi} request on etcd keyspaces. Each command and query is
+ * rebuilt from only the fields that a client may set. Methods throw {@link
+ * IllegalArgumentException} for a call that is not allowed.
  *
  * @param kvService used only to look up groups
- * @param service sends requests to a keyspace's group
  */
 record ExchangeKeyspaces(KvService kvService, MvccService service) {
 
@@ -92,10 +86,7 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
     return command.build();
   }
 
-  /**
-   * Returns whether each branch has at most one operation, on a single key. The response then has
-   * at most one key.
-   */
+  /** Returns whether each branch has at most one operation, and that on a single key. */
   private static boolean isSimple(TxnRequest txn) {
     return isSimple(txn.getSuccessList()) && isSimple(txn.getFailureList());
   }
@@ -127,8 +118,6 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
       return events(
           requireKeyspace(call.getGroup()), query.getEvents(), call.getMinIndex(), permit, options);
     }
-    // A state query returns the group's oldest and newest revision, and the size and hash of its
-    // data.
     if (!query.hasState()) {
       throw new IllegalArgumentException("an exchange does not take this query");
     }
@@ -229,10 +218,7 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
         options);
   }
 
-  /**
-   * Encodes a read's result. The keyspace's size and hash are omitted, because they cover all
-   * users' keys.
-   */
+  /** Encodes a read's result, without the keyspace's size and hash, which cover all users. */
   private static CompletableFuture<Answer.Builder> encode(CompletableFuture<MvccAnswer> read) {
     return read.thenApply(result -> {
       Answer.Builder answer = AnswerFormat.encodeKeyspace(result);
@@ -243,10 +229,7 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
     });
   }
 
-  /**
-   * Runs the action unless it was refused, and records the outcome in the load statistics and the
-   * slow log. The options from {@code withTimer} measure how long the action waits for the group.
-   */
+  /** Runs the action unless it was refused, and records it for load statistics and slow log. */
   private static CompletableFuture<Answer.Builder> runRecorded(
       KvAnswer.@Nullable Failed refused,
       TrackedOperation operation,

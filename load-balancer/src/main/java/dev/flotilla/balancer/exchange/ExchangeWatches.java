@@ -35,12 +35,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Serves the Java client's watches ({@code POST /v1/exchange}) on the keys that are spread over the
- * groups by slot, as opposed to etcd's keys. The events come from the change feeds that all watches
- * of the balancer share. A watch's position holds the first unseen log index of each group, and a
- * request's permit holds the caller's permissions.
- */
+/** Serves the watches of an {@link ExchangeApi} request on sharded keys, from {@link KeyFeeds}. */
 record ExchangeWatches(KeyFeeds feeds) {
   private static final String INVALID_RANGE_MESSAGE =
       "a watch needs a range that has keys and a first one";
@@ -78,10 +73,7 @@ record ExchangeWatches(KeyFeeds feeds) {
         .whenComplete((_, _) -> watch.close());
   }
 
-  /**
-   * Starts a watch, which admission control counts as a long-lived ({@code WAITING}) request. This
-   * method must be called on the connection's event loop.
-   */
+  /** Starts a watch. This method must be called on the connection's event loop. */
   WebResponse open(WebRequest request, WatchKeys call) {
     KeyInterval keys =
         keys(call.getRange()).orElseThrow(() -> HttpProblem.badRequest(INVALID_RANGE_MESSAGE));
@@ -96,8 +88,7 @@ record ExchangeWatches(KeyFeeds feeds) {
       events.body.end();
     } else {
       events.admitWatch(feeds.groupCount());
-      // The filter NOTES omits values, and includes expiry changes and change notes (see
-      // withoutNotes).
+      // The filter NOTES omits values, and includes expiry changes and change notes.
       KeyWatch watch =
           call.getNamesOnly()
               ? feeds.watch(keys, Optional.of(from), EventFilter.NOTES, updates)
@@ -149,8 +140,7 @@ record ExchangeWatches(KeyFeeds feeds) {
    * Streams a watch's updates to the client. After it is notified of lost events, the client closes
    * the connection and ignores any further updates.
    *
-   * @param knowsTypes whether the client understands values that are not strings, such as Redis
-   *     hashes
+   * @param knowsTypes whether the client understands values that are not strings
    */
   private record UpdateWriter(
       EventStream events, KeyInterval keys, Permit permit, boolean knowsTypes)
@@ -222,8 +212,7 @@ record ExchangeWatches(KeyFeeds feeds) {
     private static List<Event> withoutNotes(List<Event> changes) {
       List<Event> stripped = new ArrayList<>(changes.size());
       for (Event change : changes) {
-        // A note is a separate event that follows the change it describes. That change has the flag
-        // "noted".
+        // A note is a separate event after the change that it describes, which is "noted".
         boolean isExpiry =
             change.hasNote()
                 && !stripped.isEmpty()

@@ -23,12 +23,8 @@ public final class CertificateCheck {
   private CertificateCheck() {}
 
   /**
-   * Checks that the connection may request the path.
-   *
-   * @param authDisabled whether token authentication is disabled, which makes a certificate
-   *     mandatory
-   * @throws HttpProblem with status 400 for plain text on a TLS port, or 401 without a suitable
-   *     certificate
+   * Checks that the connection may request the path. Without token authentication, a certificate is
+   * mandatory. Fails with status 400 for plain text on a TLS port, or 401 without a suitable one.
    */
   static void check(Channel connection, String path, boolean authDisabled) {
     if (PROBE_PATHS.contains(path)) {
@@ -47,18 +43,14 @@ public final class CertificateCheck {
   }
 
   /**
-   * Returns whether the connection has an admin, client or user certificate, or needs none.
-   *
-   * @param session the TLS session, or null on a port without TLS
+   * Returns whether the connection has an admin, client or user certificate, or needs none. The
+   * session is null on a port without TLS.
    */
   public static boolean isAcceptedClient(@Nullable SSLSession session) {
     return session == null || hasAnyRole(session, CLIENT_ROLES);
   }
 
-  /**
-   * Returns the principal of the client certificate, or null if there is no certificate or it
-   * belongs to a node, a balancer or a backup process.
-   */
+  /** Returns the certificate's principal, or null for none, a node, a balancer or a backup. */
   public static @Nullable Principal principal(@Nullable SSLSession session) {
     for (CertificateIdentity identity : CertificateIdentity.of(session)) {
       Set<String> roles =
@@ -70,7 +62,6 @@ public final class CertificateCheck {
             case BACKUP, NODE, BALANCER -> null;
           };
       if (roles != null) {
-        // A certificate's principal has no credential (token or password hash).
         return new Principal(identity.name(), roles, ByteString.EMPTY);
       }
     }

@@ -34,11 +34,7 @@ public final class EventStream {
     permit.holdings().add(body);
   }
 
-  /**
-   * Counts the request as a watch on the keys of so many groups.
-   *
-   * @throws HttpProblem with status 429 if too many are open
-   */
+  /** Counts the request as a watch on so many groups. Fails with 429 if too many are open. */
   public void admitWatch(int groups) {
     if (!permit.watchMemory().tryAdd(WATCH_BYTES + (long) groups * GROUP_WATCH_BYTES)
         || !permit.countAs(RequestKind.WAITING)) {

@@ -29,10 +29,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 public final class HostAndOriginCheck {
-  /**
-   * Domain suffixes that are reserved for private use or cannot be registered (RFC 6761, RFC 6762,
-   * RFC 9476).
-   */
+  /** Suffixes that are private or cannot be registered (RFC 6761, RFC 6762, RFC 9476). */
   private static final List<String> PRIVATE_DOMAINS =
       List.of(".localhost", ".local", ".internal", ".test", ".home.arpa", ".svc");
 
@@ -43,20 +40,14 @@ public final class HostAndOriginCheck {
 
   private final Set<String> hostNames;
 
-  /**
-   * Creates the check.
-   *
-   * @param hostNames the public names of this server, in lower case
-   */
+  /** Takes the public names of this server, in lower case. */
   public HostAndOriginCheck(Set<String> hostNames) {
     this.hostNames = hostNames;
   }
 
   /**
-   * Checks the request's host and origin.
-   *
-   * @throws HttpProblem with status 400 for a malformed host, 421 for an unknown host, or 403 for a
-   *     cross-site request
+   * Throws {@link HttpProblem} with status 400 for a malformed host, 421 for an unknown host, or
+   * 403 for a cross-site request.
    */
   public void check(HttpRequest request) {
     HttpHeaders headers = request.headers();
@@ -69,10 +60,7 @@ public final class HostAndOriginCheck {
     }
   }
 
-  /**
-   * Returns the host that a request addresses (RFC 9112, section 3.2), or null for an HTTP/1.0
-   * request without one.
-   */
+  /** Returns the addressed host (RFC 9112, section 3.2), or null for HTTP/1.0 without one. */
   private static @Nullable String host(HttpRequest request) {
     Iterator<String> hosts = request.headers().valueStringIterator(HttpHeaderNames.HOST);
     String host = hosts.hasNext() ? hosts.next() : null;

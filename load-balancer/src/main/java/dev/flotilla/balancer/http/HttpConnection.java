@@ -45,17 +45,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves one HTTP/1.1 connection, one request at a time. A request is dispatched either directly to
- * a route's handler or to the {@link WebApplication} (Spring); {@code port} holds both for all
- * connections of a listening port. Everything except blocking handlers runs on the event loop.
+ * Serves one HTTP/1.1 connection, one request at a time. A request goes to a route's handler or to
+ * the {@link WebApplication}. Everything except blocking handlers runs on the event loop.
  */
 final class HttpConnection extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(HttpConnection.class);
 
-  /**
-   * The rest of a refused request is read up to this size. Otherwise the sender would see a
-   * connection reset instead of the response.
-   */
+  /** So much of a refused request is read, so that the sender sees the response, not a reset. */
   private static final int MAX_DISCARDED_BYTES = 16 << 20;
 
   private enum State {
@@ -103,10 +99,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private int discardedBytes;
 
-  /**
-   * Decoded messages waiting to be processed. Holds at most one network read, because the next read
-   * starts only when the queue is empty.
-   */
+  /** Decoded messages of at most one network read, as the next starts only when this is empty. */
   private final Queue<Object> messages = new ArrayDeque<>(4);
 
   /** Whether the connection is ready to process the next message. */
@@ -231,9 +224,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /**
-   * Checks the caller's privilege level, applies admission control, and starts reading the body.
-   */
+  /** Checks the caller's privilege, applies admission control, and starts reading the body. */
   private void admit(IncomingRequest incoming, RequestPolicy policy) {
     CompletableFuture<Void> jwtKeys =
         authenticator.awaitJwtKeys(incoming.head().headers(), policy.level());
@@ -254,8 +245,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     try {
       Caller caller =
           authenticator.authenticate(incoming.head().headers(), policy.level(), incoming.path());
-      // A permit tracks the request's share of the in-flight limits, which admit() acquires. The
-      // request is stored first, so that its permit is released if admit() throws.
+      // The request is stored first, so that its permit is released if admit() throws.
       request = new WebRequest(this, incoming, policy, port.admission.newUncountedPermit(caller));
       request.admit();
     } catch (HttpProblem e) {

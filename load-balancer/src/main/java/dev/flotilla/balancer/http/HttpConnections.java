@@ -47,16 +47,12 @@ public final class HttpConnections implements AutoCloseable {
 
   final Routes routes;
 
-  /**
-   * The application that serves the requests not taken by {@link #routes}, or null if there is
-   * none.
-   */
+  /** The application that serves the requests not taken by {@link #routes}, or null. */
   final @Nullable WebApplication application;
 
   final HostAndOriginCheck hostAndOriginCheck;
   final AdmissionControl admission;
 
-  /** The executor for blocking handlers. */
   final ExecutorService blockingExecutor;
 
   /** The IP addresses of trusted reverse proxies, which are exempt from the per-address limit. */
@@ -67,7 +63,6 @@ public final class HttpConnections implements AutoCloseable {
   private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
   private final Duration drainTimeout;
 
-  /** The number of connections from each address. */
   private final Map<String, Integer> countByAddress = new ConcurrentHashMap<>();
 
   public HttpConnections(
@@ -172,10 +167,7 @@ public final class HttpConnections implements AutoCloseable {
     return count <= MAX_CALLER_CONNECTIONS || proxies.contains(address);
   }
 
-  /**
-   * Takes over a connection that is already active. This method must be called on the connection's
-   * event loop, before the pipeline forwards the first byte.
-   */
+  /** Takes over an active connection. Call it on the event loop, before any byte is forwarded. */
   public void adopt(Channel channel) {
     serve(channel, MAX_LINE_BYTES);
     HttpConnection connection = channel.pipeline().get(HttpConnection.class);

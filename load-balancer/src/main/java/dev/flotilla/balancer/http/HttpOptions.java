@@ -11,10 +11,8 @@ import org.jspecify.annotations.Nullable;
  * The settings of an HTTP server.
  *
  * @param port the port to listen on, or 0 for any free port
- * @param hostNames the public host names by which callers may address this server; see {@link
- *     HostAndOriginCheck}
- * @param proxies the IP addresses of reverse proxies whose {@code X-Forwarded-For} header is
- *     trusted
+ * @param hostNames the public host names that {@link HostAndOriginCheck} accepts
+ * @param proxies the IP addresses of reverse proxies whose {@code X-Forwarded-For} is trusted
  * @param drain how long closing waits for requests in flight
  * @param credentials the TLS credentials, or null for plain text
  */

@@ -22,7 +22,6 @@ public final class HttpProblem extends RuntimeException {
   private final OutcomeCode outcome;
   private final boolean retryable;
 
-  /** The group, term and revision that the response's headers report. */
   private final ResponseMeta meta;
 
   /** The index of the transaction's operation that caused the problem, or -1 if there is none. */
@@ -60,10 +59,7 @@ public final class HttpProblem extends RuntimeException {
     this.expiresInMillis = expiresInMillis;
   }
 
-  /**
-   * Returns a copy that attributes the problem to one operation of a transaction, whose index
-   * appears in the JSON field "op".
-   */
+  /** Returns a copy that names one operation of a transaction in the JSON field "op". */
   public HttpProblem ofOperation(int index, String newDetail) {
     return new HttpProblem(
         status, code, outcome, retryable, meta, newDetail, index, expiresInMillis);
@@ -79,10 +75,7 @@ public final class HttpProblem extends RuntimeException {
     return expiresInMillis < 0 ? OptionalLong.empty() : OptionalLong.of(expiresInMillis);
   }
 
-  /**
-   * Returns the problem for a request that was rejected before it reached a group. The request had
-   * no effect, and a retry would fail too.
-   */
+  /** Returns the problem for a request rejected before any group. A retry would fail too. */
   public static HttpProblem refused(int status, String code, String detail) {
     return new HttpProblem(
         status, code, OutcomeCode.NOT_APPLIED, /* retryable= */ false, ResponseMeta.NONE, detail);
@@ -140,10 +133,7 @@ public final class HttpProblem extends RuntimeException {
         detail);
   }
 
-  /**
-   * Returns the problem for an unavailable dependency. The request had no effect, and a retry may
-   * succeed.
-   */
+  /** Returns the problem for an unavailable dependency: no effect, and a retry may succeed. */
   public static HttpProblem unavailable(String detail) {
     return new HttpProblem(
         503,
@@ -160,10 +150,7 @@ public final class HttpProblem extends RuntimeException {
         500, "INTERNAL", OutcomeCode.UNKNOWN, /* retryable= */ false, meta, detail);
   }
 
-  /**
-   * Returns the problem for a request that got no response from the cluster, and so may have taken
-   * effect.
-   */
+  /** Returns the problem for a request that got no response, and so may have taken effect. */
   public static HttpProblem outcomeUnknown(String detail) {
     return new HttpProblem(
         503, "UNAVAILABLE", OutcomeCode.UNKNOWN, /* retryable= */ true, ResponseMeta.NONE, detail);

@@ -46,10 +46,8 @@ public final class JsonBody {
   }
 
   /**
-   * Parses a JSON object into a tree. Use this only for small bodies, because a tree can take fifty
-   * times the memory of the text.
-   *
-   * @throws HttpProblem with status 400 if the body is not a JSON object
+   * Parses a JSON object into a tree, or fails with status 400. Use this only for small bodies,
+   * because a tree can take fifty times the memory of the text.
    */
   public static JsonNode tree(byte[] body) {
     requireUtf8(body);
@@ -65,13 +63,7 @@ public final class JsonBody {
     return tree;
   }
 
-  /**
-   * Parses a JSON object whose fields are all strings.
-   *
-   * @param required the names of the required fields
-   * @param optional the names of the optional fields; any other field is rejected
-   * @throws HttpProblem with status 400 if the body is invalid
-   */
+  /** Parses a JSON object of the named string fields. Anything else fails with status 400. */
   public static Map<String, String> strings(
       byte[] body, Set<String> required, Set<String> optional) {
     requireUtf8(body);
@@ -110,10 +102,8 @@ public final class JsonBody {
   }
 
   /**
-   * Checks that the body is well-formed UTF-8. Accepting other encodings of the same characters
-   * would map different byte sequences to the same key.
-   *
-   * @throws HttpProblem with status 400 otherwise
+   * Fails with status 400 unless the body is well-formed UTF-8. Accepting other encodings of the
+   * same characters would map different byte sequences to the same key.
    */
   public static void requireUtf8(byte[] body) {
     if (!UnsafeByteOperations.unsafeWrap(body).isValidUtf8()) {
@@ -155,12 +145,7 @@ public final class JsonBody {
     return ", at line " + line + ", column " + column;
   }
 
-  /**
-   * Encodes a field's text as UTF-8.
-   *
-   * @throws HttpProblem with status 400 for an unpaired surrogate, which JSON can escape but UTF-8
-   *     cannot encode
-   */
+  /** Encodes a field's text as UTF-8. An unpaired surrogate fails with status 400. */
   public static byte[] utf8(String text, String name) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     // getBytes() replaces an unpaired surrogate by '?'. This round trip is many times faster than a

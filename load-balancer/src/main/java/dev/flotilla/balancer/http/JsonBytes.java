@@ -41,10 +41,7 @@ public final class JsonBytes {
     return escaped(text.getBytes(StandardCharsets.UTF_8)).raw("\"");
   }
 
-  /**
-   * Appends a field: as text if the bytes are valid UTF-8, otherwise as base64 under {@code
-   * name_base64}.
-   */
+  /** Appends a field as text if it is valid UTF-8, or else as base64 under {@code name_base64}. */
   public JsonBytes bytes(String name, ByteString bytes) {
     return bytes.isValidUtf8()
         ? raw("\"").raw(name).raw("\":\"").escaped(bytes).raw("\"")

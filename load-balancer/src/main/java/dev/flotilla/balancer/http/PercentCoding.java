@@ -17,9 +17,8 @@ public final class PercentCoding {
   }
 
   /**
-   * Decodes {@code bytes[from, to)}.
+   * Decodes {@code bytes[from, to)}. In forms and query strings, {@code +} denotes a space.
    *
-   * @param plusIsSpace whether {@code +} denotes a space, as in forms and query strings
    * @throws HttpProblem with status 400 if a percent sign is not followed by two hex digits
    */
   public static byte[] decode(byte[] bytes, int from, int to, boolean plusIsSpace) {

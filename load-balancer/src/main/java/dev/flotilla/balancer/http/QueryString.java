@@ -14,11 +14,7 @@ public final class QueryString {
 
   private QueryString() {}
 
-  /**
-   * Parses a raw query string that may contain only the known parameters.
-   *
-   * @throws HttpProblem with status 400 if a parameter is unknown, repeated or badly encoded
-   */
+  /** Parses a raw query. An unknown, repeated or badly encoded parameter fails with 400. */
   public static QueryString parse(@Nullable String raw, Set<String> known) {
     QueryString query = new QueryString();
     if (raw == null || raw.isEmpty()) {
@@ -54,11 +50,7 @@ public final class QueryString {
     return Optional.ofNullable(parameters.get(name)).map(QueryString::text);
   }
 
-  /**
-   * Returns a boolean parameter, or false if it is absent.
-   *
-   * @throws HttpProblem with status 400 if the value is not a boolean
-   */
+  /** Returns a boolean parameter, or false if it is absent. Another value fails with 400. */
   public boolean flag(String name) {
     return text(name).map(value -> RequestValues.flag(name, value)).orElse(false);
   }

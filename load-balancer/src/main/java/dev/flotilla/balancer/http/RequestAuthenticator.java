@@ -19,10 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates the requests of one HTTP connection. A {@link Caller} is a client address and
- * identity, which stays registered with admission control from {@code connect} to {@code
- * disconnect}, so that all connections of one user share the same limits. The most recent caller is
- * cached, because it rarely changes. Not thread-safe.
+ * Authenticates the requests of one HTTP connection. The most recent {@link Caller} is cached,
+ * because it rarely changes. Not thread-safe.
  */
 final class RequestAuthenticator {
   private final AdmissionControl admission;
@@ -35,11 +33,7 @@ final class RequestAuthenticator {
   private @Nullable String lastCredentials;
   private @Nullable AccessRules lastRules;
 
-  /**
-   * Creates the authenticator of a connection.
-   *
-   * @param proxies the IP addresses whose {@code X-Forwarded-For} header is trusted
-   */
+  /** {@code proxies} are the IP addresses whose {@code X-Forwarded-For} header is trusted. */
   RequestAuthenticator(
       AdmissionControl admission, Set<String> proxies, String address, Channel channel) {
     this.channel = channel;
@@ -50,10 +44,8 @@ final class RequestAuthenticator {
   }
 
   /**
-   * Identifies the caller of a request, and checks that it has the required privilege.
-   *
-   * @throws HttpProblem with status 401 or 403 if access is denied, or 503 until the access rules
-   *     are loaded
+   * Identifies the caller of a request, and checks that it has the required privilege. Fails with
+   * status 401 or 403 if access is denied, or 503 until the access rules are loaded.
    */
   Caller authenticate(HttpHeaders headers, Privilege needed, String path) {
     AccessRules rules = admission.access().rules();
@@ -91,10 +83,7 @@ final class RequestAuthenticator {
         "permission denied: this needs the level " + needed.name().toLowerCase(Locale.ROOT));
   }
 
-  /**
-   * Returns a future that completes when the JWT signing keys that {@link #authenticate} needs have
-   * been fetched, or null if there is no need to wait.
-   */
+  /** Returns the fetch of the JWT keys that {@link #authenticate} needs, or null without one. */
   @Nullable CompletableFuture<Void> awaitJwtKeys(HttpHeaders headers, Privilege needed) {
     String credentials =
         admission.access().rules().isAuthDisabled() || needed == Privilege.ANYONE

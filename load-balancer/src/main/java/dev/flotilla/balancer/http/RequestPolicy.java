@@ -5,10 +5,7 @@ import dev.flotilla.balancer.access.Privilege;
 /** The requirements that admission control checks for an HTTP request before its body is read. */
 public interface RequestPolicy {
 
-  /**
-   * Returns the privilege that the client needs. With {@link Privilege#USER}, key permissions are
-   * checked per operation.
-   */
+  /** Returns the privilege that the client needs. */
   Privilege level();
 
   /**
@@ -17,9 +14,6 @@ public interface RequestPolicy {
    */
   boolean admitted();
 
-  /**
-   * Returns the maximum body size, above which the request is rejected with 413. If this is 0, any
-   * body is ignored.
-   */
+  /** Returns the maximum body size, above which the status is 413. With 0, a body is ignored. */
   int maxBodyBytes();
 }

@@ -25,11 +25,7 @@ final class ResponseStream extends OutputStream {
     write(new byte[] {(byte) b}, 0, 1);
   }
 
-  /**
-   * Writes the bytes in chunks.
-   *
-   * @throws IOException if the client has disconnected
-   */
+  /** Writes the bytes in chunks, and fails if the client has disconnected. */
   @Override
   public void write(byte[] bytes, int from, int length) throws IOException {
     int end = from + length;

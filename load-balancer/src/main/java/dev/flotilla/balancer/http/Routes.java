@@ -29,11 +29,6 @@ public final class Routes {
     this(routes, WebResponse::problem);
   }
 
-  /**
-   * Creates a routing table.
-   *
-   * @param errors converts the failures of requests that have no route into responses
-   */
   public Routes(List<Route> routes, Function<HttpProblem, WebResponse> errors) {
     this.errors = errors;
     this.unknown =
@@ -61,10 +56,7 @@ public final class Routes {
     return methods(path) != null;
   }
 
-  /**
-   * Returns the route for a request. Unknown paths and methods get a route that responds with an
-   * error.
-   */
+  /** Returns a request's route. An unknown path or method gets one that responds with an error. */
   Route find(String method, String path) {
     Map<String, Route> methods = methods(path);
     if (methods == null) {
@@ -129,8 +121,6 @@ public final class Routes {
    * A handler for one method and path.
    *
    * @param path ends in {@code /{name}} if any text may follow, including slashes
-   * @param admitted whether a request counts against the limit on data operations in flight
-   * @param level the privilege that the caller needs
    * @param errors converts a failure into a response
    */
   public record Route(

@@ -6,16 +6,11 @@ import java.util.concurrent.CompletableFuture;
 public interface WebApplication {
 
   /**
-   * Returns whether this application currently handles the path. While the application is starting,
-   * connections serve some paths from their {@link Routes} that the application takes over
-   * afterwards.
-   *
-   * @param path the raw path, without the query
+   * Returns whether this application currently handles the raw path, which has no query. While it
+   * is starting, connections serve some of its paths from their {@link Routes}.
    */
   boolean serves(String path);
 
-  /**
-   * Handles a request. This method is called on the connection's event loop, so it must not block.
-   */
+  /** Handles a request on the connection's event loop, and so must not block. */
   CompletableFuture<WebResponse> handle(IncomingRequest request);
 }

@@ -73,10 +73,7 @@ public final class WebRequest {
     return query;
   }
 
-  /**
-   * Returns a header's value, or null if it is absent. Repeated headers are joined with commas (RFC
-   * 9110, section 5.3).
-   */
+  /** Returns a header's value, or null. Repeated ones are joined with commas (RFC 9110, 5.3). */
   public @Nullable String header(String name) {
     HttpHeaders headers = head.headers();
     return headers.contains(name) ? String.join(", ", headers.getAll(name)) : null;
@@ -89,10 +86,8 @@ public final class WebRequest {
   }
 
   /**
-   * Rejects a conditional request. Writes that have no ETag to compare call this, so that a
-   * precondition is never silently ignored.
-   *
-   * @throws HttpProblem with status 400 if the request is conditional
+   * Rejects a conditional request with status 400. Writes that have no ETag to compare call this,
+   * so that a precondition is never silently ignored.
    */
   public void requireUnconditional() {
     if (isConditional()) {
@@ -108,10 +103,7 @@ public final class WebRequest {
     return permit.caller();
   }
 
-  /**
-   * Returns the permit, which authorizes and executes the handler's operations, and tracks the
-   * memory reserved for this request.
-   */
+  /** Returns the permit through which the handler runs its operations. */
   public Permit permit() {
     return permit;
   }
@@ -140,14 +132,11 @@ public final class WebRequest {
   // ---- receiving ----
 
   /**
-   * Counts a data operation as in flight, and validates the headers that describe the body.
+   * Counts a data operation as in flight, and validates the body's length and encoding.
    *
-   * @throws HttpProblem if too many requests are in flight, or the body's length or encoding is
-   *     unacceptable
+   * @throws HttpProblem if too many requests are in flight, or the headers are unacceptable
    */
   void admit() {
-    // The route's policy says whether the request is a data operation ("admitted"). Other requests
-    // are counted in complete().
     if (policy.admitted()) {
       countAs(RequestKind.OPERATION);
     }
@@ -218,9 +207,8 @@ public final class WebRequest {
   }
 
   /**
-   * Completes the body, and counts a health probe ({@code PROBE}) or an operator's request ({@code
-   * QUERY}) as in flight. Such requests are small and count only once fully received, so stalled
-   * senders cannot exhaust their limit.
+   * Completes the body, and counts a health probe or an operator's request as in flight. Such small
+   * requests count only once fully received, so stalled senders cannot exhaust their limit.
    *
    * @throws HttpProblem with status 429 if too many are in flight
    */
@@ -228,7 +216,6 @@ public final class WebRequest {
     isComplete = true;
     waitingSinceNanos = connection.now();
     if (!policy.admitted()) {
-      // The level is the privilege that the route requires.
       countAs(policy.level() == Privilege.ANYONE ? RequestKind.PROBE : RequestKind.QUERY);
     }
     body = received == body.length ? body : Arrays.copyOf(body, received);

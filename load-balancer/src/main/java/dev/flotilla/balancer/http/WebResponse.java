@@ -78,9 +78,7 @@ public final class WebResponse {
     return json(status, ByteBuffer.wrap(JsonBody.bytes(body)));
   }
 
-  /**
-   * Returns a response with already encoded JSON, for hot paths that avoid building a JSON tree.
-   */
+  /** Returns a response with already encoded JSON, for hot paths that avoid a JSON tree. */
   public static WebResponse json(int status, ByteBuffer body) {
     return new WebResponse(status).body(JSON, body);
   }

@@ -28,9 +28,8 @@ import java.net.UnknownHostException;
 public final class WebServer implements AutoCloseable {
 
   /**
-   * The maximum length of a request line, as a multiple of the maximum key size. The URL of a key
-   * scan has up to four keys (prefix, start, end and cursor), and percent-encoding needs up to
-   * three characters per byte.
+   * The maximum request line, in keys. The URL of a scan has up to four keys (prefix, start, end
+   * and cursor), and percent-encoding needs up to three characters per byte.
    */
   private static final int REQUEST_LINE_KEY_FACTOR = 12;
 
@@ -44,11 +43,7 @@ public final class WebServer implements AutoCloseable {
     this.connections = connections;
   }
 
-  /**
-   * Binds the port and starts serving.
-   *
-   * @throws IOException if the address cannot be bound; the message includes the address
-   */
+  /** Binds the port and starts serving. A failure's message includes the address. */
   public static WebServer start(
       HttpOptions options,
       Routes routes,

@@ -11,10 +11,7 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
-/**
- * Provides the Keyspace section and the {@code expired_keys} field of Redis's INFO command.
- * Thread-safe.
- */
+/** Provides the Keyspace section and {@code expired_keys} of Redis's INFO. Thread-safe. */
 public final class KeyspaceInfo {
   private final KeyspaceStatistics statistics;
   private final LongSupplier totalKeyCount;
@@ -37,9 +34,7 @@ public final class KeyspaceInfo {
     return !legacy && statistics.isSupported();
   }
 
-  /**
-   * Refreshes the per-database counters, if they are used. See {@link KeyspaceStatistics#refresh}.
-   */
+  /** Calls {@link KeyspaceStatistics#refresh} if the per-database counters are used. */
   public CompletableFuture<Void> refresh() {
     return usesCounters() ? statistics.refresh() : CompletableFuture.allOf();
   }
@@ -48,11 +43,7 @@ public final class KeyspaceInfo {
     return statistics.expiredKeys();
   }
 
-  /**
-   * Adds a field for each database that the client who sent INFO may see.
-   *
-   * @param isVisible tests whether that client may see the size of a key range
-   */
+  /** Adds a field for each database whose size the client may see. */
   public void addFields(Predicate<KeyInterval> isVisible, BiConsumer<String, Object> out) {
     for (DatabaseCount count : visibleCounts(isVisible)) {
       long averageMillis = count.getTtlSeconds() / Math.max(1, count.getKeysWithTtl()) * 1_000;

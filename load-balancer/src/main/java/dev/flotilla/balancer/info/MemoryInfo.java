@@ -29,26 +29,15 @@ public final class MemoryInfo {
   private final ProcessInfo process = new ProcessInfo();
   private final Supplier<List<QuotaStatus>> quotas;
 
-  /**
-   * The peak usage that INFO has observed, keyed by quota prefix. The empty optional is the key for
-   * the heap.
-   */
+  /** The peak usage that INFO has observed, by quota prefix. The empty key is for the heap. */
   private final Map<Optional<String>, Long> peakBytes = new ConcurrentHashMap<>();
 
-  /**
-   * Creates an instance.
-   *
-   * @param quotas supplies the quotas' last known usage, and must not block
-   */
+  /** {@code quotas} supplies the quotas' last known usage, and must not block. */
   public MemoryInfo(Supplier<List<QuotaStatus>> quotas) {
     this.quotas = quotas;
   }
 
-  /**
-   * Adds the section's fields for a client of the given database.
-   *
-   * @param isVisible tests whether the client may see the size of a key range
-   */
+  /** Adds the fields for a client of the database, from the ranges whose size it may see. */
   public void addFields(
       int database, Predicate<KeyInterval> isVisible, BiConsumer<String, Object> out) {
     long committedHeap = Runtime.getRuntime().totalMemory();
@@ -80,8 +69,6 @@ public final class MemoryInfo {
   }
 
   private static long limitOf(Optional<QuotaStatus> quota) {
-    // The effective limit is the configured one, plus any bytes granted because an upgrade changed
-    // how sizes are counted.
     return quota.map(QuotaStatus::effectiveLimitBytes).orElse(0L);
   }
 

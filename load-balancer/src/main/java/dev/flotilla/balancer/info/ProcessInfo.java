@@ -11,10 +11,7 @@ import java.util.function.BiConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Reads this process's CPU times and resident memory from Linux's {@code /proc}, for Redis's INFO
- * command.
- */
+/** Reads this process's CPU times and resident memory from Linux's {@code /proc}, for INFO. */
 public final class ProcessInfo {
   private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s*(\\d+) kB");
 

@@ -19,12 +19,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Executes commands on a group's etcd-compatible store after checking, with {@link
- * LeasePermissions}, that the caller (the requesting user) may use their leases. This class serves
- * protocols other than etcd's, and one rule is stricter than in the etcd API: a key may be attached
- * only to a lease that the caller created.
- *
- * @param remainingOptions supplies the call's options with the remaining timeout
+ * Executes commands on an etcd keyspace after checking the caller's {@link LeasePermissions}. This
+ * class serves protocols other than etcd's, and one rule is stricter than in the etcd API: a key
+ * may be attached only to a lease that the caller created.
  */
 public record LeaseCheckingExecutor(
     MvccService service, int group, Supplier<CallOptions> remainingOptions)
@@ -32,10 +29,7 @@ public record LeaseCheckingExecutor(
 
   /**
    * Executes a command unless it uses another user's lease. The future always completes normally.
-   *
-   * @param command a command that admission control has authorised; a renewal must have exactly one
-   *     lease
-   * @param permit the request's admission, which carries the caller's identity and permissions
+   * Admission control must have authorised the command, and a renewal must have exactly one lease.
    */
   public CompletableFuture<MvccAnswer> execute(Command command, Permit permit) {
     return authorize(new LeasePermissions(permit, this), command)
@@ -103,7 +97,6 @@ public record LeaseCheckingExecutor(
   private MvccAnswer refusal(Throwable error) {
     Throwable cause = error instanceof CompletionException ? error.getCause() : error;
     Refusal refusal = cause instanceof Refusal known ? known : readFailure("internal error");
-    // The term is unknown (0).
     return KvAnswer.Failed.unanswered(
         group, 0, refusal.code, /* isWrite= */ false, String.valueOf(refusal.getMessage()));
   }

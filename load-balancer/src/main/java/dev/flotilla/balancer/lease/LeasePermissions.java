@@ -1,7 +1,6 @@
 package dev.flotilla.balancer.lease;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.client.routing.request.MvccAnswer;
@@ -33,10 +32,7 @@ public final class LeasePermissions {
   /** The maximum number of leases in one command. Checking each lease costs a read. */
   private static final int MAX_LEASES = 256;
 
-  /**
-   * The parts of a check that depend on the client's protocol: reading from the Raft group that
-   * stores the leases, and creating errors.
-   */
+  /** The parts of a check that depend on the protocol: reading leases, and creating errors. */
   public interface Protocol {
     /** Reads linearizably, whatever the caller's permissions. */
     CompletableFuture<MvccAnswer.Read> read(Query query);
@@ -46,7 +42,6 @@ public final class LeasePermissions {
     RuntimeException tooManyLeases();
   }
 
-  /** The request's permit from admission control, with the caller's identity and permissions. */
   private final Permit permit;
 
   private final Protocol protocol;
@@ -90,11 +85,7 @@ public final class LeasePermissions {
     }
   }
 
-  /**
-   * Throws unless the caller has permission for all these keys of a lease.
-   *
-   * @param isPermitted {@link Permissions#mayRead} or {@link Permissions#mayWrite}
-   */
+  /** Throws unless the caller has the given permission for all these keys of a lease. */
   public void requireKeys(List<ByteString> keys, Predicate<KeyInterval> isPermitted) {
     for (ByteString key : keys) {
       if (!isPermitted.test(KeyInterval.ofKey(key))) {

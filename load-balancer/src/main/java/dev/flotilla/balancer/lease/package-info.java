@@ -1,7 +1,6 @@
 /**
- * Access control for etcd-style leases, shared by all protocols. The balancer's general permission
- * check sees only the request, whereas these checks must read a lease's owner (the user who created
- * it) and keys from the Raft group that stores it.
+ * Access control for etcd-style leases, shared by all protocols. The general permission check sees
+ * only the request, whereas these checks must read a lease's owner and keys from its group.
  */
 @NullMarked
 package dev.flotilla.balancer.lease;

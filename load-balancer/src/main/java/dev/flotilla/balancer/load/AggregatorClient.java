@@ -58,8 +58,7 @@ final class AggregatorClient {
   }
 
   /**
-   * Returns the aggregators' addresses, given the layout (the groups and their members). The list
-   * is empty until the feature level (the cluster-wide version) reaches that of release 0.5,
+   * Returns the aggregators' addresses. The list is empty below release 0.5's feature level,
    * because older nodes have no aggregator.
    */
   static List<String> addresses(Layout layout) {
@@ -117,10 +116,7 @@ final class AggregatorClient {
     return reply != null;
   }
 
-  /**
-   * Returns the aggregators that have replied recently. The one that has been responsive the
-   * longest comes first, because it has the most complete data.
-   */
+  /** Returns the aggregators that replied recently, the one with the most complete data first. */
   private synchronized List<Map.Entry<String, Link>> responsiveLinks() {
     long now = nanoTime.getAsLong();
     return links.entrySet().stream()
@@ -130,10 +126,7 @@ final class AggregatorClient {
         .toList();
   }
 
-  /**
-   * Returns the preferred aggregator's latest reply, which summarises the other balancers, or empty
-   * if no aggregator is responsive.
-   */
+  /** Returns the preferred aggregator's summary of the other balancers, if one is responsive. */
   synchronized Optional<LoadPostReply> latest() {
     return responsiveLinks().stream().findFirst().map(link -> link.getValue().reply);
   }
@@ -150,8 +143,7 @@ final class AggregatorClient {
         return pendingRead;
       }
       pendingRead = answer;
-      // Trying two aggregators tolerates one that has just failed, and stays within a caller's
-      // timeout.
+      // Trying two aggregators tolerates one that just failed, within a caller's timeout.
       aggregators = responsiveLinks().stream().map(Map.Entry::getKey).limit(2).toList();
     }
     readFirst(aggregators, query, answer);

@@ -4,10 +4,7 @@ import java.util.Locale;
 
 /** The protocol over which a client sent an operation. */
 public enum CallerProtocol {
-  /**
-   * The HTTP API. This includes the Java client and the command-line tool when they connect through
-   * a balancer.
-   */
+  /** The HTTP API, which includes the Java client and the command line through a balancer. */
   HTTP,
   ETCD,
   REDIS;

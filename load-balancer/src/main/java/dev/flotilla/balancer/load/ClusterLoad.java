@@ -49,16 +49,10 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterLoad implements OperationListener, AutoCloseable {
   private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /**
-   * How long a stopping balancer waits for the aggregators to acknowledge its final report, which
-   * announces that it is leaving.
-   */
+  /** How long a stopping balancer waits for the aggregators to acknowledge its final report. */
   private static final long FINAL_REPORT_TIMEOUT_MILLIS = 300;
 
-  /**
-   * The number of per-second totals to keep. The dashboard's history samples them every five
-   * seconds.
-   */
+  /** The per-second totals to keep. The dashboard's history samples them every five seconds. */
   private static final int RECENT_SECONDS = 6;
 
   private static final int MAX_COMMAND_CHARS = 40;
@@ -79,9 +73,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   private final RecentRefusals limitRefusals;
   private final InstantSource clock;
 
-  /**
-   * A random id of this process run, which distinguishes a restarted balancer from its predecessor.
-   */
+  /** A random id that distinguishes a restarted balancer from its predecessor. */
   private final long incarnation;
 
   /**
@@ -105,8 +97,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
    *
    * @param cluster used only to look up groups, slots and leaders
    * @param meta the metadata group's store, or null if the cluster has no such group
-   * @param environment provides the timer, on which aggregation runs for a few milliseconds per
-   *     second
+   * @param environment provides the timer, on which aggregation runs a few milliseconds per second
    */
   public ClusterLoad(
       KvService cluster,
@@ -136,10 +127,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
     slowLog.onOperationEnd(operation);
   }
 
-  /**
-   * Records a Redis command that was refused because it exceeded a limit, such as on memory or
-   * value size.
-   */
+  /** Records a Redis command that was refused because it exceeded a limit. */
   public void limitExceeded(String limit, String command, ByteString key, String error) {
     limitRefusals.add(
         LimitRefusal.newBuilder()
@@ -151,10 +139,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
             .build());
   }
 
-  /**
-   * Returns the commands that any balancer has recently rejected for exceeding a limit, redacted
-   * according to the reader's permissions. This method does not block.
-   */
+  /** Returns the recent refusals of all balancers, redacted for the reader. Does not block. */
   public List<LimitRefusal> limitRefusals(Permissions reader) {
     List<LimitRefusal> shared =
         aggregators.latest().map(LoadPostReply::getRefusalsList).orElse(List.of());
@@ -205,10 +190,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
     return Math.round(counter.latest(protocol));
   }
 
-  /**
-   * Updates, from the nodes' status, the request rate of clients that connect to the nodes
-   * directly.
-   */
+  /** Updates the request rate of clients that connect to the nodes directly. */
   public void updateDirectClientRate(ClusterView view) {
     directClientRate =
         view.nodes().stream()
@@ -218,10 +200,8 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   }
 
   /**
-   * Starts posting reports until this object is closed.
-   *
-   * @param ownName this balancer's name, such as {@code host:8080}
-   * @param address the listen address, which distinguishes balancers with the same name
+   * Starts posting reports until this object is closed. The listen address distinguishes balancers
+   * with the same name.
    */
   public void start(String ownName, String address) {
     name = ownName;
@@ -283,10 +263,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
     return aggregators.post(AggregatorClient.addresses(layout), post.build(), log.entries());
   }
 
-  /**
-   * Returns a supplier of the average load since its previous call, which covers at least the last
-   * second.
-   */
+  /** Returns a supplier of the average load since its previous call, over at least a second. */
   public Supplier<RecentLoad> recentLoadSupplier() {
     AtomicLong lastNanos = new AtomicLong(now());
     return () -> averageSince(lastNanos.getAndSet(now()));
@@ -330,10 +307,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
             && known.all().stream().anyMatch(each -> silent.startsWith(each.getMachine() + ":")));
   }
 
-  /**
-   * Explains why only this balancer's load is known. Sharing needs the metadata group, and the
-   * feature level (the cluster-wide version) of release 0.5.
-   */
+  /** Explains why only this balancer's load is known: no metadata group, or a level below 0.5's. */
   private LoadSources localOnlySources() {
     Layout layout = cluster.layout();
     String reason;
@@ -360,10 +334,8 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   }
 
   /**
-   * Reports the busiest keys, commands and users of the cluster. The future completes normally
-   * within a few seconds.
-   *
-   * @param reader the permissions that determine which key names are shown
+   * Reports the busiest keys, commands and users of the cluster, with the key names that the reader
+   * may see. The future completes normally within a few seconds.
    */
   public CompletableFuture<TopReport> top(Permissions reader, int rows) {
     LoadTable all = counter.window();
@@ -376,10 +348,8 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   }
 
   /**
-   * The merged slow log of all balancers. The entries are not redacted, and may contain keys that
-   * the caller is not permitted to see.
-   *
-   * @param entries the entries, newest first
+   * The merged slow log of all balancers, newest first. The entries are not redacted, and may
+   * contain keys that the caller is not permitted to see.
    */
   public record MergedSlowLog(
       SlowSettings slowLogSettings, List<SlowEntry> entries, LoadSources sources) {}
@@ -408,9 +378,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
             all -> redisSlowLog.update(all.slowLogSettings(), all.entries().reversed(), name));
   }
 
-  /**
-   * Fetches the merged slow log as a report that is redacted according to the reader's permissions.
-   */
+  /** Fetches the merged slow log as a report that is redacted for the reader. */
   public CompletableFuture<SlowReport> fetchSlowLog(Permissions reader, int entries) {
     return fetchSlowLog()
         .thenApply(all -> new SlowReports(new KeyNames(reader, cluster)).build(all, entries));

@@ -59,10 +59,7 @@ public final class KeyNames {
 
   /**
    * Returns the key as a report shows it, without its name and slot if the reader may not read it.
-   *
-   * @param keyspace for a key of the etcd API, the id of the one Raft group that stores it;
-   *     otherwise a constant, such as {@code SHARDED} for a key that is assigned by slot; see
-   *     {@link OperationRecord#keyspace}
+   * For {@code keyspace}, see {@link OperationRecord#keyspace}.
    */
   ShownKey show(int keyspace, ByteString name) {
     boolean hasSlot = keyspace == OperationRecord.SHARDED && !isTruncated(name);

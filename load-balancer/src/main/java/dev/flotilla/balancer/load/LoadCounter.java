@@ -28,16 +28,10 @@ import java.util.stream.Stream;
 final class LoadCounter implements OperationListener {
   private static final CallerProtocol[] PROTOCOLS = CallerProtocol.values();
 
-  /**
-   * The number of stripes, which are shared if there are more threads. Virtual threads record few
-   * operations, and all use stripe 0.
-   */
+  /** The number of stripes. Virtual threads record few operations, and all use stripe 0. */
   private static final int STRIPES = 32;
 
-  /**
-   * The number of top rows to keep per second, for each kind of row and each ranking measure
-   * (calls, bytes and time).
-   */
+  /** The top rows to keep per second, for each kind of row and each of calls, bytes and time. */
   private static final int TOP_ROWS = 64;
 
   private static final List<LoadKind> HIGH_CARDINALITY_KINDS =
@@ -75,10 +69,7 @@ final class LoadCounter implements OperationListener {
   private OperationSamples spareSamples;
   private long collectedNanos;
 
-  /**
-   * The latest rate of each protocol. Readers avoid the lock, which a collection holds for
-   * milliseconds.
-   */
+  /** Volatile, so that readers avoid the lock, which a collection holds for milliseconds. */
   private volatile Map<String, Double> latestByProtocol = Map.of();
 
   LoadCounter(RandomGenerator random, long nowNanos) {
@@ -114,9 +105,7 @@ final class LoadCounter implements OperationListener {
     }
   }
 
-  /**
-   * Drains the stripes to end the current one-second interval, and returns that interval's rates.
-   */
+  /** Drains the stripes to end the current one-second interval, and returns its rates. */
   synchronized LoadTable collect(SlotTable slots, long nowNanos) {
     ProtocolCounts[] counts = newCounts();
     LoadTable sums = new LoadTable();
@@ -138,8 +127,7 @@ final class LoadCounter implements OperationListener {
       counts[protocol.ordinal()].addTo(sums, protocol);
       totals[protocol.ordinal()].add(counts[protocol.ordinal()]);
     }
-    // Rows are keyed by a name and a numeric scope, which for a group is its id. Sums holds one
-    // row's counters, and add() scales the added row by its second argument.
+    // A group's row has its id as the scope.
     sums.rows(LoadKind.LOAD_KIND_GROUP)
         .forEach((group, row) ->
             groupTotals.computeIfAbsent(group.scope(), _ -> new Sums()).add(row, 1));

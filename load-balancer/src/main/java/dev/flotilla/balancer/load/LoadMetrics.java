@@ -23,9 +23,7 @@ import java.util.stream.Stream;
 
 /**
  * Exports the Prometheus metrics of this balancer's own operations, by protocol and by group. The
- * values are up to one second old. The cause of a slow operation is the phase, such as queueing or
- * committing, in which it spent the most time. A hot slot got a large share of its group's requests
- * in the last ten seconds.
+ * values are up to one second old.
  */
 public final class LoadMetrics {
   private static final String PREFIX = "flotilla_balancer_";
@@ -40,10 +38,7 @@ public final class LoadMetrics {
     this.registry = registry;
   }
 
-  /**
-   * Registers callback metrics. Each scrape reads the existing counters, so the metrics add no cost
-   * to an operation.
-   */
+  /** Registers callback metrics, which read the existing counters and cost operations nothing. */
   public static void register(
       ClusterLoad load, Supplier<Layout> layout, PrometheusRegistry registry) {
     LoadMetrics metrics = new LoadMetrics(load.counter, layout, registry);

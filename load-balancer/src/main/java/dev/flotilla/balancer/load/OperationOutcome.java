@@ -2,10 +2,7 @@ package dev.flotilla.balancer.load;
 
 import java.util.Locale;
 
-/**
- * The outcome of an operation in the load statistics, which distinguishes client errors from
- * cluster failures.
- */
+/** The outcome of an operation, which distinguishes client errors from cluster failures. */
 public enum OperationOutcome {
   /** The operation was served, even if the key was absent or a condition did not hold. */
   OK,

@@ -10,24 +10,15 @@ import org.jspecify.annotations.Nullable;
  * OperationListener#onOperationEnd}. It exposes keys but never values.
  */
 public interface OperationRecord {
-  /**
-   * The {@link #keyspace} value for keys that are distributed over the groups by hash slot, as all
-   * are except those of the etcd API.
-   */
+  /** The {@link #keyspace} value for sharded keys, which all are except those of the etcd API. */
   int SHARDED = 0;
 
-  /**
-   * The {@link #keyspace} value for a range of sharded keys. The reported key is the range's start,
-   * and has no slot.
-   */
+  /** The {@link #keyspace} value for a sharded range. The key is its start, and has no slot. */
   int SHARDED_RANGE = -1;
 
   CallerProtocol protocol();
 
-  /**
-   * Returns the command's name, which comes from a fixed set, such as {@code get} or {@code
-   * client|list}.
-   */
+  /** Returns the command's name from a fixed set, such as {@code get} or {@code client|list}. */
   String command();
 
   boolean writes();
@@ -38,9 +29,7 @@ public interface OperationRecord {
   /** Returns the caller's IP address, without a port. */
   String address();
 
-  /**
-   * Returns the caller's address, including the port if the protocol has long-lived connections.
-   */
+  /** Returns the caller's address, with the port if the protocol has long-lived connections. */
   default String connection() {
     return address();
   }
@@ -50,34 +39,22 @@ public interface OperationRecord {
     return "";
   }
 
-  /**
-   * Returns the number of arguments of a Redis command, including its name, or 0 for other
-   * protocols.
-   */
+  /** Returns a Redis command's number of arguments, including its name, or else 0. */
   default int argumentCount() {
     return 0;
   }
 
-  /**
-   * Returns the digest of the script or the name of the function that the operation runs, or null
-   * if there is none.
-   */
+  /** Returns the digest of the script or the name of the function that is run, or null. */
   default @Nullable String script() {
     return null;
   }
 
-  /**
-   * Returns where the keys are stored: for the etcd API, whose keys are not sharded, the id of
-   * their Raft group; otherwise {@link #SHARDED} or {@link #SHARDED_RANGE}.
-   */
+  /** Returns the id of the keys' etcd group, or {@link #SHARDED} or {@link #SHARDED_RANGE}. */
   int keyspace();
 
   int keyCount();
 
-  /**
-   * Returns a key as the client sent it. The stored key is {@link #keyPrefix} followed by this
-   * value.
-   */
+  /** Returns a key as the client sent it. It is stored behind the {@link #keyPrefix}. */
   ByteString key(int index);
 
   /** Returns the prefix that the protocol adds to its keys, such as that of a Redis database. */
@@ -85,10 +62,7 @@ public interface OperationRecord {
     return ByteString.EMPTY;
   }
 
-  /**
-   * Returns whether the keys were already counted for earlier operations, as an EXEC's keys are for
-   * its queued commands.
-   */
+  /** Returns whether earlier operations counted the keys, as queued commands do for EXEC. */
   default boolean keysAlreadyCounted() {
     return false;
   }
@@ -109,30 +83,19 @@ public interface OperationRecord {
 
   OperationOutcome outcome();
 
-  /**
-   * Returns the error code, such as {@code NO_LEADER}, or an empty string if the operation
-   * succeeded.
-   */
+  /** Returns the error code, such as {@code NO_LEADER}, or an empty string after a success. */
   String error();
 
   /** Returns the {@link System#nanoTime} at which the operation finished. */
   long endNanos();
 
-  /**
-   * Returns the operation's duration, excluding the time for which a blocking command was blocked.
-   */
+  /** Returns the duration, excluding the time for which a blocking command was blocked. */
   long nanos();
 
-  /**
-   * Returns the duration broken down by phase, such as queueing or committing. This method
-   * allocates.
-   */
+  /** Returns the duration broken down by phase. This method allocates. */
   TimeSpent timeSpent();
 
-  /**
-   * Returns the object that the protocol has attached to the request, such as a trace context, or
-   * null.
-   */
+  /** Returns what the protocol has attached to the request, such as a trace context, or null. */
   default @Nullable Object context() {
     return null;
   }

@@ -2,10 +2,7 @@ package dev.flotilla.balancer.load;
 
 import java.util.Arrays;
 
-/**
- * Dispatches a balancer's finished operations to listeners, such as the load statistics and
- * tracing. Thread-safe.
- */
+/** Dispatches a balancer's finished operations to {@link OperationListener}s. Thread-safe. */
 public final class OperationRecorder {
   /** Whether operations are recorded. Recording is disabled only to measure its overhead. */
   public static final boolean ENABLED = !"off".equals(System.getProperty("flotilla.recording"));

@@ -34,25 +34,16 @@ final class OperationSamples {
   /** The size above which a sampled key is truncated, so that its true slot is no longer known. */
   private static final int MAX_KEY_BYTES = 8 << 10;
 
-  /**
-   * The share of its group's operations below which a slot is not reported, because it cannot be
-   * hot.
-   */
+  /** A slot with a lower share of its group's operations cannot be hot, and is not reported. */
   private static final double MIN_SLOT_SHARE = 0.01;
 
   private static final class Sample {
-    /**
-     * The prefix that the protocol adds to the client's key in storage, such as that of a Redis
-     * database.
-     */
+    /** See {@link OperationRecord#keyPrefix}. */
     ByteString prefix = ByteString.EMPTY;
 
     ByteString key = ByteString.EMPTY;
 
-    /**
-     * The id of the Raft group for a key of the etcd API, which is not sharded, or {@code SHARDED}
-     * for a hash-sharded key, or {@code SHARDED_RANGE} for the start of a range of those.
-     */
+    /** See {@link OperationRecord#keyspace}. */
     int keyspace;
 
     /** Whether an earlier operation has counted the key, as a queued command has for its EXEC. */
@@ -73,9 +64,7 @@ final class OperationSamples {
     long bytes;
     long nanos;
 
-    /**
-     * The factor by which the operation's size and duration raise its probability of being kept.
-     */
+    /** The factor by which the operation's size and duration raise its chance of being kept. */
     long importance;
 
     void clearReferences() {
@@ -208,9 +197,8 @@ final class OperationSamples {
 
   /**
    * Adds the estimated totals per key, slot, group, script and user to the table, and clears this
-   * sample. A row is identified by a {@code Subject}, which is a name and a numeric scope. The
-   * scope of a key is its keyspace, that of a slot is its group, and that of a caller is 0 for a
-   * user or 1 for an anonymous address.
+   * sample. The scope of a key is its keyspace, that of a slot is its group, and that of a caller
+   * is 0 for a user or 1 for an anonymous address.
    */
   void drainTo(LoadTable table, SlotTable slots) {
     Map<Subject, KeySums> keys = HashMap.newHashMap(size);
@@ -279,13 +267,7 @@ final class OperationSamples {
     }
   }
 
-  /**
-   * Adds a weighted sample to the sums. A rejected call is the client's error, and a failed call is
-   * the cluster's.
-   *
-   * @param share the weight for the operation's bytes and time, which are divided equally among its
-   *     keys
-   */
+  /** Adds a weighted sample. {@code share} weighs the bytes and time, which all keys share. */
   private static void add(Sums sums, Sample sample, double calls, double share) {
     sums.calls += calls;
     sums.writes += sample.writes ? calls : 0;

@@ -68,9 +68,7 @@ final class ProtocolCounts {
     sentBytes += other.sentBytes;
   }
 
-  /**
-   * Resets all counters. The map's entries are kept, so that counting does not allocate them again.
-   */
+  /** Resets all counters, but keeps the map's entries so that counting does not allocate. */
   void clear() {
     for (Counts counts : commands.values()) {
       Arrays.fill(counts.calls, 0);
@@ -90,10 +88,7 @@ final class ProtocolCounts {
     return commands.values().stream().mapToLong(each -> each.nanos).sum();
   }
 
-  /**
-   * Adds the latencies, and a row for the protocol and for each command, to a load report. The
-   * counts are not sampled, so they are added with a weight of 1.
-   */
+  /** Adds the latencies, and unweighted rows for the protocol and each command, to a report. */
   void addTo(LoadTable table, CallerProtocol protocol) {
     commands.forEach((command, counts) -> {
       Sums sums = sumsOf(counts);
@@ -108,10 +103,6 @@ final class ProtocolCounts {
     }
   }
 
-  /**
-   * Totals a command's counters. A rejected call is the client's error, and a failed call is the
-   * cluster's.
-   */
   private static Sums sumsOf(Counts counts) {
     Sums sums = new Sums();
     for (OperationOutcome outcome : OperationOutcome.values()) {

@@ -18,8 +18,7 @@ import java.util.stream.Stream;
 
 /**
  * One balancer's log of slow operations, which stores key names but never values. The cause of an
- * entry is the phase ({@link LatencyPhase}) in which the operation spent the most time.
- * Thread-safe.
+ * entry is the {@link LatencyPhase} in which the operation spent the most time. Thread-safe.
  */
 final class SlowLog implements OperationListener {
   static final SlowSettings DEFAULTS =
@@ -50,9 +49,7 @@ final class SlowLog implements OperationListener {
   private SlowSettings settings = DEFAULTS;
   private long lastId;
 
-  /**
-   * A snapshot of the entries, oldest first, and of the settings under which they were recorded.
-   */
+  /** A snapshot of the entries, oldest first, and of the settings that they were recorded with. */
   record Content(SlowSettings settings, List<SlowEntry> entries) {}
 
   SlowLog(Supplier<String> balancer, InstantSource clock) {
@@ -76,10 +73,7 @@ final class SlowLog implements OperationListener {
     return new Content(settings, entries.oldestFirst());
   }
 
-  /**
-   * Returns the number of slow operations with this cause since startup, including those that were
-   * not logged.
-   */
+  /** Returns the number of slow operations with this cause since startup, logged or not. */
   long total(LatencyPhase cause) {
     return totals[cause.ordinal()].sum();
   }
@@ -123,8 +117,6 @@ final class SlowLog implements OperationListener {
             .setCommand(operation.command().replace('|', ' '))
             .setScript(Objects.requireNonNullElse(operation.script(), ""))
             .setArguments(operation.argumentCount())
-            // For the etcd API, the id of the one Raft group that stores its keys. Otherwise a
-            // constant that means "spread over the groups by slot".
             .setKeyspace(operation.keyspace())
             .setKeyCount(operation.keyCount())
             .setConnection(operation.connection())
@@ -139,7 +131,6 @@ final class SlowLog implements OperationListener {
       entry.setUser(truncate(user));
     }
     for (int i = 0; i < Math.min(operation.keyCount(), MAX_KEYS); i++) {
-      // A stored key is the client's key behind a prefix, such as that of its Redis database.
       entry.addKeys(LoadTable.truncateName(operation.keyPrefix().concat(operation.key(i))));
     }
     // "Part" is the wire name for a latency phase.

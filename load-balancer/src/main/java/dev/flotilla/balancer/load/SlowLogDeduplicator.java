@@ -7,9 +7,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deduplicates the slow log entries of pipelined commands. The commands of a pipeline wait
- * together, so thousands can be slow for the same reason. Only one of them is logged per second.
- * Thread-safe.
+ * Deduplicates the slow log entries of pipelined commands. They wait together, so thousands can be
+ * slow for the same reason. Only one of them is logged per second. Thread-safe.
  */
 final class SlowLogDeduplicator {
   private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -18,18 +17,11 @@ final class SlowLogDeduplicator {
   /**
    * The key by which operations are deduplicated. It includes the command and script, so that a
    * slow script is not suppressed by the commands that were delayed with it.
-   *
-   * @param cause the phase, such as queueing, in which the operation spent the most time
    */
   private record BurstKey(
       String connection, String command, @Nullable String script, LatencyPhase cause) {}
 
-  /**
-   * A series of overlapping slow operations.
-   *
-   * @param loggedNanos the end time of the last operation that was logged
-   * @param lastNanos the end time of the last operation
-   */
+  /** A series of overlapping slow operations: when the last logged one and the last one ended. */
   private record Burst(long loggedNanos, long lastNanos) {}
 
   private final SequencedMap<BurstKey, Burst> bursts = new LinkedHashMap<>();

@@ -15,10 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The settings of the slow log, which all balancers share through the metadata group ({@code
- * meta}). Thread-safe.
- */
+/** The slow log's settings, which all balancers share through the metadata group. Thread-safe. */
 public final class SlowLogSettings implements AutoCloseable {
   private static final String KEY = StateKeys.SLOW_LOG;
 
@@ -29,20 +26,12 @@ public final class SlowLogSettings implements AutoCloseable {
   private final @Nullable MetaStore meta;
   private final IntSupplier featureLevel;
 
-  /** The watch on the settings' key. */
   private final @Nullable MetaFollower follower;
 
   /** The revision of the settings that were last applied to the log. Guarded by this. */
   private long revision;
 
-  /**
-   * Starts watching the shared settings.
-   *
-   * @param meta the metadata group's store, or null if the cluster has no such group, in which case
-   *     each balancer has its own settings
-   * @param featureLevel supplies the feature level, the cluster-wide version that enables new
-   *     formats
-   */
+  /** Starts watching the shared settings. If {@code meta} is null, each balancer has its own. */
   SlowLogSettings(SlowLog log, @Nullable MetaStore meta, IntSupplier featureLevel) {
     this.log = log;
     this.meta = meta;
@@ -92,8 +81,7 @@ public final class SlowLogSettings implements AutoCloseable {
 
   /**
    * Changes the settings. The future fails with a {@link MetaException} if they cannot be stored,
-   * or with a {@link RefusedChange} until the cluster has the feature level of release 0.5, which
-   * introduced the shared settings.
+   * or with a {@link RefusedChange} below the feature level of release 0.5.
    */
   public CompletableFuture<SlowSettings> change(Consumer<SlowSettings.Builder> change) {
     if (meta == null) {

@@ -14,12 +14,7 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Builds the slow log report for one user, with key names redacted by that user's permissions. The
- * cause of an entry is the phase ({@link LatencyPhase}) in which the operation spent the most time.
- * An entry's keyspace tells whether its keys are sharded by slot or belong to the etcd API, and the
- * log's sources are the balancers that contributed to it.
- */
+/** Builds the slow log report for one user, with key names redacted by that user's permissions. */
 record SlowReports(KeyNames names) {
 
   SlowReport build(ClusterLoad.MergedSlowLog slowLog, int limit) {

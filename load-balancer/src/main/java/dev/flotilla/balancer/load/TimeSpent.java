@@ -22,8 +22,7 @@ public record TimeSpent(Map<LatencyPhase, Long> nanos, int restarts, int group) 
 
   /**
    * Creates a breakdown whose phases add up to {@code totalNanos}. Time before the timer started
-   * counts as queueing. Operations that run as one batch share a timer; if that has measured more
-   * than the total, all phases are scaled down proportionally.
+   * counts as queueing. If a batch's shared timer has measured more, all phases are scaled down.
    */
   public static TimeSpent of(PhaseTimer timer, long totalNanos, long endNanos) {
     long[] measured = timer.nanosUntil(endNanos);

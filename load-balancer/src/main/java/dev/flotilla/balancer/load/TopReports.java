@@ -15,9 +15,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Builds the report of the busiest keys, commands, scripts and users, for one reader (the
- * requesting user), from whom it hides the key names that this user may not see. The report
- * includes findings, which are sentences about anomalies such as hot keys.
+ * Builds the report of the busiest keys, commands, scripts and users, with findings such as hot
+ * keys. It hides the key names that the requesting user may not see.
  */
 final class TopReports {
   private static final double HOT_SHARE = 0.1;
@@ -37,11 +36,8 @@ final class TopReports {
   /**
    * Creates a builder for one report.
    *
-   * @param table the load, as rates per second. A {@link Subject}, which is a name and a numeric
-   *     scope, identifies each row. A group's scope is its id. A key's scope is the id of its group
-   *     for a key of the etcd API, and a constant for other keys. In the ranking of users, the
-   *     scope is 0 for a user name, or 1 for an anonymous client's address
-   * @param names formats key names, and redacts them for the reader
+   * @param table the load, as rates per second; for its scopes, see {@link
+   *     OperationSamples#drainTo}
    * @param rows the maximum number of rows in each ranking
    */
   TopReports(LoadTable table, KeyNames names, int rows) {
@@ -51,12 +47,7 @@ final class TopReports {
     this.rows = rows;
   }
 
-  /**
-   * Builds the report.
-   *
-   * @param directClientRate the request rate of clients that connect directly to the nodes
-   * @param sources the balancers whose load is included, and those that are missing
-   */
+  /** Builds the report. {@code directClientRate} counts requests sent directly to the nodes. */
   TopReport report(double directClientRate, LoadSources sources) {
     return new TopReport(
         Stream.of(failingGroups(), hotKeys(), largeValues(), slowScripts(), slowKeys())

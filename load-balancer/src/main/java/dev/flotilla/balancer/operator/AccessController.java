@@ -44,7 +44,6 @@ public final class AccessController {
 
   private final KvService service;
 
-  /** Checks the permissions and limits of requests, and owns the audit log. */
   private final AdmissionControl admission;
 
   private final AccessControl access;
@@ -117,9 +116,8 @@ public final class AccessController {
   }
 
   /**
-   * Requires the feature level (the cluster-wide version) of release 0.6. Until that upgrade is
-   * finalized, balancers of release 0.5 may still run, and they would ignore a role's ban on mass
-   * deletion, such as a delete by prefix.
+   * Requires release 0.6's feature level. Until that upgrade is finalized, balancers of release 0.5
+   * may still run, and they would ignore a role's ban on mass deletion.
    */
   private void requireMassDeletionBanSupport() {
     if (service.layout().level() < Levels.V0_6) {
@@ -159,10 +157,7 @@ public final class AccessController {
     return role.build();
   }
 
-  /**
-   * Returns a grant on all keys with the prefix. As in etcd, the empty prefix is encoded with a
-   * single zero byte ({@code UNBOUNDED}) as its first key.
-   */
+  /** Returns a grant on a prefix. As in etcd, the empty prefix starts at a single zero byte. */
   private static KeyGrant.Builder grant(String prefix) {
     ByteString start = ByteString.copyFromUtf8(prefix);
     return KeyGrant.newBuilder()
@@ -170,12 +165,7 @@ public final class AccessController {
         .setRangeEnd(KeyInterval.afterPrefix(start));
   }
 
-  /**
-   * Applies a change and writes it to the audit log.
-   *
-   * @param token the newly issued token, which is revealed only in this response, or null if there
-   *     is none
-   */
+  /** Applies and audits a change. Only this response reveals the new token, if there is one. */
   private CompletableFuture<ObjectNode> change(
       WebRequest request, String text, UnaryOperator<AccessTable> change, @Nullable String token) {
     return access
@@ -270,10 +260,7 @@ public final class AccessController {
     return json;
   }
 
-  /**
-   * Formats a grant's keys: {@code app/*} for a prefix, {@code leader} for a single key, or {@code
-   * [a, c)} for a range.
-   */
+  /** Formats a grant's keys, as in {@code app/*}, {@code leader} or {@code [a, c)}. */
   private static String formatKeys(KeyGrant grant) {
     ByteString start =
         grant.getKey().equals(KeyInterval.UNBOUNDED) ? ByteString.EMPTY : grant.getKey();

@@ -12,8 +12,7 @@ import java.util.concurrent.CompletionException;
 
 /**
  * Helpers for the controllers that change the cluster: precondition checks, and waiting for a
- * change while mapping its failures to HTTP errors. A {@link MetaException} is a failed request to
- * the metadata group, which stores the cluster's configuration.
+ * change while mapping its failures to HTTP errors.
  */
 final class Changes {
   private Changes() {}

@@ -26,13 +26,11 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Serializes the cluster's status for the dashboard, including the findings (diagnosed problems).
- * The JSON has no line breaks, as server-sent events require. The field "ringEpoch" is the version
- * of the slot assignment, "chaos" is whether fault injection is enabled, "insecure" is whether
- * remote connections are accepted without TLS, and "lostShare" is the fraction of keys whose group
- * accepts no writes.
- *
- * @param operator the services and settings of the administrative endpoints
+ * Serializes the cluster's status for the dashboard, including the findings. The JSON has no line
+ * breaks, as server-sent events require. The field "ringEpoch" is the version of the slot
+ * assignment, "chaos" is whether fault injection is enabled, "insecure" is whether remote
+ * connections are accepted without TLS, and "lostShare" is the fraction of keys whose group accepts
+ * no writes.
  */
 record DashboardJson(KvService service, OperatorServices operator) {
 
@@ -43,7 +41,6 @@ record DashboardJson(KvService service, OperatorServices operator) {
             .put("clusterId", service.layout().clusterId())
             .put("version", operator.version())
             .put("ringEpoch", service.slots().epoch())
-            // localNodes() is the handle for injecting faults into the nodes.
             .put("chaos", operator.localNodes() != null)
             .put("grafana", operator.grafana())
             .put("insecure", operator.insecure());
@@ -55,14 +52,12 @@ record DashboardJson(KvService service, OperatorServices operator) {
         .forEach(
             group -> groups.add(addDesiredState(group(group, traffic), snapshot.cluster(), group)));
     addProgress(json, snapshot.cluster());
-    // Add node health, backups, and the planned moves of replicas and leaders.
     MaintenanceJson.addTo(json, snapshot);
     json.set("quotas", JsonBody.of(snapshot.cluster().quotas()));
     json.set("balancers", JsonBody.of(snapshot.cluster().balancers()));
     json.set("hotSlots", JsonBody.of(HotSlot.listFrom(snapshot.cluster())));
     json.set("balancer", balancer(traffic));
     operator.load().limits().ifPresent(own -> json.set("limits", limits(own)));
-    // The sources list the balancers that reported their load, and those that did not.
     json.set("load", load(traffic).set("sources", JsonBody.of(traffic.clientLoad().sources())));
     // Refusals are records of Redis commands that exceeded a limit. They contain key names, so they
     // are redacted per reader and are not in the status snapshot, which all readers share.
@@ -80,10 +75,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
     return JsonBody.bytes(json);
   }
 
-  /**
-   * Adds the group's state and target slot count as recorded in the metadata group, if they are
-   * known.
-   */
+  /** Adds the group's state and target slot count from the metadata group, if they are known. */
   static ObjectNode addDesiredState(ObjectNode json, ClusterView cluster, ClusterView.Group group) {
     cluster
         .desiredState(group)
@@ -92,10 +84,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
     return json;
   }
 
-  /**
-   * Adds the progress of topology changes, the nodes without replicas, and the sites (data centers)
-   * with their round-trip times, if they are known.
-   */
+  /** Adds the progress of topology changes, the nodes without replicas, and any known sites. */
   static void addProgress(ObjectNode json, ClusterView cluster) {
     Overview overview = cluster.overview();
     if (overview != null) {
@@ -271,11 +260,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
             .put("text", event.text()));
   }
 
-  /**
-   * Rounds to a fixed number of decimal places.
-   *
-   * @param scale 10 for one decimal place, 100 for two
-   */
+  /** Rounds to one decimal place with a scale of 10, to two with 100, and so on. */
   private static double rounded(double value, double scale) {
     return Math.round(value * scale) / scale;
   }

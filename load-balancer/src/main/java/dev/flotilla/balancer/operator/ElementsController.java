@@ -23,11 +23,7 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * Serves the elements of a Redis collection page by page, for the dashboard. A collection is stored
- * as a root record and parts (sub-records, such as the pages of its B+tree). Each read runs under
- * the request's permit from admission control.
- */
+/** Serves the elements of a Redis collection page by page, for the dashboard. */
 @RestController
 public final class ElementsController {
   private static final int PREVIEW_BYTES = 1 << 10;
@@ -82,10 +78,7 @@ public final class ElementsController {
     return KvCalls.await(request.permit().execute(read, CallOptions.DEFAULT));
   }
 
-  /**
-   * Unwraps the failure of a read, which is sent as the only operation of a transaction. Any other
-   * answer is returned unchanged.
-   */
+  /** Unwraps the failure of a read that was sent as a transaction. Other answers are unchanged. */
   private static KvAnswer cause(KvAnswer answer) {
     return answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer;
   }

@@ -34,7 +34,6 @@ public final class EventsController {
 
   private final AdmissionControl admission;
 
-  /** Polls the cluster's status, and publishes it to watchers. Each open stream has one watcher. */
   private final ClusterWatch watch;
 
   private final DashboardJson json;
@@ -79,10 +78,7 @@ public final class EventsController {
     return out.toByteArray();
   }
 
-  /**
-   * Returns the stream of updates, which ends when the subscription is closed or the caller loses
-   * permission.
-   */
+  /** Returns the updates, until the subscription is closed or the caller loses permission. */
   private Flux<byte[]> updates(ClusterWatch.Watcher watcher, Caller caller) {
     return Flux.generate(sink -> {
       try {
@@ -105,8 +101,7 @@ public final class EventsController {
     }
     ClusterWatch.Snapshot snapshot = update.snapshot();
     if (snapshot != null) {
-      // Admission control issues a permit per request. This one counts against no limit, and only
-      // supplies the caller's current permissions.
+      // This permit counts against no limit, and only supplies the caller's current permissions.
       writeEvent(
           out,
           "event: cluster",
@@ -121,10 +116,7 @@ public final class EventsController {
     out.writeBytes(utf8("\n\n"));
   }
 
-  /**
-   * Returns the id of the last event that a reconnecting browser has received, or 0 if there is
-   * none.
-   */
+  /** Returns the id of the last event that a reconnecting browser has received, or else 0. */
   private static long lastEventId(WebRequest request) {
     String seen = request.header("Last-Event-ID");
     return seen != null && seen.matches("[0-9]{1,18}") ? Long.parseLong(seen) : 0;

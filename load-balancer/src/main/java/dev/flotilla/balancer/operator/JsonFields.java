@@ -58,10 +58,7 @@ final class JsonFields {
         : List.of();
   }
 
-  /**
-   * Returns all fields as strings, for settings that are parsed from the text that an operator
-   * would type.
-   */
+  /** Returns all fields as strings, for settings that are parsed as an operator types them. */
   Map<String, String> scalars() {
     Map<String, String> fields = new LinkedHashMap<>();
     for (String name : object.propertyNames()) {

@@ -26,10 +26,7 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * Serves the keys, leases and locks of an etcd keyspace (the keys that one group serves over the
- * etcd API) page by page, for the dashboard.
- */
+/** Serves the keys, leases and locks of an etcd keyspace page by page, for the dashboard. */
 @RestController
 public final class KeyspaceController {
   private static final int DEFAULT_LIMIT = 25;
@@ -121,7 +118,6 @@ public final class KeyspaceController {
             .orElseThrow(() -> HttpProblem.notFound("the cluster has no such etcd keyspace"));
     Page<T, ?> page;
     try {
-      // The request's permit from admission control authorises the reads.
       page = read.apply(new KeyspaceBrowser(keyspaces, chosen.id(), request.permit()));
     } catch (StatusRuntimeException e) {
       throw problem(e);

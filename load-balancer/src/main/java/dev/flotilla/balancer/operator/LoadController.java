@@ -28,9 +28,7 @@ import org.springframework.web.bind.annotation.RestController;
 
 /**
  * Serves the report of the busiest keys, commands and users ({@code /api/top}), and the slow log
- * with its settings ({@code /api/slow}). A request's permit, from admission control, holds the
- * caller's permissions. {@link Changes} has the checks and error handling for requests that change
- * the cluster.
+ * with its settings ({@code /api/slow}).
  */
 @RestController
 public final class LoadController {

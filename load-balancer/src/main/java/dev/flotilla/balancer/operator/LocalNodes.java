@@ -41,10 +41,6 @@ public interface LocalNodes {
     }
   }
 
-  /**
-   * Performs an action.
-   *
-   * @return one sentence that says what was done
-   */
+  /** Performs an action, and returns one sentence that says what was done. */
   String perform(Action action, String node) throws RefusedException;
 }

@@ -28,20 +28,13 @@ import tools.jackson.databind.node.ObjectNode;
 @RestController
 @RequestMapping("/api/log-in")
 public final class LogInController {
-  /**
-   * Provides authentication and the audit log. Each request that it admits has a permit, which
-   * holds the user's permissions.
-   */
   private final AdmissionControl admission;
 
   LogInController(AdmissionControl admission) {
     this.admission = admission;
   }
 
-  /**
-   * Returns the current user, its privilege level and its key ranges. The user is null if
-   * authentication is disabled.
-   */
+  /** Returns the user, who is null without authentication, with its privilege and key ranges. */
   @GetMapping
   ObjectNode currentUser(WebRequest request) {
     Principal principal = request.caller().principal();
@@ -66,7 +59,6 @@ public final class LogInController {
 
   @PostMapping
   ResponseEntity<Void> logIn(WebRequest request) {
-    // Prevents cross-site request forgery, because HTML forms cannot send the JSON content type.
     Changes.requireJson(request);
     String token =
         JsonBody.strings(request.body(), Set.of("token"), Set.of())

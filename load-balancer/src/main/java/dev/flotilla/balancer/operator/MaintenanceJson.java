@@ -15,15 +15,11 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Serializes the dashboard's data on node health, backups and the pending steps of the planner (the
- * component that decides where replicas and leaders are placed). The planner is available from the
- * feature level (the cluster-wide version) of release 0.3.
+ * Serializes the dashboard's data on node health, backups and the pending steps of the planner,
+ * which is available from release 0.3's feature level.
  */
 final class MaintenanceJson {
-  /**
-   * The maximum number of planner steps to include, since this data is sent every second. The most
-   * urgent steps come first.
-   */
+  /** Only the most urgent planner steps are included, since this data is sent every second. */
   private static final int MAX_STEPS = 20;
 
   private MaintenanceJson() {}
@@ -108,10 +104,7 @@ final class MaintenanceJson {
     return json;
   }
 
-  /**
-   * Adds the age of the newest restorable point, whether the log is archived continuously, and the
-   * status of each target (backup storage location).
-   */
+  /** Adds the age of the newest restorable point, whether the log is archived, and each target. */
   private static void addBackup(ObjectNode json, ClusterView cluster) {
     if (cluster.reports().nodes().isEmpty()) {
       json.putObject("backup").put("known", false);

@@ -31,7 +31,6 @@ public final class NodeReachability {
 
   private final ClusterAdmin admin;
 
-  /** Supplies the cluster's current groups and their members' addresses. */
   private final Supplier<Layout> layout;
 
   private final Executor retryExecutor;
@@ -82,10 +81,7 @@ public final class NodeReachability {
                     _ -> probe(addresses, cluster, deadline), retryExecutor));
   }
 
-  /**
-   * Probes the nodes concurrently. The future completes with true on the first response, or with
-   * false when all calls have failed.
-   */
+  /** Probes the nodes concurrently. Yields true on the first response, or false if all fail. */
   private CompletableFuture<Boolean> probe(
       List<String> addresses, String cluster, Deadline deadline) {
     CompletableFuture<Boolean> any = new CompletableFuture<>();

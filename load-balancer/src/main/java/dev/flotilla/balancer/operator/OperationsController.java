@@ -29,25 +29,17 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * Serves the administrative endpoints for the health check, leadership transfer and fault
- * injection. {@link Changes} holds the checks for requests that change the cluster.
- */
+/** Serves the endpoints for the health check, leadership transfer and fault injection. */
 @RestController
 public final class OperationsController {
   private static final int TRANSFER_TIMEOUT_MILLIS = 3_000;
 
   private final KvService service;
 
-  /** The helpers of the HTTP routes, used here to look up the name of a group's leader. */
   private final KvCalls calls;
 
   private final AdmissionControl admission;
 
-  /**
-   * The services for administrative endpoints: {@code monitor} fetches the nodes' status, {@code
-   * admin} calls their administrative RPCs, and {@code watch} feeds the dashboard.
-   */
   private final OperatorServices operator;
 
   OperationsController(
@@ -60,10 +52,7 @@ public final class OperationsController {
 
   private record Commit(KvAnswer answer, long nanos) {}
 
-  /**
-   * Commits an entry in every group, concurrently, and reports how long each took. The request's
-   * permit, from admission control, executes the writes on the caller's behalf.
-   */
+  /** Commits an entry in every group, concurrently, and reports how long each took. */
   @PostMapping("/api/health")
   ResponseEntity<ObjectNode> health(WebRequest request) {
     List<GroupView> groups = service.groups();

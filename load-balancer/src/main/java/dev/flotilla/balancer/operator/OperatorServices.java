@@ -14,19 +14,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The services and settings that the administrative HTTP endpoints use.
  *
- * @param admin the client for the nodes' administrative RPCs
  * @param monitor fetches the nodes' status on demand
  * @param watch polls the nodes' status periodically, with a separate monitor
- * @param load provides the workload statistics and the slow log
- * @param quotas fetches the usage of the storage quotas
- * @param keyspaces accesses the groups that store etcd's keys
  * @param operations changes the topology, or is null if the cluster has no metadata group
  * @param membership the registry of balancers, or null if the cluster has no metadata group
  * @param localNodes the nodes for fault injection, or null if that is disabled
  * @param grafana the URL of the Grafana dashboards, or null if there are none
  * @param insecure whether the balancer accepts remote connections without TLS
- * @param staleReadsMillis supplies the staleness bound of the Redis port for stale reads, or is
- *     null if there is no such port
+ * @param staleReadsMillis the staleness bound of the Redis port for stale reads, or null without
+ *     one
  */
 public record OperatorServices(
     ClusterAdmin admin,

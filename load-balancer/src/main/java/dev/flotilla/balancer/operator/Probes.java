@@ -27,13 +27,10 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Serves the health probes for liveness, node reachability and readiness. The probes are plain
- * routes instead of controller methods, because they must work before the Spring context has
- * started.
+ * Serves the health probes for liveness, node reachability and readiness. They are plain routes
+ * instead of controller methods, because they must work before the Spring context has started.
  *
- * @param watch polls the nodes' status, and diagnoses problems
- * @param reachesMajority whether a majority of at least one group has recently responded to this
- *     balancer
+ * @param reachesMajority whether a majority of at least one group has recently responded
  */
 public record Probes(
     KvService service,
@@ -41,10 +38,7 @@ public record Probes(
     ClusterWatch watch,
     NodeReachability nodes,
     BooleanSupplier reachesMajority) {
-  /**
-   * The options of readiness reads. The timeout is shorter than those of external health checks,
-   * which are 2 s or more.
-   */
+  /** The timeout is shorter than those of external health checks, which are 2 s or more. */
   private static final CallOptions READINESS = new CallOptions(1_500_000_000L, null);
 
   public List<Route> routes() {
@@ -56,9 +50,8 @@ public record Probes(
   }
 
   /**
-   * Serves the probe by which a proxy chooses among balancers. The probe fails only if no node is
-   * reachable, because only then is every other balancer certain to serve at least as well as this
-   * one.
+   * Serves the probe by which a proxy chooses among balancers. It fails only if no node is
+   * reachable, because only then is every other balancer certain to serve at least as well.
    */
   private WebResponse reachability(WebRequest request) {
     boolean reaches = nodes.isAnyReachable().join();
@@ -70,17 +63,15 @@ public record Probes(
   }
 
   /**
-   * Reports ready if every data group responds: sharded (KV) groups to a linearizable read, and
-   * etcd (MVCC) groups to a no-op commit. The metadata group is not probed, but the access rules
-   * and the feature level (the cluster-wide version that enables new formats) must have been loaded
-   * from it once.
+   * Reports ready if every data group responds: sharded groups to a linearizable read, and etcd
+   * groups to a no-op commit. The metadata group is not probed, but the access rules and the
+   * feature level must have been loaded from it once.
    */
   private WebResponse readiness(WebRequest request) {
     ArrayNode groups = JsonBody.array();
     ArrayNode notReady = JsonBody.array();
     Map<GroupView, CompletableFuture<KvAnswer>> reads = new LinkedHashMap<>();
-    // Finalizing an upgrade raises the feature level. Refresh the level, so that a ready balancer
-    // offers the new features.
+    // Refresh the level, so that a ready balancer offers the features of a finalized upgrade.
     CompletableFuture<Void> levelRefresh = service.refreshLevel();
     // Uses one slot table for both the slot count and the key search, because a group may lose its
     // last slot in between.

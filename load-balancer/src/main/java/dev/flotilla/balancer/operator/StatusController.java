@@ -44,14 +44,12 @@ public final class StatusController {
   }
 
   /**
-   * Queries the nodes, and returns the cluster's status, including each group's leader, term and
-   * members. The field "ringEpoch" is the version of the slot assignment, "locks" counts the keys
-   * that transactions have locked, and "restorableAgeMillis" is the age of the newest restore
-   * point. A backup target is a storage location.
+   * Queries the nodes, and returns the cluster's status. The field "ringEpoch" is the version of
+   * the slot assignment, "locks" counts the keys that transactions have locked, and
+   * "restorableAgeMillis" is the age of the newest restore point.
    */
   @GetMapping("/api/status")
   ObjectNode status(WebRequest request) {
-    // The watch is the periodic status poller, and the monitor queries the nodes on demand.
     ClusterView cluster = KvCalls.await(operator.watch().fetchView(operator.monitor()));
     ObjectNode json =
         JsonBody.object()
@@ -62,7 +60,6 @@ public final class StatusController {
     cluster
         .groups()
         .forEach(group -> groups.add(DashboardJson.addDesiredState(group(group), cluster, group)));
-    // Adds the progress of topology changes, the nodes without replicas, and the data centers.
     DashboardJson.addProgress(json, cluster);
     json.set("hotSlots", JsonBody.of(HotSlot.listFrom(cluster)));
     json.set("locks", JsonBody.of(GroupLocks.listFrom(cluster)));
@@ -73,20 +70,16 @@ public final class StatusController {
         .backup()
         .filter(BackupStatus::hasRestorableAgeMillis)
         .ifPresent(backup -> json.put("restorableAgeMillis", backup.getRestorableAgeMillis()));
-    // The staleness bound of the optional Redis port that serves stale reads.
     if (operator.staleReadsMillis() != null) {
       json.put("staleReadsMillis", operator.staleReadsMillis().getAsLong());
     }
-    // The findings (diagnosed problems) also cover Redis commands that were recently rejected for
-    // exceeding a limit.
+    // The findings also cover Redis commands that were recently refused for exceeding a limit.
     var refusals = operator.load().limitRefusals(request.permit().permissions());
     ClusterView limited =
         cluster.withRefusals(refusals).withNearlyFull(operator.load().nearlyFull());
     json.set("findings", DashboardJson.findings(operator.watch().diagnose(limited)));
-    // KV groups store keys by slot, unlike the groups for metadata and etcd's API.
     var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
     if (sharded.size() == 1) {
-      // Repeat the group's leader, size and members at the top level.
       SingleGroupStatus.addTo(json, group(sharded.getFirst()));
     }
     return json;

@@ -35,10 +35,8 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Serves the administrative endpoints that list, add and remove groups, nodes and quotas, raise
- * limits, and control the planner (the component that decides where replicas and leaders are
- * placed). A change returns as soon as the desired state is stored, and the listings show its
- * progress.
+ * Serves the administrative endpoints for groups, nodes, quotas, limits and the planner. A change
+ * returns as soon as the desired state is stored, and the listings show its progress.
  */
 @RestController
 public final class TopologyController {
@@ -46,10 +44,6 @@ public final class TopologyController {
 
   private final AdmissionControl admission;
 
-  /**
-   * The services behind the administrative endpoints. {@code quotas()} fetches the usage of the
-   * storage quotas, and {@code membership()} is the registry of balancers.
-   */
   private final OperatorServices operator;
 
   TopologyController(AdmissionControl admission, OperatorServices operator) {
@@ -67,7 +61,6 @@ public final class TopologyController {
   ChangeResult addGroup(WebRequest request) {
     Changes.requireJson(request);
     JsonFields fields = new JsonFields(request.body(), Set.of("name", "kind", "weight", "nodes"));
-    // A "kv" group, unlike an etcd-style one, owns a share of the slots according to its weight.
     // Weight 0 selects the default.
     NewGroup group =
         new NewGroup(
@@ -311,10 +304,8 @@ public final class TopologyController {
   }
 
   /**
-   * Applies a change and, unless it is a dry run, writes it to the audit log.
-   *
-   * @param parameters the allowed query parameters
-   * @param text the description of the change for the audit log
+   * Applies a change and, unless it is a dry run, writes {@code text} to the audit log. {@code
+   * parameters} are the allowed query parameters.
    */
   private <R> R runAudited(
       WebRequest request,

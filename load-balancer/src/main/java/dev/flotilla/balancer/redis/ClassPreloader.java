@@ -39,10 +39,7 @@ public final class ClassPreloader {
     }
   }
 
-  /**
-   * Preloads the package of the given class and its subpackages. Does nothing if the class is not
-   * in a jar.
-   */
+  /** Preloads the class's package and its subpackages, unless the class is not in a jar. */
   static void preloadPackageOf(Class<?> member) throws IOException, ClassNotFoundException {
     URL file = member.getResource(member.getSimpleName() + SUFFIX);
     if (file == null || !(file.openConnection() instanceof JarURLConnection connection)) {

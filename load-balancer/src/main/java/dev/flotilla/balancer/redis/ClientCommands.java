@@ -30,21 +30,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Implements Redis's CLIENT subcommands for the connections of this balancer. They are local
- * commands, which run on the connection's event loop. Users can list and close their own
- * connections. Listing other users' connections requires the privilege {@code OBSERVE}, and closing
- * them {@code OPERATE}.
+ * Implements Redis's CLIENT subcommands for the connections of this balancer, as local commands.
+ * Users can list and close their own connections. Listing other users' connections requires the
+ * privilege {@code OBSERVE}, and closing them {@code OPERATE}.
  */
 final class ClientCommands {
   private static final int MAX_NAME_BYTES = 1 << 10;
   private static final CommandFlag[] DEFAULT_FLAGS = {NOSCRIPT, LOADING, STALE};
   private static final CommandFlag[] ADMIN_FLAGS = {ADMIN, NOSCRIPT, LOADING, STALE};
 
-  /**
-   * All Redis connections of the balancer. {@code host()} returns the balancer's services, such as
-   * its clock. {@code collect} applies a function to each connection on its event loop, and returns
-   * the non-null results.
-   */
   private final RedisClients clients;
 
   ClientCommands(RedisClients clients) {
@@ -61,10 +55,7 @@ final class ClientCommands {
         DEFAULT_FLAGS);
   }
 
-  /**
-   * Registers the subcommands that do not concern keys. The port on which the balancer emulates
-   * Redis Sentinel offers these too.
-   */
+  /** Registers the subcommands that do not concern keys. The Sentinel port offers these too. */
   void registerCommon(LocalCommands local) {
     local.table().group(CommandGroup.CONNECTION).container("CLIENT", "Manages connections.");
     local.add(
@@ -187,8 +178,7 @@ final class ClientCommands {
 
   private Reply setNoTouch(RedisClient client, List<ByteString> args) {
     boolean on = isOn(args.get(2));
-    // A storage quota may evict the least recently used Redis keys, and every read then counts as a
-    // use.
+    // A quota may evict the least recently used Redis keys, and every read then counts as a use.
     if (on && clients.host().quotas().evictsAnyUnder(RedisKeys.ROOT)) {
       throw new CommandError("ERR a quota evicts keys here, and counts every read as a use");
     }
@@ -267,10 +257,8 @@ final class ClientCommands {
   }
 
   /**
-   * Returns a filter for the connections that the caller may access. The filter runs on other event
-   * loops, so it captures values instead of the caller.
-   *
-   * @param forOthers the privilege that is required for other users' connections
+   * Returns a filter for the connections that the caller may access, which needs {@code forOthers}
+   * for other users'. It runs on other event loops, so it captures values instead of the caller.
    */
   private static Predicate<RedisClient> accessibleTo(RedisClient caller, Privilege forOthers) {
     boolean all = caller.identity.hasPrivilege(forOthers);
@@ -363,7 +351,6 @@ final class ClientCommands {
   }
 
   private CompletableFuture<Integer> kill(RedisClient caller, Predicate<RedisClient> selector) {
-    // The permit identifies the caller, and gives access to the audit log.
     Permit permit = caller.identity.permit();
     if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");

@@ -15,10 +15,7 @@ interface ClientConnection extends SessionConnection {
   /** Writes pending replies, and submits the received commands that backpressure had held back. */
   void processPending();
 
-  /**
-   * Retries the next command, if admission control (the limits on memory and operations in flight)
-   * had no capacity for it.
-   */
+  /** Retries the next command, if admission control had no capacity for it. */
   void retryAdmission();
 
   /** Closes the connection to free its memory. Any thread may call this method. */
@@ -46,8 +43,7 @@ interface ClientConnection extends SessionConnection {
 
   /**
    * Stops accepting commands, and closes the connection once the accepted ones have been answered.
-   *
-   * @param reason the reason to log, or null if the client has not exceeded any limit
+   * The reason is null if the client has not exceeded any limit.
    */
   void drainAndClose(@Nullable CloseReason reason);
 

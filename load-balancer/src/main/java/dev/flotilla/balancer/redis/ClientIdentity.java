@@ -93,18 +93,12 @@ final class ClientIdentity {
 
   private final AdmissionControl admission;
 
-  /**
-   * Holds the connection's admission permit, through which its resource usage is charged to the
-   * principal.
-   */
   private final ConnectionQuota quota;
 
   private final boolean allowsAnonymous;
   private boolean lacksCertificate;
 
-  /**
-   * The identity that the certificate proves, as {@link #token} is the one that the token proves.
-   */
+  /** The identity that the certificate proves. */
   private volatile @Nullable Principal certificate;
 
   private volatile @Nullable Principal token;
@@ -188,9 +182,8 @@ final class ClientIdentity {
   }
 
   /**
-   * Returns a test of whether this user may see the size of a key range: any range with OBSERVE
-   * (the privilege to read status and metrics), and otherwise the readable ones. Any thread may use
-   * the result.
+   * Returns a test of whether this user may see the size of a key range: any range with OBSERVE,
+   * and otherwise the readable ones. Any thread may use the result.
    */
   Predicate<KeyInterval> sizeVisibilityFilter() {
     return hasPrivilege(Privilege.OBSERVE) ? _ -> true : keyPermissions()::mayRead;
@@ -205,19 +198,13 @@ final class ClientIdentity {
     return Objects.requireNonNullElse(principalName(), DEFAULT_USER);
   }
 
-  /**
-   * Returns the user's name, or null if the connection is anonymous. Unlike {@link #user}, this
-   * distinguishes an anonymous connection from a user named "default".
-   */
+  /** Returns the user's name. Unlike {@link #user}, this is null for an anonymous connection. */
   @Nullable String principalName() {
     Principal principal = permit().caller().principal();
     return principal == null ? null : principal.user();
   }
 
-  /**
-   * Returns a future that completes when the JWT signing keys that {@link #logIn} needs have been
-   * fetched, or null if there is no need to wait.
-   */
+  /** Returns the fetch of the JWT keys that {@link #logIn} needs, or null without one. */
   @Nullable CompletableFuture<Void> awaitJwtKeys(ByteString password) {
     return admission.access().awaitJwtKeys(bearer(password));
   }
@@ -240,8 +227,7 @@ final class ClientIdentity {
             .identify(rules, bearer(password))
             .filter(principal -> anyOwner || principal.user().equals(user));
     if (owner.isPresent()) {
-      // Stored even while authentication is disabled, so that enabling it does not interrupt
-      // clients.
+      // Stored even while authentication is off, so that enabling it does not interrupt clients.
       token = owner.get();
       return Reply.OK;
     }

@@ -21,10 +21,7 @@ final class CloseNotifyDelay extends ByteToMessageDecoder {
   private static final int FIRST_RECORD_TYPE = 20;
   private static final int ENCRYPTED = 23;
 
-  /**
-   * The size of an alert record: the header, the alert, its inner content type, and the
-   * authentication tag.
-   */
+  /** The header, the alert, its inner content type, and the authentication tag. */
   private static final int ALERT_RECORD_BYTES = HEADER_BYTES + 2 + 1 + 16;
 
   /** The size of an alert record from the JDK's TLS implementation, which pads its records. */

@@ -27,10 +27,7 @@ enum CloseReason {
   IDLE_WITH_LARGE_INPUT(
       DropReason.MEMORY,
       "it kept a large MULTI or WATCH open and idle for 30 seconds while others waited for its memory"),
-  /**
-   * A command that cannot safely be skipped, such as MULTI or SUBSCRIBE, timed out while waiting
-   * for memory.
-   */
+  /** A command that cannot safely be skipped, such as MULTI, timed out waiting for memory. */
   NO_CAPACITY(DropReason.MEMORY, "a command that it cannot do without got no memory"),
   NO_LOGIN(DropReason.UNAUTHENTICATED, "it was not logged in for 30 seconds"),
   LOGIN_ENDED(DropReason.UNAUTHENTICATED, "its token was revoked or expired while it was blocked"),
@@ -39,10 +36,7 @@ enum CloseReason {
   ACCESS_RULES_NOT_LOADED(
       DropReason.UNAUTHENTICATED, "the balancer has not loaded the access rules yet"),
   MISSED_MESSAGES(DropReason.MISSED_MESSAGES, "it may have missed a message"),
-  /**
-   * A subscription could not start in time, because a group was unavailable or the user's rate
-   * limit was exhausted.
-   */
+  /** A subscription could not start in time, because of an unavailable group or a rate limit. */
   NOT_SUBSCRIBED(
       DropReason.MISSED_MESSAGES,
       "a subscription could not begin within a minute, for lack of a group or of its user's rate");

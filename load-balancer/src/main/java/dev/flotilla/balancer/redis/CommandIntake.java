@@ -17,13 +17,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes a Redis connection's commands from its reader to its session (the queue that executes them
- * in order), with backpressure. A command waits until admission control has reserved memory and
- * capacity for it, and is rejected if the wait times out. See {@link ConnectionMemory}.
- *
- * <p>A {@link PortCommand} is a command's entry in the Redis port's command table. Its {@code
- * sessionHandling} identifies the commands that the session treats specially, such as EXEC and
- * SUBSCRIBE.
+ * Passes a Redis connection's commands from its reader to its session, with backpressure. A command
+ * waits until admission control has reserved memory and capacity for it, and is rejected if the
+ * wait times out. See {@link ConnectionMemory}.
  */
 final class CommandIntake {
   private static final Reply RULES_NOT_LOADED =
@@ -149,8 +145,7 @@ final class CommandIntake {
 
   /** Decodes or submits the next command. Returns false if the connection must wait. */
   private boolean processNext(long now) {
-    // A balancer that has just started briefly waits for the cluster's metadata, such as the users
-    // and roles (access rules).
+    // A balancer that has just started briefly waits for the cluster's metadata and users.
     if (clients.isStarting()) {
       return false;
     }
@@ -268,10 +263,7 @@ final class CommandIntake {
                 > admission.conservativeMaxValueBytes());
   }
 
-  /**
-   * Works like {@link #rejectIfTimedOut}, but restarts the timeout whenever the connections ahead
-   * make progress.
-   */
+  /** Like {@link #rejectIfTimedOut}, but restarts the timeout as the connections ahead progress. */
   private boolean awaitMemory(long now) {
     long progress = memory.progressAhead(retriesRead);
     if (progress != seenProgress && now - waitingSinceNanos < MAX_MEMORY_WAIT_NANOS) {

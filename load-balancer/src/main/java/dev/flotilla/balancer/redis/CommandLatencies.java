@@ -8,10 +8,7 @@ import java.util.stream.Stream;
 
 /** The latency histogram of one Redis command, with power-of-two buckets. Thread-safe. */
 final class CommandLatencies {
-  /**
-   * Bucket n counts the calls that took up to 2^n microseconds. The last bucket also counts all
-   * longer calls.
-   */
+  /** Bucket n counts the calls of up to 2^n microseconds, and the last also all longer ones. */
   private final LongAdder[] buckets =
       Stream.generate(LongAdder::new).limit(32).toArray(LongAdder[]::new);
 

@@ -24,9 +24,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Implements Redis's MONITOR, which shows this balancer's commands as they start. The output
- * reveals values, and a script may use any key, so MONITOR requires permission to read all Redis
- * keys. Thread-safe.
+ * Implements Redis's MONITOR, which shows this balancer's commands as they start. It reveals
+ * values, and a script may use any key, so it requires reading all Redis keys. Thread-safe.
  */
 final class CommandMonitors {
   private static final int MAX_MONITORS = 16;
@@ -73,7 +72,6 @@ final class CommandMonitors {
   }
 
   private synchronized Reply begin(RedisClient client) {
-    // The permit identifies the caller, and gives access to its permissions and the audit log.
     Permit permit = client.identity.permit();
     if (!mayMonitor(client)) {
       permit.audit().logDenial(permit.caller(), "redis monitor", List.of());
@@ -81,7 +79,6 @@ final class CommandMonitors {
           "NOPERM this user has no permissions to run the 'monitor' command; it needs the level"
               + " observe and the right to read redis/");
     }
-    // If auditing is mandatory, an administrative action that cannot be logged is refused.
     if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }
@@ -98,9 +95,7 @@ final class CommandMonitors {
     return Reply.OK;
   }
 
-  /**
-   * Sends a command to all monitoring clients. As in Redis, administrative commands are omitted.
-   */
+  /** Sends a command to all monitoring clients, unless it is administrative, as in Redis. */
   void onCommandStart(RedisClient sender, CommandSpec command, List<ByteString> args) {
     if (monitors.isEmpty() || command.has(ADMIN)) {
       return;

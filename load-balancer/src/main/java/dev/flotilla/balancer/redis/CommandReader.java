@@ -50,9 +50,7 @@ final class CommandReader {
     decoder = new RespDecoder(limits);
   }
 
-  /**
-   * Copies the bytes and releases their buffer, so that a waiting client holds no direct memory.
-   */
+  /** Copies the bytes and releases their buffer, so a waiting client holds no direct memory. */
   void add(ByteBuf bytes, long nowNanos) {
     lastInputNanos = nowNanos;
     byte[] copy = ByteBufUtil.getBytes(bytes);
@@ -115,10 +113,8 @@ final class CommandReader {
   }
 
   /**
-   * Decodes up to the end of a command or of one buffer. The reader must not be empty.
-   *
-   * @param retainedBytes the memory that the connection retains for a queued MULTI and watched
-   *     keys, which counts against the command's size limit
+   * Decodes up to the end of a command or of one buffer. The reader must not be empty. The bytes
+   * retained for a queued MULTI and watched keys count against the command's size limit.
    */
   void decode(boolean authenticated, long retainedBytes, long nowNanos) {
     ByteBuffer bytes = buffers.element();
@@ -148,10 +144,7 @@ final class CommandReader {
     return wasDecoded || decoder.skipCommand();
   }
 
-  /**
-   * Returns whether the partly received command has fallen ten seconds behind the minimum rate of
-   * 16 KiB per second.
-   */
+  /** Returns whether the partly received command is ten seconds behind 16 KiB per second. */
   boolean isTooSlow(long nowNanos) {
     return decoder.isInsideCommand() && nowNanos - deadlineNanos > 0;
   }

@@ -29,8 +29,6 @@ import org.slf4j.LoggerFactory;
 /**
  * Owns a Redis port's command table and the engine that executes data commands. This class also
  * admits each command, and runs the local commands, which concern only a connection or this server.
- * A {@link PortCommand} adds the port's attributes and call statistics to a command's definition,
- * and the {@link RedisHost} provides the balancer's services.
  */
 final class CommandService {
   private static final Logger log = LoggerFactory.getLogger(CommandService.class);
@@ -39,7 +37,6 @@ final class CommandService {
   private final CommandTable table;
   private final RedisEngine engine;
 
-  /** Implements Redis's MONITOR. */
   private final CommandMonitors monitors = new CommandMonitors(InstantSource.system());
 
   private final Map<ConnectionLoop, SessionContext> sessionContexts = new IdentityHashMap<>();
@@ -52,7 +49,6 @@ final class CommandService {
     ConnectionCommands.register(local);
     new ClientCommands(clients).register(local);
     new TrackingCommands(clients).register(local);
-    // load() returns the workload statistics and the slow log.
     SlowLogCommands slowLog = new SlowLogCommands(host.load());
     slowLog.register(local);
     monitors.register(local);
@@ -79,14 +75,11 @@ final class CommandService {
                 host.admission().queue()),
             // The cluster's value size limit, or the lowest possible one until it is known.
             host.admission()::conservativeMaxValueBytes,
-            // The limits for large jobs: commands, scripts and MULTIs that are too big for an
-            // optimistic transaction, and lock their keys instead.
             LargeJobOptions.DEFAULT
                 .withRemainingQuota(host.quotas()::remainingBytes)
                 .withValueSizes(ValueSizes.upTo(host.admission().limits().maxRedisValueBytes())),
             clients.metrics());
-    // Connects each event loop that serves connections, with its read cache, to the engine. The
-    // engine itself runs on a single event loop.
+    // The engine runs on a single event loop, to which each connection loop attaches.
     clients.loops().forEach(loop -> sessionContexts.put(loop, engine.attach(loop, loop.cache)));
     clients.engineLoop().execute(engine.notifications()::refresh);
   }
@@ -112,8 +105,7 @@ final class CommandService {
 
   /**
    * Refreshes the keyspace notification setting, removes expired hash fields, and shares the
-   * Pub/Sub subscriber counts with other balancers. This method must be called once per second on
-   * the engine's event loop.
+   * Pub/Sub subscriber counts. Must be called once per second on the engine's event loop.
    */
   void runPeriodicTasks() {
     engine.notifications().refresh();
@@ -140,11 +132,7 @@ final class CommandService {
     return Objects.requireNonNull(commands.get(spec));
   }
 
-  /**
-   * Checks authentication, the rate limit, and that the feature level (the cluster-wide version
-   * that enables new formats) supports the command. Returns the error, or null if the command may
-   * run.
-   */
+  /** Checks authentication, the rate limit and the feature level. Returns the error or null. */
   @Nullable Reply admit(RedisClient client, ReceivedCommand received) {
     PortCommand command = Objects.requireNonNull(received.command);
     Reply refusal = rejectionReason(client, command, received.arguments);
@@ -173,7 +161,6 @@ final class CommandService {
     int database = client.session.database();
     Supplier<List<ByteString>> keys =
         () -> spec.keys(args).stream().map(key -> RedisKeys.of(database, key)).toList();
-    // Charge the command to the client's rate limit, and audit it.
     var refused = client.identity.permit().countCommand(command.auditName, spec.mayWrite(), keys);
     return refused == null ? null : Reply.error("TRYAGAIN " + refused.message());
   }

@@ -27,17 +27,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Implements the Redis commands that set up, test and close a connection, such as AUTH, HELLO, PING
- * and QUIT.
- */
+/** Implements the Redis commands that set up, test and close a connection, such as HELLO. */
 final class ConnectionCommands {
   private static final Reply PONG = Reply.status("PONG");
 
-  /**
-   * Redis's own flags, and {@code CHANGES_CONNECTION}: the command changes the meaning of the
-   * connection's later commands.
-   */
+  /** Redis's own flags, and {@code CHANGES_CONNECTION}. */
   private static final CommandFlag[] HANDSHAKE_FLAGS = {
     NOSCRIPT, LOADING, STALE, FAST, NO_AUTH, CHANGES_CONNECTION
   };
@@ -49,9 +43,7 @@ final class ConnectionCommands {
   static void register(LocalCommands local) {
     CommandTable.Builder table = local.table().group(CommandGroup.CONNECTION);
     // Scripts cannot call commands that are added through "local", so PING, ECHO and TIME are added
-    // directly to the table. RUNS_LOCALLY marks a command that the balancer answers without
-    // contacting the cluster. SessionAction.PING formats the reply to a RESP2 subscriber as a
-    // Pub/Sub message.
+    // directly to the table.
     table.add(
         "PING [message]",
         -1,
@@ -204,8 +196,7 @@ final class ConnectionCommands {
       }
     }
     String newName = name;
-    // An asynchronous login completes on the connection's event loop, so the rest of HELLO runs
-    // there too.
+    // An asynchronous login completes on the connection's event loop, and so does HELLO.
     return (login == null ? CompletableFuture.completedFuture(Reply.OK) : logIn(client, login))
         .thenApply(
             reply -> reply.equals(Reply.OK) ? completeHello(client, version, newName) : reply);
@@ -220,7 +211,6 @@ final class ConnectionCommands {
   }
 
   private static Reply completeHello(RedisClient client, RespVersion version, String name) {
-    // The client must have logged in, unless its port serves anonymous clients.
     if (!client.identity.mayUsePort()) {
       return client.identity.lacksToken()
           ? Reply.error(

@@ -46,27 +46,17 @@ final class ConnectionLoop implements IoLoop {
 
   final EventLoop eventLoop;
 
-  /**
-   * This loop's cache of keys and values, which it validates with the Raft groups before serving
-   * reads. Such a validation is called a roll call.
-   */
   final RollCalls cache;
 
   private final LongSupplier nanoTime;
   private final Set<ClientConnection> connections = new LinkedHashSet<>();
 
-  /**
-   * The connections that wait for admission control, keyed by ticket (an ascending number that
-   * gives the position in the queue).
-   */
+  /** The connections that wait for admission control, by their position in the queue. */
   private final Map<Long, ClientConnection> waiting = new TreeMap<>();
 
   private long lastTicket;
 
-  /**
-   * The connections to process at the end of this iteration, so that one socket write carries many
-   * replies.
-   */
+  /** The connections to process at the end of this iteration, so one write has many replies. */
   private List<ClientConnection> scheduled = new ArrayList<>();
 
   private List<Runnable> afterOthersRead = new ArrayList<>();
@@ -152,10 +142,7 @@ final class ConnectionLoop implements IoLoop {
     schedulePoll();
   }
 
-  /**
-   * Runs the task once all other loops have read the input that is currently pending on their
-   * sockets.
-   */
+  /** Runs the task once all other loops have read the input that is pending on their sockets. */
   void afterAllHaveRead(List<ConnectionLoop> loops, Runnable task) {
     afterOthersRead.add(task);
     if (!awaitsOtherLoops) {
@@ -176,10 +163,7 @@ final class ConnectionLoop implements IoLoop {
     }
   }
 
-  /**
-   * Runs an action, and closes the connection if it throws, so that other connections are not
-   * affected.
-   */
+  /** Runs an action, and closes the connection if it throws, so that others are not affected. */
   private static void runIsolated(ClientConnection connection, Consumer<ClientConnection> action) {
     try {
       action.accept(connection);
@@ -200,10 +184,7 @@ final class ConnectionLoop implements IoLoop {
     }
   }
 
-  /**
-   * Returns a future that completes when this loop has read its sockets' pending input, or has shut
-   * down.
-   */
+  /** Completes when this loop has read its sockets' pending input, or has shut down. */
   CompletableFuture<Void> nextRead() {
     CompletableFuture<Void> done = new CompletableFuture<>();
     // A task scheduled from within the loop runs only after the next poll of the sockets.

@@ -12,10 +12,7 @@ final class ConnectionQuota implements AutoCloseable {
 
   private final AdmissionControl admission;
 
-  /**
-   * The handle for all reservations, which counts as a request in flight only after {@link
-   * #countAs}.
-   */
+  /** The handle for all reservations. It counts as in flight only after {@link #countAs}. */
   private volatile Permit permit;
 
   private @Nullable RequestKind countedKind;
@@ -39,10 +36,7 @@ final class ConnectionQuota implements AutoCloseable {
     }
   }
 
-  /**
-   * Counts the connection as an in-flight request of this kind, such as a data operation or a long
-   * wait. Returns false if that kind's limit is reached.
-   */
+  /** Counts the connection as an in-flight request of this kind, or returns false at its limit. */
   boolean countAs(RequestKind kind) {
     if (countedKind != kind && permit.countAs(kind)) {
       countedKind = kind;

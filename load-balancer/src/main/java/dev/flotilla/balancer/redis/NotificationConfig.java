@@ -14,8 +14,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Implements {@code CONFIG SET notify-keyspace-events}, which applies to the whole cluster. A
- * change requires the privilege {@code OPERATE}, and the feature level (the cluster-wide version)
- * of release 0.5.
+ * change requires the privilege {@code OPERATE}, and the feature level of release 0.5.
  */
 final class NotificationConfig {
 
@@ -24,9 +23,8 @@ final class NotificationConfig {
   private NotificationConfig() {}
 
   /**
-   * Sets the event classes. If the requested events are already enabled, the command succeeds
-   * without any privilege, because some applications send it at every start, and do not start if it
-   * is rejected.
+   * Sets the event classes. If they are already enabled, the command succeeds without any
+   * privilege, because some applications send it at every start, and fail if it is rejected.
    */
   static CompletableFuture<Reply> set(
       RedisClients clients, NotificationSetting setting, RedisClient client, ByteString value) {
@@ -46,8 +44,6 @@ final class NotificationConfig {
     if (!isSupported) {
       return CompletableFuture.completedFuture(host.featureLevelError(Levels.V0_5));
     }
-    // The permit, which admission control issues, identifies the client's user and gives access to
-    // the audit log.
     Permit permit = client.identity.permit();
     if (!mayChange) {
       // Audit the attempt as a denied write of the key that stores the setting.
@@ -60,7 +56,6 @@ final class NotificationConfig {
     permit
         .audit()
         .logAdminAction(permit.caller(), "redis config set", NAME + " " + requested.text());
-    // The engine loop is the event loop that owns the state shared by all Redis sessions.
     return CompletableFuture.completedFuture(requested)
         .thenComposeAsync(setting::change, clients.engineLoop())
         .thenApply(answer ->

@@ -7,28 +7,17 @@ import dev.flotilla.redis.command.SessionAction;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A Redis command's specification, together with the attributes and call statistics that the
- * balancer's Redis port keeps for it.
- */
+/** A Redis command's specification, with the port's attributes and call statistics for it. */
 final class PortCommand {
   final CommandSpec spec;
 
-  /**
-   * The handler of a command that runs directly on the connection's event loop, such as CLIENT or
-   * INFO, or null for other commands, such as those that access keys.
-   */
+  /** The handler of one of the {@link LocalCommands}, or null for any other command. */
   final LocalCommands.@Nullable AsyncHandler localHandler;
 
-  /**
-   * Whether the command is rate-limited and audited. This applies to the commands of a transaction,
-   * but not to EXEC itself.
-   */
+  /** Whether the command is rate-limited and audited. A transaction's are, but EXEC is not. */
   final boolean isDataOperation;
 
-  /**
-   * Whether the balancer's workload statistics count the command as a write; false for EXEC itself.
-   */
+  /** Whether the workload statistics count the command as a write; false for EXEC itself. */
   final boolean writes;
 
   /** Whether the first argument is a script or names one, and keys follow. */

@@ -35,35 +35,25 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
   private static final int MAX_CODE_LENGTH = 32;
   private static final Pattern SCRIPT_NAME = Pattern.compile("\\w{1,64}");
 
-  /**
-   * The command's table entry, or null if the command is unknown or was rejected before it was
-   * decoded.
-   */
+  /** The command's table entry, or null if it is unknown or was rejected before decoding. */
   final @Nullable PortCommand command;
 
   final long heapBytes;
   final long receivedNanos;
 
   /**
-   * The client's user and IP address, or null until admission control checks the command, just
-   * before it starts. This field and the database's key prefix are captured that late because
-   * earlier commands may change the user and the database.
+   * Null until admission control checks the command, just before it starts. This field and the key
+   * prefix are captured that late because earlier commands may change user and database.
    */
   private @Nullable Caller caller;
 
   private ByteString keyPrefix = ByteString.EMPTY;
   private boolean admissionRefused;
 
-  /**
-   * The command's keys, or null if they are a regular range of the arguments, which avoids
-   * allocating a list.
-   */
+  /** The keys, or null if they are a regular range of the arguments, which needs no list. */
   private @Nullable List<ByteString> keys = List.of();
 
-  /**
-   * Whether the load statistics have already counted the keys, as they have for an EXEC's queued
-   * commands.
-   */
+  /** Whether the load statistics have already counted the keys, as for an EXEC. */
   private boolean keysAlreadyCounted;
 
   private int keyCount;
@@ -102,11 +92,7 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     }
   }
 
-  /**
-   * Attributes the keys of a transaction's commands to this EXEC.
-   *
-   * @param storedKeys the keys, including their database prefix
-   */
+  /** Attributes a transaction's keys, which include their database prefix, to this EXEC. */
   void setMultiKeys(List<ByteString> storedKeys) {
     keyPrefix = ByteString.EMPTY;
     keys = storedKeys;
@@ -115,10 +101,8 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
   }
 
   /**
-   * Records the reply and the latency.
-   *
-   * @param mostlyQueued whether the command spent most of its time waiting for the connection's
-   *     earlier commands
+   * Records the reply and the latency, and whether most of that was spent waiting for the
+   * connection's earlier commands.
    */
   void recordReply(
       Reply sent, long bytes, long durationNanos, long nowNanos, boolean mostlyQueued) {
@@ -202,10 +186,6 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     }
   }
 
-  /**
-   * Returns {@code SHARDED}, because Redis keys are distributed by slot, whereas etcd's keys are
-   * stored in one group.
-   */
   @Override
   public int keyspace() {
     return SHARDED;
@@ -249,10 +229,7 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     return reply instanceof Reply.Bulk bulk ? bulk.value().size() : sentBytes;
   }
 
-  /**
-   * Returns the bytes that scripts read from each key, from the result of the job (the execution of
-   * this command or MULTI).
-   */
+  /** Returns the bytes that scripts read from each key, from the result of the job. */
   @Override
   public Map<ByteString, Long> scriptReads() {
     JobResult result = result();

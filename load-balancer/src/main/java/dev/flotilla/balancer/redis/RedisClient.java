@@ -28,7 +28,6 @@ final class RedisClient {
   /** The command queue, and the state of MULTI, subscriptions and CLIENT TRACKING. */
   final RedisSession session;
 
-  /** The port to which the client connected: the main one, that for stale reads, or Sentinel's. */
   final PortKind port;
 
   final long connectedNanos;
@@ -41,15 +40,11 @@ final class RedisClient {
   String library = "";
   String libraryVersion = "";
 
-  /**
-   * The CLIENT NO-EVICT flag, which any event loop may read when it selects a connection to close
-   * for lack of memory.
-   */
+  /** The CLIENT NO-EVICT flag, which any event loop may read to select a connection to close. */
   volatile boolean noEvict;
 
   RespVersion version = RespVersion.RESP2;
 
-  /** The CLIENT NO-TOUCH flag. */
   boolean noTouch;
 
   boolean quitsAfterReply;

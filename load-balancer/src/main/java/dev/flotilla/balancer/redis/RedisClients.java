@@ -34,9 +34,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The registry of a balancer's Redis connections across all ports and event loops, with their
- * shared limits and metrics. The first event loop is the engine loop, which also executes data
- * commands. A {@link CacheLoop} is an event loop with its read cache, and the {@link RedisHost}
- * provides the balancer's services. Thread-safe.
+ * shared limits and metrics. The first event loop is the engine loop. Thread-safe.
  */
 final class RedisClients {
   private static final Logger log = LoggerFactory.getLogger(RedisClients.class);
@@ -74,9 +72,8 @@ final class RedisClients {
   private final Map<String, Integer> countByAddress = new HashMap<>();
 
   /**
-   * The number of connections on a port that needs no authentication. These may use only half of
-   * {@link #maxConnections}, so that they cannot lock out other clients. Guarded by {@link
-   * #countByAddress}.
+   * The connections on a port without authentication. They may use only half of {@link
+   * #maxConnections}, so that they cannot lock out others. Guarded by {@link #countByAddress}.
    */
   private int anonymousCount;
 
@@ -145,20 +142,14 @@ final class RedisClients {
     return options.maxConnections();
   }
 
-  /**
-   * Returns the Redis version that is reported to clients, which depends on the feature level (the
-   * cluster-wide version that enables new formats). Any thread may call this method.
-   */
+  /** Returns the Redis version to report, by feature level. Any thread may call this method. */
   RedisRelease redisRelease() {
     return hasLegacyInfo()
         ? RedisRelease.V7_2
         : RedisRelease.atLevel(host.router().layout().level());
   }
 
-  /**
-   * Returns whether INFO is configured to behave as in Flotilla 0.5: it announces Redis 7.2, counts
-   * all keys as {@code db0}, and ignores storage quotas.
-   */
+  /** Returns {@link RedisOptions#legacyInfo}. */
   boolean hasLegacyInfo() {
     return options.legacyInfo();
   }
@@ -171,10 +162,7 @@ final class RedisClients {
     return host.nanoTime() - startNanos;
   }
 
-  /**
-   * Returns whether the balancer has only just started and is still waiting for its copy of the
-   * users and roles (the access rules), or for a feature level that supports Redis.
-   */
+  /** Returns whether the balancer has just started, and lacks access rules or a level for Redis. */
   boolean isStarting() {
     return !(host.hasFeatureLevel(Levels.V0_4) && hasAccessRules()) && isWithinStartupGrace();
   }
@@ -255,10 +243,7 @@ final class RedisClients {
     return lastId.incrementAndGet();
   }
 
-  /**
-   * Applies a function to each client on the client's event loop, and returns the non-null results
-   * ordered by client id.
-   */
+  /** Applies a function to each client on its loop. Returns the non-null results by client id. */
   <T> CompletableFuture<List<T>> collect(Function<RedisClient, @Nullable T> function) {
     Map<Long, T> results = new ConcurrentSkipListMap<>();
     return forEach(

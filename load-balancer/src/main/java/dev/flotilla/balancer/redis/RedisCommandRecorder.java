@@ -9,10 +9,7 @@ import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Reports a Redis connection's completed commands to the metrics, the slow log and the load
- * statistics.
- */
+/** Reports a connection's completed commands to the metrics, slow log and load statistics. */
 final class RedisCommandRecorder {
   /** The maximum number of a transaction's keys that are attributed to its EXEC. */
   private static final int MAX_MULTI_KEYS = 8;
@@ -25,10 +22,7 @@ final class RedisCommandRecorder {
 
   private long lastReplyNanos;
 
-  /**
-   * The time at which the connection last stopped waiting in a blocking command, such as BLPOP.
-   * Earlier time does not count towards a command's latency.
-   */
+  /** When a blocking command last stopped waiting. Earlier time does not count as latency. */
   long resumedNanos;
 
   RedisCommandRecorder(OperationRecorder recorder, RedisMetrics metrics, long nowNanos) {
@@ -44,8 +38,6 @@ final class RedisCommandRecorder {
     metrics.recordReply(received.command, sent, rejected, nowNanos - received.receivedNanos);
     if (OperationRecorder.ENABLED) {
       long nanos = Math.min(nowNanos - received.receivedNanos, nowNanos - resumedNanos);
-      // The last argument is whether the command mostly waited for the connection's earlier
-      // commands.
       received.recordReply(sent, sentBytes, nanos, nowNanos, nowNanos - lastReplyNanos < nanos / 2);
       lastReplyNanos = nowNanos;
       trackMultiKeys(received, sent);

@@ -18,14 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The balancer's services on which the Redis port depends.
  *
- * @param router sends requests to the groups' leaders, and caches the cluster's metadata (layout)
- * @param watches creates watches on key changes
- * @param environment the clock, timer and randomness
- * @param load the workload statistics and the slow log
  * @param version Flotilla's version
- * @param keyCount supplies the last known number of keys in the cluster, excluding the separate
- *     keys of the etcd API, and must not block
- * @param quotas the storage quotas on key prefixes, and their usage
+ * @param keyCount supplies the last known number of sharded keys, and must not block
  * @param membership the registry of balancers, or null if the cluster has no metadata group
  */
 public record RedisHost(
@@ -55,10 +49,6 @@ public record RedisHost(
         .orElse("noeviction");
   }
 
-  /**
-   * Returns whether the cluster has reached this feature level, the cluster-wide version that
-   * enables new storage formats.
-   */
   boolean hasFeatureLevel(int level) {
     return router.layout().level() >= level;
   }

@@ -27,8 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The metrics of the Redis port. Commands are counted by family (Redis's command group), because
- * there are about two hundred of them. The batch metrics describe the engine, which runs batches of
- * commands optimistically and retries them after conflicts.
+ * there are about two hundred of them.
  */
 final class RedisMetrics implements EngineEvents {
   private static final Duration[] BUCKETS =
@@ -78,15 +77,10 @@ final class RedisMetrics implements EngineEvents {
   private final Map<DropReason, Counter> dropped = new EnumMap<>(DropReason.class);
   private final Timer durations;
 
-  /**
-   * Counts executions of batches. A batch runs again if it needs a key that has not been fetched.
-   */
+  /** Counts executions of batches, which run again for a key that has not been fetched. */
   private final Counter runs;
 
-  /**
-   * Counts the times that a batch waited for a reserved key. A batch that has lost a conflict
-   * reserves its keys, so that younger batches cannot keep overwriting them.
-   */
+  /** Counts the times that a batch waited for a reserved key. */
   private final Counter yields;
 
   /** Counts the batches that a Raft group rejected, and that were retried in smaller pieces. */
@@ -96,10 +90,8 @@ final class RedisMetrics implements EngineEvents {
   private final Timer succeededLargeTransactions;
   private final Timer failedLargeTransactions;
 
-  /** Keeps the statistics of the storage quotas. */
   private final QuotaWatch quotas;
 
-  /** Collects workload statistics for the cluster-wide reports. */
   private final ClusterLoad load;
 
   RedisMetrics(MeterRegistry registry, QuotaWatch quotas, ClusterLoad load) {
@@ -139,8 +131,7 @@ final class RedisMetrics implements EngineEvents {
     conflicts = counter("conflicts", "Batches retried because a key had changed concurrently.");
     yields = counter("yields", "Times that a batch waited for an older batch's key reservation.");
     splits = counter("splits", "Batches that a group refused, and that were split and retried.");
-    // Every series starts at 0, because PromQL's increase() would otherwise miss the first
-    // rejection.
+    // Every series starts at 0, or PromQL's increase() would miss the first rejection.
     for (RedisLimit limit : RedisLimit.values()) {
       exceededLimits.put(
           limit,
@@ -177,10 +168,8 @@ final class RedisMetrics implements EngineEvents {
   }
 
   /**
-   * Records a command's reply and latency.
-   *
-   * @param command the command, or null if it is unknown or was rejected before it was decoded
-   * @param rejected whether the command was rejected without being executed
+   * Records a command's reply and latency, and whether it was rejected without being executed. The
+   * command is null if it is unknown or was rejected before it was decoded.
    */
   void recordReply(@Nullable PortCommand command, Reply reply, boolean rejected, long nanos) {
     Outcomes outcomes =

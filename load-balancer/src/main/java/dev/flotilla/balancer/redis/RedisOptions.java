@@ -7,13 +7,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of the Redis ports, of which there is at least one. The ports' options differ only
- * in the address.
+ * in the address, and are null for a disabled port.
  *
- * @param listen the main port's address, certificates, proxies and drain timeout, or null if that
- *     port is disabled
- * @param stale the options of the port for stale reads, or null if it is disabled
- * @param sentinel the options of the port that emulates Redis Sentinel, which requires the main
- *     port, or null if it is disabled
+ * @param listen the main port's address, certificates, proxies and drain timeout
+ * @param stale the port for stale reads
+ * @param sentinel the port that emulates Redis Sentinel, which requires the main port
  * @param anonymousSentinel whether the Sentinel port answers unauthenticated clients
  * @param maxConnections the limit for all ports together, of which one address may use only a part
  *     unless it is a trusted proxy
@@ -34,11 +32,7 @@ public record RedisOptions(
 
   public static final String STALE_READS_NOTICE = "reads may be " + STALE_MILLIS + " ms old";
 
-  /**
-   * Returns the maximum age of a stale read from the balancer's cache, given the round trip to the
-   * farthest node. {@link RollCalls} keeps that cache current by polling the groups for changed
-   * keys.
-   */
+  /** Returns the maximum age of a stale read, given the round trip to the farthest node. */
   public static long maxStalenessMillis(long roundTripNanos) {
     return Math.ceilDiv(RollCalls.staleBoundNanos(roundTripNanos), 1_000_000);
   }

@@ -42,41 +42,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The server that listens for Redis clients, on up to three ports: the main port ({@code
- * options.listen()}), a port that allows stale reads, and a Redis Sentinel port. The command engine
- * is loaded lazily when the first client connects, or at startup if there is a Sentinel port.
+ * The server that listens for Redis clients, on a port of each {@link PortKind}. The command engine
+ * is loaded when the first client connects, or at startup if there is a Sentinel port.
  */
 public final class RedisPort implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RedisPort.class);
 
-  /**
-   * The maximum size of a read buffer. A connection whose reading is paused retains one such
-   * buffer.
-   */
+  /** The maximum size of a read buffer. A connection whose reading is paused retains one. */
   private static final int MAX_READ_BYTES = 16 << 10;
 
-  /**
-   * The number of socket reads before other connections are served. A single read may contain a
-   * thousand commands.
-   */
+  /** The socket reads before other connections are served. One may hold a thousand commands. */
   private static final int READS_PER_ITERATION = 1;
 
-  /**
-   * The idle time before TCP keepalive probes. With the system's default, detecting a dead peer
-   * takes two hours.
-   */
+  /** The idle time before TCP keepalive probes. By default, finding a dead peer takes two hours. */
   private static final int KEEP_ALIVE_SECONDS = 60;
 
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private final RedisOptions options;
 
-  /** The balancer's services on which this server depends. */
   private final RedisHost host;
 
   private final EventLoop loop;
 
-  /** The open connections. {@code admit} counts a new one, or closes it if there are too many. */
   private final RedisClients clients;
 
   private final @Nullable SslContext tls;
@@ -90,10 +78,7 @@ public final class RedisPort implements AutoCloseable {
   /** The command engine, which executes Redis commands, or null until it has been loaded. */
   private volatile @Nullable CommandService service;
 
-  /**
-   * The Sentinel port's command service, or null if there is no such port. This field is set before
-   * {@link #service}.
-   */
+  /** The Sentinel port's service, or null without that port. Set before {@link #service}. */
   private volatile @Nullable CommandService sentinelService;
 
   /** The registry of balancers, or null if there is no Sentinel port. */
@@ -102,10 +87,7 @@ public final class RedisPort implements AutoCloseable {
   /** Whether this balancer was on the minority side of a network partition at the last check. */
   private volatile boolean isolated;
 
-  /**
-   * The result of loading the command service, or null before loading starts. Confined to the first
-   * event loop.
-   */
+  /** The load of the command service, or null before it starts. Confined to the first loop. */
   private @Nullable CompletableFuture<CommandService> loading;
 
   private RedisPort(
@@ -118,8 +100,7 @@ public final class RedisPort implements AutoCloseable {
     this.clients =
         new RedisClients(
             options, host, loops, new RedisMetrics(registry, host.quotas(), host.load()));
-    // All ports share the settings of the main port, or of the stale-read port if there is no main
-    // port.
+    // All ports share the settings of the main port, or else of the stale-read port.
     Credentials credentials = options.sharedPortOptions().credentials();
     // On a public server, client certificates are optional.
     this.tls = credentials == null ? null : credentials.forPublicServer("redis");
@@ -209,8 +190,7 @@ public final class RedisPort implements AutoCloseable {
 
   /**
    * Delays the first connections until the command service is loaded. Loading runs on another
-   * thread, because the event loop may also serve the balancer's other ports, and nodes that run in
-   * the same process.
+   * thread, because the event loop may also serve other ports, and nodes in the same process.
    */
   private final class LazyLoadHandler extends ChannelInboundHandlerAdapter {
 
@@ -262,10 +242,9 @@ public final class RedisPort implements AutoCloseable {
   }
 
   /**
-   * Returns whether to close a new connection without a reply, because this balancer is partitioned
-   * or not yet ready to act as a Sentinel. A Sentinel needs the roster (the list of balancers), the
-   * feature level (the cluster-wide version) and the access rules. Client libraries try the next
-   * Sentinel after a closed connection, but many pass an error reply on to the application.
+   * Returns whether to close a new connection without a reply, because this balancer is
+   * partitioned, or lacks the roster, feature level or access rules that a Sentinel needs. Client
+   * libraries try the next Sentinel after a closed connection, but many pass on an error reply.
    */
   private boolean shouldReject(PortKind kind) {
     return membership != null
@@ -331,7 +310,6 @@ public final class RedisPort implements AutoCloseable {
   private CompletableFuture<Void> startCheck() {
     CommandService loaded = service;
     if (loaded != null) {
-      // These tasks include removing expired hash fields, and sharing Pub/Sub subscriber counts.
       clients.engineLoop().execute(loaded::runPeriodicTasks);
     }
     if (membership != null && membership.isIsolated() != isolated) {
@@ -344,9 +322,8 @@ public final class RedisPort implements AutoCloseable {
   }
 
   /**
-   * Starts client ids at a random multiple of one million. Behind a proxy, an id from another
-   * balancer, as in CLIENT TRACKING REDIRECT, then causes an error instead of matching the wrong
-   * connection.
+   * Starts client ids at a random multiple of one million. Behind a proxy, another balancer's id,
+   * as in CLIENT TRACKING REDIRECT, then causes an error instead of matching the wrong connection.
    */
   public RedisPort withRandomClientIds() {
     clients.skipClientIds(1_000_000L * host.environment().random().nextInt(1_000));
@@ -363,8 +340,7 @@ public final class RedisPort implements AutoCloseable {
     channels
         .newCloseFuture()
         .awaitUninterruptibly(options.sharedPortOptions().drain().toNanos(), TimeUnit.NANOSECONDS);
-    // A connection may outlive its channel, to finish the commands of a client that has
-    // disconnected.
+    // A connection may outlive its channel, to finish a disconnected client's commands.
     clients.closeAll().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
     channels.close();
     checkSchedule.cancel(false);

@@ -26,11 +26,7 @@ final class RefusedPipeline {
   private int ticks;
   private long bytesAtLastTick;
 
-  /**
-   * Creates the detector for one connection.
-   *
-   * @param onRelease runs when replies may be sent again
-   */
+  /** Creates one connection's detector. {@code onRelease} runs when replies may be sent again. */
   RefusedPipeline(EventLoop loop, CommandReader reader, Runnable onRelease) {
 
     this.loop = loop;

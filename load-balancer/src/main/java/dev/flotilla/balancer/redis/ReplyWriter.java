@@ -36,13 +36,7 @@ final class ReplyWriter implements ChannelFutureListener {
   private boolean discarding;
   private long lastProgressNanos;
 
-  /**
-   * Creates the writer for one connection.
-   *
-   * @param clients the limits, metrics and balancer services ({@code host}) that all connections
-   *     share
-   * @param scheduleWrite schedules another call of {@link #write}
-   */
+  /** {@code scheduleWrite} schedules another call of {@link #write}. */
   ReplyWriter(
       Channel channel, RedisClients clients, ConnectionBuffers buffers, Runnable scheduleWrite) {
     this.buffers = buffers;
@@ -52,10 +46,7 @@ final class ReplyWriter implements ChannelFutureListener {
     this.scheduleWrite = scheduleWrite;
   }
 
-  /**
-   * Queues a reply and returns its size in memory. A reply that exceeds the maximum size is
-   * replaced by an error.
-   */
+  /** Queues a reply, or an error in place of an oversized one, and returns its size in memory. */
   long add(RespVersion version, Reply reply, long nowNanos) {
     if (discarding) {
       return 0;

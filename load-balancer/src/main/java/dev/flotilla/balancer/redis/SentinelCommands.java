@@ -32,29 +32,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements the Redis Sentinel protocol, with which clients discover the balancer that currently
- * serves a master name. Each balancer registers the addresses of its Redis port ({@code getRedis})
- * and its Sentinel port ({@code getRedisSentinel}). Only FAILOVER contacts the cluster, so
- * discovery keeps working during Raft elections.
+ * Implements the Redis Sentinel protocol, with which clients discover the balancer that serves a
+ * master name. Only FAILOVER contacts the cluster, so discovery works during Raft elections.
  */
 final class SentinelCommands {
   private static final List<String> UNSUPPORTED_SUBCOMMANDS =
       List.of("MONITOR", "REMOVE", "SET", "RESET", "CONFIG", "FLUSHCONFIG");
 
-  /**
-   * This balancer's Redis connections. Its {@code host()} provides the services of the surrounding
-   * balancer.
-   */
   private final RedisClients clients;
 
-  /** The cluster's registry of balancers, which also records the holder of each master name. */
   private final BalancerMembership membership;
 
   private final SentinelReplies replies;
 
-  /**
-   * The Sentinel port's commands, which are local in that they run on the connection's event loop.
-   */
   private final LocalCommands local = new LocalCommands(CommandTable.builder());
 
   private SentinelCommands(RedisClients clients, BalancerMembership membership) {
@@ -207,10 +197,7 @@ final class SentinelCommands {
         (_, args) -> reply.apply(requireKnownMaster(args)));
   }
 
-  /**
-   * Returns the master names. This fails below the feature level (the cluster-wide version) of
-   * release 0.6, where balancers do not register and so cannot agree on a master.
-   */
+  /** Returns the master names. Fails below release 0.6's level, where balancers do not register. */
   private List<String> masterNames() {
     if (!clients.host().hasFeatureLevel(Levels.V0_6)) {
       throw new CommandError(
@@ -239,8 +226,6 @@ final class SentinelCommands {
   }
 
   private CompletableFuture<Reply> failOver(RedisClient client, List<ByteString> args) {
-    // The connection's permit from admission control identifies the caller and provides the audit
-    // log.
     Permit permit = client.identity.permit();
     if (!client.identity.hasPrivilege(Privilege.OPERATE)) {
       permit.audit().logDenial(permit.caller(), "redis sentinel failover", List.of());

@@ -16,9 +16,7 @@ import java.util.function.Function;
 
 /**
  * Publishes Redis Sentinel events when a master name fails over to another balancer or a balancer
- * joins. This class also implements SUBSCRIBE and UNSUBSCRIBE for the Sentinel port. Every balancer
- * acts as a Sentinel, and each master name points to one balancer's main Redis port (the one for
- * linearizable data commands). The roster is the list of registered balancers.
+ * joins. This class also implements SUBSCRIBE and UNSUBSCRIBE for the Sentinel port.
  */
 final class SentinelEvents {
   private final RedisClients clients;
@@ -68,9 +66,8 @@ final class SentinelEvents {
     // Report any failover since this connection looked up the master.
     pushes.addAll(subscriptions.missedSwitchMessages(membership::master));
     if (isFirst) {
-      // The Lettuce client looks up the master again only when it receives an event, so it would
-      // miss a failover that happened while it was disconnected. Send it an event for each name
-      // that has failed over.
+      // Lettuce looks up the master again only after an event, so it would miss a failover that
+      // happened while it was disconnected. Send one for each name that has failed over.
       failedOverNames.forEach(name ->
           pushes.addAll(subscriptions.messages("+reset-master", "master " + describe(name))));
     }
@@ -88,8 +85,7 @@ final class SentinelEvents {
     publish(subscriptions -> subscriptions.messages(change));
     BalancerRecord self = membership.self();
     // If an operator's (forced) failover took this balancer's last master name, disconnect its
-    // clients once the other Sentinels have had time to learn the new master. The event loop that
-    // executes data commands (the engine loop) serves as the timer.
+    // clients once the other Sentinels have had time to learn the new master.
     if (change.to().getForced()
         && change.from().getRunId().equals(self.getRunId())
         && membership.roster().mastersOf(self).isEmpty()) {
@@ -137,7 +133,6 @@ final class SentinelEvents {
     var _ =
         clients.forEach(connection -> {
           RedisClient client = connection.client();
-          // A client may use the port if it has logged in, or if anonymous clients are allowed.
           if (client.port == PortKind.SENTINEL && client.identity.mayUsePort()) {
             messages.apply(client.sentinelSubscriptions()).forEach(connection::push);
           }

@@ -14,15 +14,9 @@ import java.util.stream.Stream;
 /**
  * Describes the balancers in Redis Sentinel's terms: one is the master, each is a Sentinel, and
  * none is a replica.
- *
- * @param membership the registry of balancers in the metadata group, where each renews a lease. Its
- *     roster lists the balancers with the addresses of their Redis and Sentinel ports
  */
 record SentinelReplies(BalancerMembership membership) {
-  /**
-   * The reported quorum. The metadata group decides failovers, so a single surviving balancer is
-   * enough.
-   */
+  /** The metadata group decides failovers, so a single surviving balancer is enough. */
   private static final int QUORUM = 1;
 
   private static final int DOWN_AFTER_MILLIS = 1_000 * BalancerMembership.SENTINEL_LEASE_SECONDS;
@@ -77,8 +71,7 @@ record SentinelReplies(BalancerMembership membership) {
 
   /**
    * Returns the other balancers that serve this master name. As in Redis, those that are down are
-   * included. Otherwise one failed balancer would break redis-py's {@code min_other_sentinels}
-   * check.
+   * included, or one failure would break redis-py's {@code min_other_sentinels} check.
    */
   private List<BalancerRecord> otherSentinels(String name) {
     return membership.roster().all().stream()

@@ -17,16 +17,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The subscriptions of one connection to the Redis Sentinel port. These subscriptions bypass the
- * cluster's Pub/Sub, so events are delivered even during Raft elections, and applications cannot
- * forge them. Balancers emulate Sentinels, and report one balancer as the master for each master
- * name; {@code getRedis} is the address of that balancer's Redis port.
+ * The subscriptions of one connection to the Redis Sentinel port. They bypass the cluster's
+ * Pub/Sub, so events are delivered even during Raft elections, and applications cannot forge them.
  */
 final class SentinelSubscriptions {
-  /**
-   * The limit per connection, which is ample: Redis Sentinel has about fifty channels, all with
-   * short names.
-   */
+  /** Ample for a connection: Redis Sentinel has about fifty channels, all with short names. */
   private static final int MAX_SUBSCRIPTIONS = 128;
 
   private static final int MAX_NAME_BYTES = 64;
@@ -56,10 +51,7 @@ final class SentinelSubscriptions {
     return confirm(toPatterns ? "psubscribe" : "subscribe", names, current::add);
   }
 
-  /**
-   * Unsubscribes from the given names, or from all channels or all patterns if there are none.
-   * Returns at least one confirmation.
-   */
+  /** Unsubscribes from the names, or from all without any. Returns at least one confirmation. */
   List<Reply> unsubscribe(boolean fromPatterns, List<ByteString> names) {
     Set<ByteString> current = fromPatterns ? patterns : channels;
     String kind = fromPatterns ? "punsubscribe" : "unsubscribe";
@@ -91,9 +83,8 @@ final class SentinelSubscriptions {
   }
 
   /**
-   * Returns the messages for failovers that happened since this connection looked up a master.
-   * Jedis looks up the master once and then subscribes, so it would otherwise miss a failover in
-   * between.
+   * Returns the messages for failovers since this connection looked up a master. Jedis looks up the
+   * master once and then subscribes, so it would otherwise miss a failover in between.
    */
   List<Reply> missedSwitchMessages(Function<String, SentinelMaster> masters) {
     return reportedMasters.entrySet().stream()

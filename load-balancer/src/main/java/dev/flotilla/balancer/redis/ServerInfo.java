@@ -38,9 +38,7 @@ import java.util.stream.Collectors;
 
 /**
  * Implements Redis's INFO, LATENCY and CONFIG RESETSTAT. The statistics describe this balancer,
- * except those about keys and quotas, which are cluster-wide. The {@link RedisHost} provides the
- * balancer's services, such as the router that sends requests to the groups, and the {@link
- * RedisEngine} executes data commands.
+ * except those about keys and quotas, which are cluster-wide.
  */
 final class ServerInfo {
 
@@ -128,9 +126,6 @@ final class ServerInfo {
             : host.membership().self().getRunId();
   }
 
-  /**
-   * Registers the commands as local ones, which the connection runs itself instead of the engine.
-   */
   void register(LocalCommands local) {
     local.table().group(CommandGroup.SERVER);
     local.addAsync(

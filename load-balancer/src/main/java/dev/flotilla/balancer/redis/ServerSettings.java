@@ -37,9 +37,7 @@ import java.util.function.Supplier;
 
 /**
  * Implements CONFIG, ROLE, LASTSAVE, WAIT and WAITAOF, which describe the cluster's settings and
- * durability in Redis's terms. {@link RedisHost} gives access to the rest of the balancer, such as
- * its limits and its view of the groups. Commands that access keys (data commands) run in the
- * {@link RedisEngine}, whereas local commands run on the connection's event loop.
+ * durability in Redis's terms.
  */
 final class ServerSettings {
   private static final String MAX_MEMORY = "maxmemory";
@@ -109,9 +107,7 @@ final class ServerSettings {
         LOADING,
         STALE,
         CommandFlag.FAST);
-    // LASTSAVE and WAIT are registered as data commands rather than local ones, so that scripts can
-    // call them. RUNS_LOCALLY marks a command that the balancer answers without contacting the
-    // cluster.
+    // LASTSAVE and WAIT are data commands rather than local ones, so that scripts can call them.
     local
         .table()
         .add(
@@ -141,10 +137,7 @@ final class ServerSettings {
             CommandTrait.RUNS_LOCALLY);
   }
 
-  /**
-   * Returns the settings that CONFIG SET cannot change. {@code proto-max-bulk-len} reflects the
-   * cluster's value size limit.
-   */
+  /** Returns the settings that CONFIG SET cannot change. */
   private SortedMap<String, String> fixedSettings() {
     SortedMap<String, String> fixed = new TreeMap<>(settings);
     fixed.put(
@@ -175,10 +168,7 @@ final class ServerSettings {
     return Reply.map(items);
   }
 
-  /**
-   * Returns {@code maxmemory}: the limit of the storage quota that covers the database, or 0 if
-   * there is none that the user may see.
-   */
+  /** Returns the limit of the database's quota, or 0 if there is none that the user may see. */
   private String maxMemory(RedisClient client) {
     return Long.toString(
         memory.maxMemory(client.session.database(), client.identity.sizeVisibilityFilter()));
@@ -252,8 +242,6 @@ final class ServerSettings {
     if (!client.identity.hasPrivilege(Privilege.OPERATE)) {
       throw new CommandError(failure(TRACKED_KEYS, "a change needs the privilege operate"));
     }
-    // The permit, which the connection received when it was admitted, identifies its user and
-    // provides the audit log.
     Permit permit = client.identity.permit();
     if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
@@ -282,8 +270,6 @@ final class ServerSettings {
    */
   private Reply guaranteedFollowers() {
     return Reply.integer(
-        // The router, which sends requests to the groups' leaders, knows their members. Only KV
-        // groups, which own the slots, store Redis keys.
         host.router().groups().stream()
             .filter(group -> group.kind() == GroupKind.KV)
             .mapToLong(

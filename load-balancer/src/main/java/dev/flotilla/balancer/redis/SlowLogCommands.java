@@ -36,10 +36,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Implements SLOWLOG and its settings, covering the Redis commands of all balancers. Users see
- * their own entries. Seeing other users' entries requires the privilege {@code OBSERVE}, and any
- * change requires {@code OPERATE}. A connection's {@link Permit} provides its user's permissions
- * and the audit log.
+ * Implements SLOWLOG and its settings, for the Redis commands of all balancers. Users see their own
+ * entries. Seeing others' requires {@code OBSERVE}, and any change requires {@code OPERATE}.
  */
 final class SlowLogCommands {
   private static final String SLOWER_THAN = "slowlog-log-slower-than";
@@ -47,17 +45,12 @@ final class SlowLogCommands {
   private static final int DEFAULT_COUNT = 10;
   private static final CommandFlag[] FLAGS = {ADMIN, LOADING, STALE};
 
-  /** The cluster's workload statistics, which include the slow log. */
   private final ClusterLoad load;
 
   SlowLogCommands(ClusterLoad load) {
     this.load = load;
   }
 
-  /**
-   * Registers the subcommands as local ones, which access no keys and run on the connection's event
-   * loop.
-   */
   void register(LocalCommands local) {
     local.table().group(CommandGroup.SERVER).container("SLOWLOG", "Shows slow commands.");
     local.addAsync(
@@ -197,7 +190,6 @@ final class SlowLogCommands {
           "NOPERM this user has no permissions to run the '%s' command; it needs the level operate"
               .formatted(command));
     }
-    // If auditing is mandatory, a change that cannot be logged is refused.
     if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }

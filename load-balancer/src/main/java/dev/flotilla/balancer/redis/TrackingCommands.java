@@ -24,10 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Implements the subcommands of Redis's CLIENT for client-side caching. Tracking requires the
- * feature level (the cluster-wide version that enables new formats) of release 0.5.
- */
+/** Implements CLIENT's subcommands for client-side caching, which need release 0.5's level. */
 final class TrackingCommands {
 
   private static final int MAX_PREFIXES = 1_024;
@@ -65,9 +62,7 @@ final class TrackingCommands {
     }
 
     /**
-     * Validates the options and returns the resulting tracking mode.
-     *
-     * @param current the connection's current mode, or null if tracking is off
+     * Validates the options and returns the new mode. The current one is null if tracking is off.
      */
     TrackingMode mode(@Nullable TrackingMode current) {
       boolean broadcast = scopes.contains(TrackingMode.Scope.BROADCAST);
@@ -138,14 +133,12 @@ final class TrackingCommands {
     }
   }
 
-  /** All Redis connections of this balancer. The method {@code host()} returns the balancer. */
   private final RedisClients clients;
 
   TrackingCommands(RedisClients clients) {
     this.clients = clients;
   }
 
-  /** Registers the subcommands as local commands, which run on the connection's own event loop. */
   void register(LocalCommands local) {
     local.table().group(CommandGroup.CONNECTION);
     local.addAsync(
@@ -239,10 +232,7 @@ final class TrackingCommands {
     return Reply.OK;
   }
 
-  /**
-   * Returns the id of the connection to which invalidations are redirected, 0 if they are not
-   * redirected, or -1 if tracking is off.
-   */
+  /** Returns the id that invalidations are redirected to, 0 for none, or -1 if tracking is off. */
   static long redirectOf(RedisClient client) {
     Tracker.Redirect to = client.session.tracking().redirect();
     return client.session.tracking().mode() == null ? -1 : to == null ? 0 : to.id();

@@ -10,11 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The thread pools that run Redis scripts and large commands off the event loop. Idle threads are
- * terminated.
- *
- * @param shortTasks the pool for tasks that take a fraction of a second
- * @param longTasks the pool for long-running tasks, so that they do not delay the short ones
+ * The thread pools that run Redis scripts and large commands off the event loop. Long tasks have
+ * their own pool, so that they do not delay the short ones. Idle threads are terminated.
  */
 record WorkerThreads(ExecutorService shortTasks, ExecutorService longTasks)
     implements Workers, AutoCloseable {
@@ -24,14 +21,10 @@ record WorkerThreads(ExecutorService shortTasks, ExecutorService longTasks)
    */
   private static final long MAX_WAIT_SECONDS = 300;
 
-  /**
-   * Creates the pools. Each has at least two threads, so that one long script does not delay all
-   * others.
-   */
+  /** Creates pools of at least two threads, so that one long script does not delay all others. */
   static WorkerThreads start() {
     Runtime runtime = Runtime.getRuntime();
-    // A long-running script may use 64 MiB, and together they should use at most a quarter of the
-    // heap.
+    // A long script may use 64 MiB, and together they should use at most a quarter of the heap.
     long maxThreadsForHeap = runtime.maxMemory() / (256 << 20);
     return new WorkerThreads(
         pool(

@@ -37,10 +37,7 @@ final class SizeScan {
   private final Scope scope;
   private final SizeAccumulator accumulator;
 
-  /**
-   * The unfinished slots of the current range. {@link #resumeKeys} has the positions within the
-   * partly scanned ones.
-   */
+  /** The unfinished slots of the current range. Partly scanned ones have {@link #resumeKeys}. */
   private final BitSet remainingSlots = new BitSet();
 
   private final Map<Integer, ByteString> resumeKeys = new HashMap<>();

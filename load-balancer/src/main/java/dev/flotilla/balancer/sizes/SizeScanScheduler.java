@@ -15,17 +15,13 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules a balancer's size scans, which total the sizes of stored keys, round-robin as
- * background work. Only one round (a set of concurrent requests, called steps, to different groups)
- * runs at a time, and the leaders hold its steps back while clients wait. Any number of scans
- * therefore puts no more load on the nodes than a single scan. Thread-safe.
+ * Schedules a balancer's {@link SizeScan}s round-robin as background work. Only one round runs at a
+ * time, and the leaders hold its steps back while clients wait. Any number of scans therefore puts
+ * no more load on the nodes than a single scan. Thread-safe.
  */
 final class SizeScanScheduler {
   interface Observer {
-    /**
-     * Called before each round. Returns the failure with which to abort the scan, or null to
-     * continue.
-     */
+    /** Called before each round. Returns the failure that aborts the scan, or null to continue. */
     KvAnswer.@Nullable Failed beforeRound();
   }
 
@@ -34,8 +30,7 @@ final class SizeScanScheduler {
 
   /**
    * The unfinished scans, of which the head is running or scheduled. The queue needs no limit,
-   * because each request for a scan first reserves part of the balancer's limited memory. Guarded
-   * by the queue's own monitor.
+   * because each scan first reserves memory. Guarded by the queue's own monitor.
    */
   private final Queue<QueuedScan> queue = new ArrayDeque<>();
 
@@ -51,11 +46,8 @@ final class SizeScanScheduler {
   }
 
   /**
-   * Queues a scan.
-   *
-   * @param options the options of each request to a group
-   * @return a future of the scan's failure, which is empty on success; completing the future
-   *     cancels the scan
+   * Queues a scan, whose requests to the groups each get the options. Returns a future of its
+   * failure, which is empty on success. Completing the future cancels the scan.
    */
   CompletableFuture<Optional<KvAnswer.Failed>> run(
       SizeScan scan, CallOptions options, Observer observer) {

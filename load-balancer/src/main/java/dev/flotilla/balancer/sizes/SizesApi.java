@@ -42,7 +42,6 @@ public final class SizesApi {
   private static final Set<String> PARAMETERS =
       Set.of("prefix", "start", "end", "depth", "limit", "largest", "progress");
 
-  /** Provides access to the groups, and converts their failures to HTTP errors. */
   private final KvCalls calls;
 
   private final SizeScanScheduler scheduler;
@@ -52,7 +51,6 @@ public final class SizesApi {
     this.scheduler = new SizeScanScheduler(calls.service(), KvCalls::schedule);
   }
 
-  /** Returns the route, which accepts no request body. */
   public Route route() {
     return Route.data("GET", "/api/sizes", 0, this::sizes);
   }
@@ -64,7 +62,6 @@ public final class SizesApi {
     KeyInterval requested =
         KeyInterval.ofPrefix(prefix)
             .intersect(new KeyInterval(key(query, "start"), end.isEmpty() ? null : end));
-    // The permit from admission control authorizes the request and reserves its memory.
     Permit permit = request.permit();
     List<KeyInterval> ranges =
         permit.permissions().readable().stream()

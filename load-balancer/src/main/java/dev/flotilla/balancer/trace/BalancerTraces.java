@@ -22,11 +22,7 @@ public final class BalancerTraces {
 
   /**
    * Starts tracing if it is configured. Invalid settings are logged, and the balancer then runs
-   * without tracing.
-   *
-   * @param recorder reports the balancer's finished operations, from which spans are created
-   * @param groupNames maps a group's id to its name
-   * @return an action that flushes the remaining spans and stops tracing
+   * without tracing. Returns an action that flushes the remaining spans and stops tracing.
    */
   public static Runnable start(
       OperationRecorder recorder, String version, IntFunction<String> groupNames) {
@@ -52,12 +48,7 @@ public final class BalancerTraces {
     }
   }
 
-  /**
-   * Returns whether an endpoint is configured and tracing is not disabled.
-   *
-   * @param settings maps a system property's name to its value, or to an empty string if it is not
-   *     set
-   */
+  /** Returns whether tracing has an endpoint and is not disabled. An unset setting is empty. */
   static boolean isEnabled(UnaryOperator<String> settings) {
     boolean hasEndpoint =
         !settings.apply("otel.exporter.otlp.endpoint").isEmpty()
@@ -122,9 +113,7 @@ public final class BalancerTraces {
     return property.toUpperCase(Locale.ROOT).replace('.', '_');
   }
 
-  /**
-   * Looks up a setting as the SDK does: the system property first, then the environment variable.
-   */
+  /** Looks up a setting as the SDK does: the system property first, then the environment. */
   private static String setting(String property) {
     String variable = System.getenv(environmentVariable(property));
     return System.getProperty(property, variable == null ? "" : variable).strip();

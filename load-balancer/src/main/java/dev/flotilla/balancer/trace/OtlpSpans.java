@@ -24,9 +24,7 @@ import java.util.function.IntFunction;
 
 /** Creates a span for each sampled operation, and exports it with the OpenTelemetry SDK. */
 final class OtlpSpans implements OperationListener {
-  /**
-   * The timeout for flushing spans at shutdown, so that an unresponsive collector cannot block it.
-   */
+  /** The timeout for flushing spans, so that an unresponsive collector cannot block shutdown. */
   private static final long SHUTDOWN_TIMEOUT_MILLIS = 500;
 
   private static final AttributeKey<String> SERVICE_NAME = AttributeKey.stringKey("service.name");
@@ -40,12 +38,9 @@ final class OtlpSpans implements OperationListener {
   private final IntFunction<String> groupNames;
 
   /**
-   * Configures the SDK.
-   *
-   * @param hasSampler whether the operator has configured a sampler; if not, an operation is traced
-   *     only if its client's {@code traceparent} header has the sampled flag, because the SDK's
-   *     default would trace all of them
-   * @throws RuntimeException if a setting is invalid
+   * Configures the SDK, and throws if a setting is invalid. Unless the operator has configured a
+   * sampler, an operation is traced only if its client's {@code traceparent} header has the sampled
+   * flag, because the SDK's default would trace all of them.
    */
   OtlpSpans(String version, IntFunction<String> groupNames, boolean hasSampler) {
     this.hasSampler = hasSampler;
@@ -105,8 +100,6 @@ final class OtlpSpans implements OperationListener {
   }
 
   private void setAttributes(OperationRecord operation, Span span) {
-    // The latency of each phase, the number of times that the balancer retried the operation, and
-    // the Raft group that it last waited for (0 if there is none).
     TimeSpent time = operation.timeSpent();
     SpanAttributes.of(operation.command(), time.nanos(), time.restarts())
         .forEach((name, value) -> {

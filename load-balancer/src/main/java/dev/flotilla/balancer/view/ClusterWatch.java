@@ -50,7 +50,6 @@ public final class ClusterWatch implements AutoCloseable {
   private final ClusterMonitor monitor;
   private final Timer timer;
 
-  /** Wraps each poll to report its failure. The timer does the scheduling. */
   private final PeriodicTask polls;
 
   private final LongSupplier wallMillis;
@@ -60,15 +59,10 @@ public final class ClusterWatch implements AutoCloseable {
   /** The recent cluster events, numbered so that a watcher can resume after the last one it saw. */
   private final Feed eventFeed = new Feed();
 
-  /**
-   * The latest copy of the metadata group's topology records, or null until one has been received.
-   */
+  /** The latest copy of the metadata group's topology records, or null before the first. */
   private volatile @Nullable MetaCopy metadata;
 
-  /**
-   * The parsed topology. It is parsed lazily, because the records change many times per second
-   * during slot migrations.
-   */
+  /** Parsed lazily, because the records change many times per second during slot migrations. */
   private volatile @Nullable ClusterState state;
 
   private volatile Consumer<ClusterView> viewListener = _ -> {};
@@ -90,8 +84,7 @@ public final class ClusterWatch implements AutoCloseable {
    * Creates an instance.
    *
    * @param meters creates traffic meters, each of which reports the traffic since its previous call
-   * @param audit receives the externally observed events: those that this balancer detects by
-   *     polling, rather than those that a node reports
+   * @param audit receives the events that this balancer detects by polling, not those of nodes
    */
   public ClusterWatch(
       KvService service,
@@ -113,12 +106,9 @@ public final class ClusterWatch implements AutoCloseable {
   /**
    * The cluster's status and this balancer's traffic at one moment.
    *
-   * @param diagnosis the health problems found in the status
-   * @param placement the plan for placing replicas and leaders, or null if there are no watchers,
-   *     the metadata has not been read yet, or the feature level (the cluster-wide version)
-   *     predates release 0.3, which introduced automatic placement
-   * @param restartingNode the id of the node that a rolling restart is restarting, or 0 if there is
-   *     none
+   * @param placement the planner's plan, or null if there are no watchers, the metadata has not
+   *     been read yet, or the feature level predates release 0.3
+   * @param restartingNode the id of the node in a rolling restart, or 0 if there is none
    */
   public record Snapshot(
       ClusterView cluster,
@@ -127,25 +117,17 @@ public final class ClusterWatch implements AutoCloseable {
       @Nullable PlacementReport placement,
       int restartingNode) {}
 
-  /**
-   * Sets the single listener that receives each polled view. This method must be called before
-   * {@link #start}.
-   */
+  /** Sets the single listener of each polled view. Must be called before {@link #start}. */
   public void onView(Consumer<ClusterView> listener) {
     viewListener = listener;
   }
 
-  /**
-   * Sets the source of the quotas in each view. This method must be called before {@link #start}.
-   */
+  /** Sets the source of the quotas in each view. Must be called before {@link #start}. */
   public void setQuotaSource(Supplier<List<QuotaStatus>> source) {
     quotas = source;
   }
 
-  /**
-   * Sets the source of the balancers in each view. This method must be called before {@link
-   * #start}.
-   */
+  /** Sets the source of the balancers in each view. Must be called before {@link #start}. */
   public void setBalancerSource(Supplier<List<BalancerSummary>> source) {
     balancers = source;
   }
@@ -160,7 +142,6 @@ public final class ClusterWatch implements AutoCloseable {
     return view.diagnosis(installation);
   }
 
-  /** Starts polling. */
   public void start() {
     poll();
   }
@@ -170,10 +151,7 @@ public final class ClusterWatch implements AutoCloseable {
     metadata = copy;
   }
 
-  /**
-   * Fetches a fresh view from all nodes that are registered in the topology, using the given
-   * monitor.
-   */
+  /** Fetches a fresh view from all nodes that are registered in the topology. */
   public CompletableFuture<ClusterView> fetchView(ClusterMonitor statusMonitor) {
     MetaCopy copy = metadata;
     ClusterState current = state;
@@ -186,10 +164,7 @@ public final class ClusterWatch implements AutoCloseable {
         .thenApply(view -> view.withQuotas(quotas.get()).withBalancers(balancers.get()));
   }
 
-  /**
-   * Returns the progress of topology changes at the last poll, or empty before the metadata has
-   * been read.
-   */
+  /** Returns the progress of topology changes at the last poll, once the metadata is read. */
   public synchronized Optional<Overview.Progress> progress() {
     return Optional.ofNullable(last)
         .map(snapshot -> snapshot.cluster().overview())
@@ -201,10 +176,7 @@ public final class ClusterWatch implements AutoCloseable {
     return last == null ? List.of() : last.cluster().sites();
   }
 
-  /**
-   * Returns the round-trip times between each two of the nodes' availability zones, as of the last
-   * poll.
-   */
+  /** Returns the round-trip times between each two zones, as of the last poll. */
   public synchronized List<SiteRoundTrip> roundTrips() {
     return last == null ? List.of() : last.cluster().roundTrips();
   }
@@ -214,10 +186,7 @@ public final class ClusterWatch implements AutoCloseable {
     return Optional.ofNullable(last).map(Snapshot::diagnosis);
   }
 
-  /**
-   * Returns the number of keys at the last poll, excluding etcd's, from the most up-to-date replica
-   * of each group.
-   */
+  /** Returns the last poll's number of sharded keys, from each group's most current replica. */
   public synchronized long keyCount() {
     return Optional.ofNullable(last).stream()
         .flatMap(snapshot -> snapshot.cluster().groups().stream())
@@ -240,11 +209,7 @@ public final class ClusterWatch implements AutoCloseable {
         .isPresent();
   }
 
-  /**
-   * Changes that a watcher has not seen yet.
-   *
-   * @param snapshot null when there is no newer one
-   */
+  /** Changes that a watcher has not seen yet. The snapshot is null if there is no newer one. */
   public record Update(@Nullable Snapshot snapshot, List<Feed.Item> items) {
     public Update {
       items = List.copyOf(items);
@@ -270,9 +235,8 @@ public final class ClusterWatch implements AutoCloseable {
     }
 
     /**
-     * Waits for changes. A slow watcher misses snapshots, but no event that the feed still holds.
-     *
-     * @return empty when the watch or this watcher was closed
+     * Waits for changes, or returns empty once the watch or this watcher is closed. A slow watcher
+     * misses snapshots, but no event that the feed still holds.
      */
     public Optional<Update> next() throws InterruptedException {
       synchronized (ClusterWatch.this) {
@@ -303,10 +267,8 @@ public final class ClusterWatch implements AutoCloseable {
   }
 
   /**
-   * Subscribes to updates.
-   *
-   * @param lastEventId the id of the last event that the subscriber has seen, or 0 if there is none
-   * @return the subscription, or empty if there are too many watchers or this object is closed
+   * Subscribes to updates after the given event id, which is 0 if none was seen. Returns empty if
+   * there are too many watchers or this object is closed.
    */
   public Optional<Watcher> watch(long lastEventId) {
     Watcher watcher;
@@ -315,8 +277,7 @@ public final class ClusterWatch implements AutoCloseable {
       if (closed || watchers.size() >= MAX_WATCHERS) {
         return Optional.empty();
       }
-      // The first watcher does not get the last snapshot, which is stale. A new poll starts
-      // immediately.
+      // The first watcher does not get the last snapshot, which is stale. A new poll starts now.
       isFirst = watchers.isEmpty();
       watcher =
           new Watcher(

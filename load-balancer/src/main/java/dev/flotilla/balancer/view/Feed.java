@@ -12,11 +12,7 @@ import java.util.Set;
  * report, such as a membership change, is stored only once. Thread-safe.
  */
 public final class Feed {
-  /**
-   * An event with its sequence number.
-   *
-   * @param id an ascending number that is local to this balancer
-   */
+  /** An event with an ascending number that is local to this balancer. */
   public record Item(long id, ClusterEvent event) {}
 
   static final int MAX_ITEMS = 200;
@@ -68,10 +64,7 @@ public final class Feed {
     return lastId;
   }
 
-  /**
-   * Returns the key by which events are deduplicated. Several nodes report a membership change with
-   * the same text and term.
-   */
+  /** Returns an event's key. Several nodes report a membership change with one text and term. */
   private static String deduplicationKey(ClusterEvent event) {
     return event.kind() == ClusterEvent.Kind.MEMBERS
         ? event.group() + " " + event.term() + " " + event.text()

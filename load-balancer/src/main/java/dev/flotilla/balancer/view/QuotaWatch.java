@@ -22,9 +22,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This balancer's view of the storage quotas, each of which limits the bytes under a key prefix.
- * While any quota exists, this class polls the groups for the quotas' usage once per second, and
- * reports to one group how many writes the Redis port has rejected. Thread-safe.
+ * This balancer's view of the storage quotas. While any exists, this class polls the groups for
+ * their usage once per second, and reports the Redis port's rejected writes. Thread-safe.
  */
 public final class QuotaWatch implements AutoCloseable {
   private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -33,7 +32,6 @@ public final class QuotaWatch implements AutoCloseable {
   private final RouterEnvironment environment;
   private final QuotaUsageCollector usageCollector;
 
-  /** Runs each poll, and reports its failure. */
   private final PeriodicTask polls;
 
   private volatile List<QuotaStatus> statuses = List.of();
@@ -69,17 +67,14 @@ public final class QuotaWatch implements AutoCloseable {
     return usageCollector;
   }
 
-  /**
-   * Returns the quotas' status as of the last poll, sorted by prefix. This method does not block.
-   */
+  /** Returns the quotas' status as of the last poll, sorted by prefix, without blocking. */
   public List<QuotaStatus> statuses() {
     return statuses;
   }
 
   /**
    * Returns the bytes that each quota can still accept as of the last poll, keyed by prefix.
-   * Evictable keys count as free space. The effective limit is the configured one, plus any bytes
-   * granted when an upgrade changed how sizes are counted.
+   * Evictable keys count as free space.
    */
   public Map<ByteString, Long> remainingBytes() {
     Map<ByteString, Long> remainingBytes = new LinkedHashMap<>();
@@ -90,10 +85,7 @@ public final class QuotaWatch implements AutoCloseable {
     return remainingBytes;
   }
 
-  /**
-   * Returns the number of keys evicted by quotas under this prefix, including quotas that have
-   * since been removed.
-   */
+  /** Returns the number of keys that quotas under this prefix evicted, even removed quotas. */
   public synchronized long evictedKeysUnder(String prefix) {
     return evictionsByPrefix.entrySet().stream()
         .filter(quota -> quota.getKey().startsWith(prefix))
@@ -133,19 +125,14 @@ public final class QuotaWatch implements AutoCloseable {
     poll();
   }
 
-  /**
-   * Counts writes that this balancer rejected because of a quota without sending them to a group.
-   */
+  /** Counts writes that this balancer rejected for a quota without sending them to a group. */
   public synchronized void countRefused(ByteString prefix, int writes) {
     if (quotaCovering(prefix).isPresent()) {
       unreportedRejections.merge(prefix, writes, Integer::sum);
     }
   }
 
-  /**
-   * Returns the cluster state. It is parsed lazily, because the metadata changes many times per
-   * second during slot migrations.
-   */
+  /** Parses lazily, because the metadata changes many times per second during slot migrations. */
   private synchronized ClusterState state() {
     MetaCopy copy = Objects.requireNonNull(latestMetadata);
     if (parsedState == null || parsedState.revision() != copy.revision()) {
@@ -179,9 +166,8 @@ public final class QuotaWatch implements AutoCloseable {
   }
 
   /**
-   * Sends the counts of rejected writes to a group, which adds them to the quotas' statistics. They
-   * travel in a tick, a command that changes no key. A failed report is not retried, because it may
-   * have been applied and would then count twice.
+   * Sends the counts of rejected writes to a group, in a tick, for the quotas' statistics. A failed
+   * report is not retried, because it may have been applied and would then count twice.
    */
   private void reportRefusals(ClusterState state) {
     Tick.Builder tick = Tick.newBuilder();
@@ -193,8 +179,7 @@ public final class QuotaWatch implements AutoCloseable {
     if (tick.getRefusedCount() > 0) {
       ByteString command = Command.newBuilder().setTick(tick).build().toByteString();
       // Any group can store the counts, because a poll sums those of all groups. Choose one that
-      // owns a slot: a group without slots may be removed before the next poll, which would lose
-      // the counts.
+      // owns a slot, because another may be removed before the next poll.
       var _ = groups.command(state.slots().groupOf(0), command, INTERVAL_NANOS);
     }
   }

@@ -17,21 +17,14 @@ final class StatusHistory {
   /** Allows for jitter in the polling interval. */
   private static final long TOLERANCE_MILLIS = 500;
 
-  /**
-   * The startup grace period. If the cluster needs longer than this to start serving, the history
-   * shows that time as an outage.
-   */
+  /** If the cluster needs longer than this to start serving, the history shows an outage. */
   static final long STARTUP_GRACE_MILLIS = 60_000;
 
   private final Supplier<Traffic> traffic;
   private final Deque<StatusSample> samples = new ArrayDeque<>();
   private boolean hasServed;
 
-  /**
-   * Creates an empty history.
-   *
-   * @param traffic returns the traffic since its previous call
-   */
+  /** {@code traffic} returns the traffic since its previous call. */
   StatusHistory(Supplier<Traffic> traffic) {
     this.traffic = traffic;
   }

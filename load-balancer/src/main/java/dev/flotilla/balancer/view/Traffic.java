@@ -55,9 +55,7 @@ public record Traffic(
     }
 
     /**
-     * Interpolates linearly within a bucket, like Prometheus.
-     *
-     * @param counts cumulative number of requests, by the bucket's upper bound
+     * Interpolates linearly, like Prometheus, in cumulative counts by the buckets' upper bounds.
      */
     private static long quantile(NavigableMap<Double, Double> counts, double quantile) {
       double rank = quantile * counts.lastEntry().getValue();

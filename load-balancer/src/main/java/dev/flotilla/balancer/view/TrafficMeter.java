@@ -37,10 +37,7 @@ public final class TrafficMeter implements Supplier<Traffic> {
   private final Map<Meter.Id, Double> previousCounts = new HashMap<>();
   private final Set<Meter.Id> seenCounters = new HashSet<>();
 
-  /**
-   * The operations that count as reads. Those named {@code mvcc_} are etcd-style queries and
-   * watches.
-   */
+  /** The operations that count as reads. */
   private static final Set<String> READS = Set.of("get", "scan", "mvcc_query", "mvcc_watch");
 
   private NavigableMap<Double, Double> previousBuckets = new TreeMap<>();
@@ -78,8 +75,7 @@ public final class TrafficMeter implements Supplier<Traffic> {
     double failed = 0;
     for (Counter failures : registry.find("flotilla_balancer_failures").counters()) {
       if (tag(failures, "code").equals("wrong_type")) {
-        // Not a real failure: the dashboard's key browser gets this response for every Redis
-        // collection.
+        // Not a failure: the dashboard's key browser gets this for every Redis collection.
         continue;
       }
       double rate = increase(failures) / seconds;

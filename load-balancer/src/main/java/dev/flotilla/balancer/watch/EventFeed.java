@@ -72,7 +72,6 @@ public final class EventFeed {
 
   private final Set<Watcher> watchers = new LinkedHashSet<>();
 
-  /** Catches and reports the failures of the feed's work. */
   private final PeriodicTask feedTask;
 
   private int prevValueWatchers;
@@ -89,10 +88,7 @@ public final class EventFeed {
   /** Whether the current read includes previous values. */
   private boolean readsPrevValues;
 
-  /**
-   * Spans the intervals of all watchers since the feed was last idle. Null before the first
-   * watcher.
-   */
+  /** Spans the intervals of all watchers since the feed was last idle. Null before the first. */
   private @Nullable KeyInterval scope;
 
   /** The key range of the current read. */
@@ -152,10 +148,8 @@ public final class EventFeed {
   }
 
   /**
-   * Adds a watcher. No callback runs before this method returns.
-   *
-   * @param storeState a fresh response with the group's current and compacted revisions; an idle
-   *     feed starts from it
+   * Adds a watcher. No callback runs before this method returns. An idle feed starts from {@code
+   * storeState}, a fresh response with the group's current and compacted revisions.
    */
   public void add(Watcher watcher, MvccAnswer.Read storeState) {
     if (watchers.isEmpty() && !reading) {
@@ -195,9 +189,8 @@ public final class EventFeed {
   }
 
   /**
-   * Completes when the feed has read all events before a revision, or after one second. The
-   * balancer waits for this before it forwards an etcd Compact request, which would otherwise
-   * delete events that live watchers have yet to receive.
+   * Completes when the feed has read all events before a revision, or after one second. An etcd
+   * Compact waits for this, as it would delete events that live watchers have yet to receive.
    */
   public CompletableFuture<@Nullable Void> awaitRevision(long revision) {
     CompletableFuture<@Nullable Void> reached = new CompletableFuture<>();
@@ -317,10 +310,7 @@ public final class EventFeed {
     outside.forEach(watcher -> pause(watcher, from));
   }
 
-  /**
-   * Stops passing new events to a watcher. Once the watcher is ready to accept events, it catches
-   * up from revision {@code from}.
-   */
+  /** Stops passing events to a watcher, which catches up from {@code from} once it is ready. */
   private void pause(Watcher watcher, long from) {
     removeLive(watcher);
     watcher.next = Math.max(watcher.next, from);
@@ -351,12 +341,7 @@ public final class EventFeed {
     }
   }
 
-  /**
-   * Delivers events to the matching watchers that are caught up.
-   *
-   * @param from the feed's position before these events
-   * @param hasPrevValues whether the events include previous values
-   */
+  /** Delivers events, which begin at the position {@code from}, to the matching live watchers. */
   private void distribute(List<Event> events, long from, boolean hasPrevValues) {
     Set<WatcherSet> interested = new LinkedHashSet<>();
     for (Event event : events) {

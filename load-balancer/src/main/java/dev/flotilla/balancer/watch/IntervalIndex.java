@@ -33,11 +33,7 @@ final class IntervalIndex<V> {
   private final RandomGenerator random;
   private @Nullable Node<V> root;
 
-  /**
-   * Creates an empty index.
-   *
-   * @param random the source of priorities, so that adversarial intervals cannot unbalance the tree
-   */
+  /** Takes random priorities, so that adversarial intervals cannot unbalance the tree. */
   IntervalIndex(RandomGenerator random) {
     this.random = random;
   }

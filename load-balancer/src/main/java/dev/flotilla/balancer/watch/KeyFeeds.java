@@ -21,9 +21,8 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /**
- * Serves watches on the keys that are distributed over groups by slot, as opposed to etcd's keys.
- * Each group has one change feed, which all watches of the balancer share. A group's history of key
- * changes is read only while it has watchers.
+ * Serves watches on sharded keys. Each group has one {@link EventFeed}, which all watches of the
+ * balancer share. A group's history of key changes is read only while it has watchers.
  */
 public final class KeyFeeds implements AutoCloseable {
   private final MvccService service;
@@ -36,12 +35,7 @@ public final class KeyFeeds implements AutoCloseable {
   /** The feeds by group id. Accessed only on the event loop. */
   private final Map<Integer, EventFeed> feeds = new HashMap<>();
 
-  /**
-   * Creates an instance.
-   *
-   * @param layouts provides the current groups and slot assignment
-   * @param loop a serial executor
-   */
+  /** {@code loop} must be a serial executor. */
   public KeyFeeds(
       MvccService service,
       LiveLayout layouts,
@@ -76,19 +70,15 @@ public final class KeyFeeds implements AutoCloseable {
     return service;
   }
 
-  /**
-   * Creates a watch on the shared feeds. A position holds the first unseen log index of each group.
-   * See {@link KeyWatches#watch}.
-   */
+  /** Creates a watch on the shared feeds. See {@link KeyWatches#watch}. */
   public KeyWatch watch(
       KeyInterval range, Optional<WatchPosition> from, KeyWatch.Listener listener) {
     return watches.watch(range, from, listener);
   }
 
   /**
-   * Creates a watch whose events the groups filter before sending them. A feed normally reads all
-   * events in one key range that covers the ranges of all its watches, but a filtered watch does
-   * not widen that range.
+   * Creates a watch whose events the groups filter before sending them. Unlike other watches, it
+   * does not widen the key range in which a feed reads all events.
    */
   public KeyWatch watch(
       KeyInterval range,
@@ -98,11 +88,7 @@ public final class KeyFeeds implements AutoCloseable {
     return watches.watch(range, from, filter, listener);
   }
 
-  /**
-   * Adds a subscriber to the group's feed.
-   *
-   * @param state the group's current and compacted revisions, from which an idle feed starts
-   */
+  /** Adds a subscriber to the group's feed. See {@link EventFeed#add}. */
   private Feeds.Subscription subscribe(
       int group, KeyInterval keys, long from, MvccAnswer.Read state, Feeds.Subscriber subscriber) {
     EventFeed feed =

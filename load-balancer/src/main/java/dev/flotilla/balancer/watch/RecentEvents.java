@@ -33,7 +33,6 @@ final class RecentEvents {
    *
    * @param from the first revision covered
    * @param next the revision after the last one that this batch covers completely
-   * @param hasPrevValues whether the events include previous values
    * @param scope the key range covered
    */
   private record Batch(
@@ -44,11 +43,7 @@ final class RecentEvents {
       KeyInterval scope,
       long bytes) {}
 
-  /**
-   * The events that a watcher has missed.
-   *
-   * @param next the first revision that the watcher still needs after these events
-   */
+  /** The events that a watcher has missed, and the first revision that it needs after them. */
   record Missed(List<Event> events, long next) {}
 
   private final Deque<Batch> batches = new ArrayDeque<>();
@@ -90,10 +85,7 @@ final class RecentEvents {
     memory.close();
   }
 
-  /**
-   * Returns the watcher's next events, or null if the cache does not cover the watcher's next
-   * revision and keys.
-   */
+  /** Returns the watcher's next events, or null if the cache lacks its revision or keys. */
   @Nullable Missed missedBy(Watcher watcher) {
     if (batches.isEmpty() || batches.getFirst().from > watcher.next) {
       return null;

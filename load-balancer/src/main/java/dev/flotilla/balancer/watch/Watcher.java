@@ -5,9 +5,8 @@ import dev.flotilla.range.KeyInterval;
 import java.util.List;
 
 /**
- * A subscriber to the change events of a key interval. An {@link EventFeed} tails the group's
- * history for all watchers, and calls their methods on its event loop. A watcher has no queue, only
- * a position in that history.
+ * A subscriber to the change events of a key interval. An {@link EventFeed} calls its methods on
+ * the feed's event loop. A watcher has no queue, only a position in the group's history.
  */
 public abstract class Watcher {
   enum State {
@@ -38,9 +37,7 @@ public abstract class Watcher {
     this.next = next;
   }
 
-  /**
-   * The first undelivered revision. Not updated while the watcher is {@linkplain #isCaughtUp live}.
-   */
+  /** The first undelivered revision. Not updated while the watcher is live. */
   public final long nextRevision() {
     return next;
   }
@@ -50,9 +47,7 @@ public abstract class Watcher {
     return state == State.LIVE;
   }
 
-  /**
-   * Whether this watcher accepts events now. If not, it must call {@link EventFeed#resume} later.
-   */
+  /** Whether this watcher accepts events. If not, it must call {@link EventFeed#resume} later. */
   protected abstract boolean isReady();
 
   /**

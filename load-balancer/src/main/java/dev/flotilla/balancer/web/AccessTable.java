@@ -17,13 +17,9 @@ import org.springframework.web.util.pattern.PathPattern;
 import org.springframework.web.util.pattern.PathPatternParser;
 
 /**
- * The required privilege and body size limit of each HTTP endpoint that Spring serves. A path or
- * method that is not listed never reaches a handler. Paths are matched with the same patterns as in
- * Spring's routing, so the two cannot interpret a path differently.
- *
- * <p>Each privilege includes the ones before it: {@code USER} is any authenticated user, {@code
- * OBSERVE} reads status and metrics, {@code OPERATE} changes the cluster, and {@code ADMIN} manages
- * users and limits.
+ * The required {@link Privilege} and body size limit of each HTTP endpoint that Spring serves. A
+ * path or method that is not listed never reaches a handler. Paths are matched with the same
+ * patterns as in Spring's routing, so the two cannot interpret a path differently.
  */
 final class AccessTable {
   private static final int SMALL_BODY = 4 << 10;
@@ -84,22 +80,13 @@ final class AccessTable {
   /** The policy for a request to an unlisted path or method, which never reaches a handler. */
   static final RequestPolicy UNLISTED = rule("", "", ANYONE, 0);
 
-  /**
-   * The access rule of one endpoint.
-   *
-   * @param level the privilege that the caller needs
-   * @param admitted whether a request counts against the limit on data operations in flight
-   */
+  /** The access rule of one endpoint. */
   record Rule(String method, PathPattern path, Privilege level, boolean admitted, int maxBodyBytes)
       implements RequestPolicy {}
 
   private final List<Rule> rules = new ArrayList<>();
 
-  /**
-   * Creates the table.
-   *
-   * @param routes additional routes, each of which defines its own rule
-   */
+  /** Creates the table with additional routes, each of which defines its own rule. */
   AccessTable(List<Route> routes) {
     for (Route route : routes) {
       rules.add(

@@ -16,9 +16,8 @@ import org.springframework.web.server.WebFilterChain;
 import reactor.core.publisher.Mono;
 
 /**
- * Passes every request that Spring handles through admission control. The request's rule in the
- * {@link AccessTable} gives the required privilege and the body size limit. {@link
- * ConnectionRequest} and {@link ConnectionResponse} adapt the balancer's own HTTP server to Spring.
+ * Passes every request that Spring handles through admission control, under its rule in the {@link
+ * AccessTable}.
  */
 @Order(Ordered.HIGHEST_PRECEDENCE)
 final class AdmissionFilter implements WebFilter {

@@ -76,7 +76,6 @@ class BalancerApplication implements WebFluxConfigurer {
     return routes.routerFunction();
   }
 
-  /** Returns the table of each endpoint's required privilege and body size limit. */
   @Bean
   AccessTable accessTable(MountedRoutes routes) {
     return new AccessTable(routes.all());
@@ -92,19 +91,13 @@ class BalancerApplication implements WebFluxConfigurer {
     resolvers.addCustomResolver(new WebRequestResolver());
   }
 
-  /**
-   * Disables content negotiation. Each route has a single format, regardless of the {@code Accept}
-   * header.
-   */
+  /** Disables content negotiation, because each route has a single format. */
   @Override
   public void configureContentTypeResolver(RequestedContentTypeResolverBuilder resolvers) {
     resolvers.fixedResolver(MediaType.ALL);
   }
 
-  /**
-   * Registers only encoders, because controllers parse request bodies themselves with stricter
-   * rules.
-   */
+  /** Registers only encoders, because controllers parse request bodies with stricter rules. */
   @Override
   public void configureHttpMessageCodecs(ServerCodecConfigurer codecs) {
     codecs.registerDefaults(false);

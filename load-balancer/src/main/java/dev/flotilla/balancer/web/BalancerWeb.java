@@ -38,7 +38,6 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
   private final WebServices services;
   private final Executor blockingExecutor;
 
-  /** Executes the routes' key-value operations, subject to admission control. */
   private final KvCalls calls;
 
   private final Routes routes;
@@ -47,31 +46,20 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
   private final AtomicBoolean startRequested = new AtomicBoolean();
   private final CompletableFuture<RunningApplication> application = new CompletableFuture<>();
 
-  /**
-   * Assembles the routes.
-   *
-   * @param blockingExecutor the executor for blocking handlers
-   */
   public BalancerWeb(WebServices services, Executor blockingExecutor) {
     this.services = services;
     this.blockingExecutor = blockingExecutor;
     this.calls = new KvCalls(services.service(), services.admission());
-    // The services behind the administrative endpoints.
     OperatorServices operatorServices = services.operator();
     KeyFeeds changeFeeds = services.feeds();
     List<Route> all = new ArrayList<>(BalancerApi.routes(calls, changeFeeds));
-    // An exchange is a batch of protobuf calls from the Java client.
     all.add(
         new ExchangeApi(services.service(), changeFeeds.service(), calls.newScanner(), changeFeeds)
             .route());
     all.add(new SizesApi(calls).route());
-    // POST /api/write, which stores each payload under the next sequence number.
     all.add(new RecordApi(calls).route());
     NodeReachability nodeReachability =
         new NodeReachability(operatorServices.admin(), services.service()::layout);
-    // The health probes. membership() is the registry of balancers, or null without a metadata
-    // group. reachesMajority() is whether a majority of some group's nodes has recently responded
-    // to this balancer.
     all.addAll(
         new Probes(
                 services.service(),
@@ -107,9 +95,7 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
         .toList();
   }
 
-  /**
-   * Returns whether Spring handles the path. Until it has started, all {@link #routes} bypass it.
-   */
+  /** Returns whether Spring handles the path. Until it runs, all {@link #routes} bypass it. */
   @Override
   public boolean serves(String path) {
     return !(isRunning() ? directRoutes : routes).has(path);
@@ -145,10 +131,7 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
     }
   }
 
-  /**
-   * Closes the Spring context. If it is still starting, this method returns immediately, and the
-   * context is closed once it has started.
-   */
+  /** Closes the Spring context. If it is still starting, it is closed later, without waiting. */
   @Override
   public void close() {
     if (startRequested.compareAndSet(false, true)) {

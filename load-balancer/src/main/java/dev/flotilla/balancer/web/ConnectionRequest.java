@@ -23,8 +23,7 @@ import reactor.core.publisher.Flux;
 
 /**
  * Adapts a request of the balancer's own HTTP server to Spring. Cookies and certificates are not
- * exposed, because only admission control reads credentials, and handlers get the authenticated
- * caller from it.
+ * exposed, because only admission control reads credentials.
  */
 final class ConnectionRequest extends AbstractServerHttpRequest {
   private static final String URI_PUNCTUATION = "-._~!$&'()*+,;=:@/?";
@@ -43,8 +42,7 @@ final class ConnectionRequest extends AbstractServerHttpRequest {
   }
 
   private static HttpHeaders headers(IncomingRequest incoming) {
-    // Ignores Range, as RFC 9110 section 14.2 allows. Spring would otherwise serve partial static
-    // resources.
+    // Ignores Range (RFC 9110, section 14.2), or Spring would serve partial static resources.
     incoming.head().headers().remove(HttpHeaders.RANGE);
     return new HttpHeaders(new Netty4HeadersAdapter(incoming.head().headers()));
   }
@@ -57,10 +55,7 @@ final class ConnectionRequest extends AbstractServerHttpRequest {
     return URI.create("http://balancer" + escaped(query == null ? target : target + "?" + query));
   }
 
-  /**
-   * Percent-encodes characters that clients send unescaped but {@link URI} rejects, such as {@code
-   * |} or a stray {@code %}.
-   */
+  /** Percent-encodes what clients send unescaped but {@link URI} rejects, such as {@code |}. */
   private static String escaped(String target) {
     StringBuilder text = new StringBuilder(target.length());
     for (int i = 0; i < target.length(); i++) {
@@ -82,11 +77,7 @@ final class ConnectionRequest extends AbstractServerHttpRequest {
     return at < text.length() && HexFormat.isHexDigit(text.charAt(at));
   }
 
-  /**
-   * Passes the request through admission control and reads its body.
-   *
-   * @param policy the route's requirements, which are checked before the body is read
-   */
+  /** Passes the request through admission control, and only then reads its body. */
   CompletableFuture<WebRequest> admit(RequestPolicy policy) {
     return incoming
         .admit(policy)

@@ -21,10 +21,7 @@ import org.springframework.web.server.ServerWebExchange;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/**
- * Adapts Spring's response API to the {@link WebResponse} that the balancer's own HTTP server
- * sends.
- */
+/** Adapts Spring's response API to the balancer's own {@link WebResponse}. */
 final class ConnectionResponse extends AbstractServerHttpResponse {
   private final CompletableFuture<WebResponse> response;
 
@@ -57,18 +54,12 @@ final class ConnectionResponse extends AbstractServerHttpResponse {
     return stream(Flux.from(parts).concatMap(Flux::from));
   }
 
-  /**
-   * Starts a streamed response. The connection handles any later failure, which the client sees as
-   * a truncated response.
-   */
+  /** Starts a streamed response. The client sees any later failure as a truncated response. */
   private Mono<Void> stream(Flux<? extends DataBuffer> body) {
     return send(head().stream(contentType(), out -> copy(body, out)));
   }
 
-  /**
-   * Copies the body by requesting one buffer at a time, so that a slow client exerts backpressure
-   * on the body's publisher.
-   */
+  /** Copies the body one buffer at a time, so that a slow client exerts backpressure. */
   private static void copy(Flux<? extends DataBuffer> body, OutputStream out) throws IOException {
     try (Stream<? extends DataBuffer> parts = body.toStream(1)) {
       for (Iterator<? extends DataBuffer> next = parts.iterator(); next.hasNext(); ) {

@@ -11,8 +11,7 @@ import org.springframework.http.server.reactive.HttpHandler;
 
 /**
  * Presents the balancer's own HTTP server to Spring Boot as its embedded server. The port is opened
- * before the Spring context and closed independently of it, so there is nothing to start or stop
- * here.
+ * and closed independently of the Spring context, so there is nothing to start or stop.
  */
 final class ConnectionServer implements ReactiveWebServerFactory, WebServer {
   private volatile @Nullable HttpHandler handler;

@@ -17,8 +17,7 @@ import org.springframework.web.reactive.function.server.ServerResponse;
 import reactor.core.publisher.Mono;
 
 /**
- * Exposes the balancer's HTTP routes for reading and writing keys, and its health probes, to Spring
- * as router functions.
+ * Exposes the HTTP routes for keys and the health probes to Spring as router functions.
  *
  * @param threads the executor for blocking handlers
  */
@@ -48,8 +47,6 @@ record MountedRoutes(List<Route> all, Executor threads) {
           case Handler.Blocking blocking ->
               CompletableFuture.supplyAsync(() -> blocking.handle(admitted), threads);
         };
-    // ConnectionResponse sends the handler's response through the balancer's own HTTP server, on
-    // which Spring runs.
     return Mono.fromFuture(response)
         .flatMap(ready ->
             ServerResponse.ok()

@@ -12,17 +12,13 @@ import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebExceptionHandler;
 import reactor.core.publisher.Mono;
 
-/**
- * Converts every failure to an RFC 9457 problem document, which states whether the request may have
- * taken effect.
- */
+/** Converts every failure to an {@link HttpProblem}'s RFC 9457 problem document. */
 @Order(Ordered.HIGHEST_PRECEDENCE)
 final class ProblemHandler implements WebExceptionHandler {
   private static final Logger log = LoggerFactory.getLogger(ProblemHandler.class);
 
   @Override
   public Mono<Void> handle(ServerWebExchange exchange, Throwable failure) {
-    // The response goes through the balancer's own HTTP server, on which Spring runs.
     return ConnectionResponse.of(exchange).send(WebResponse.problem(problem(failure)));
   }
 
@@ -32,7 +28,6 @@ final class ProblemHandler implements WebExceptionHandler {
       case NoResourceFoundException _ -> DashboardResources.noSuchFile();
       default -> {
         log.error("a request failed unexpectedly", failure);
-        // With NONE, the response headers name no Raft group, term or revision.
         yield HttpProblem.internal(ResponseMeta.NONE, "an unexpected error happened");
       }
     };

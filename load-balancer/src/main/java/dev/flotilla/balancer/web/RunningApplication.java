@@ -26,15 +26,7 @@ final class RunningApplication implements AutoCloseable {
     this.server = context.getBean(ConnectionServer.class);
   }
 
-  /**
-   * Starts the context, and blocks until it is running.
-   *
-   * @param services the key-value service, admission control, the services of the administrative
-   *     ("operator") endpoints, and the metrics registry
-   * @param calls executes key-value operations for HTTP requests
-   * @param routes the data and health endpoints, which are mounted as Spring router functions
-   * @param threads runs blocking handlers
-   */
+  /** Starts the context, and blocks until it is running. Blocking handlers use the threads. */
   static RunningApplication start(
       WebServices services, KvCalls calls, List<Route> routes, Executor threads) {
     SpringApplication application = new SpringApplication(BalancerApplication.class);

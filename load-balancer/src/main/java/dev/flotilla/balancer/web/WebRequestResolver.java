@@ -6,10 +6,7 @@ import org.springframework.web.reactive.BindingContext;
 import org.springframework.web.reactive.result.method.SyncHandlerMethodArgumentResolver;
 import org.springframework.web.server.ServerWebExchange;
 
-/**
- * Resolves controller parameters of type {@link WebRequest}, a request that has passed admission
- * control (the checks of permissions and load limits).
- */
+/** Resolves controller parameters of type {@link WebRequest}. */
 final class WebRequestResolver implements SyncHandlerMethodArgumentResolver {
 
   @Override

@@ -31,11 +31,7 @@ public final class DeletionLogLimiter {
   private final Map<Source, Bucket> prefixBuckets = new LinkedHashMap<>();
   private long windowStartNanos;
 
-  /**
-   * Creates a limiter.
-   *
-   * @param log receives the records under this object's lock, so it must not block
-   */
+  /** {@code log} receives the records under this object's lock, so it must not block. */
   public DeletionLogLimiter(LongSupplier nanoTime, Consumer<MassDeletion> log) {
     this.nanoTime = nanoTime;
     this.log = log;
@@ -55,10 +51,7 @@ public final class DeletionLogLimiter {
     buckets.computeIfAbsent(source, unused -> new Bucket()).add(deletion);
   }
 
-  /**
-   * Logs the summaries if the one-minute window has ended. This method should be called every few
-   * seconds.
-   */
+  /** Logs the summaries if the one-minute window has ended. Call it every few seconds. */
   public synchronized void flushIfDue() {
     if (nanoTime.getAsLong() - windowStartNanos >= WINDOW_NANOS) {
       flush();

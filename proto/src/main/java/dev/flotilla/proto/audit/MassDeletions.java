@@ -7,10 +7,7 @@ import dev.flotilla.range.KeyInterval;
 import java.time.Instant;
 import java.util.Objects;
 
-/**
- * Creates and formats the audit records of mass deletions, such as FLUSHDB and deletes by prefix or
- * range.
- */
+/** Creates and formats the audit records of mass deletions: flushes, prefixes and ranges. */
 public final class MassDeletions {
   /** The event's name in audit logs. */
   public static final String EVENT = "mass-deletion";
@@ -19,18 +16,12 @@ public final class MassDeletions {
 
   private MassDeletions() {}
 
-  /**
-   * Returns the record for a deletion by prefix among the sharded keys (those that slots distribute
-   * over the groups).
-   */
+  /** Returns the record for a deletion by prefix among the sharded keys. */
   public static MassDeletion.Builder ofPrefix(KeyInterval keys) {
     return of(isEverything(keys) ? "a delete of all sharded keys" : "a delete by prefix", keys);
   }
 
-  /**
-   * Returns the record for a range delete in an etcd keyspace (the keys that one group serves over
-   * the etcd API).
-   */
+  /** Returns the record for a range delete in an etcd keyspace. */
   public static MassDeletion.Builder ofRange(String keyspace, KeyInterval keys) {
     String operation = isEverything(keys) ? "a delete of all keys" : "a range delete";
     return of(operation + " in the keyspace " + keyspace, keys);
@@ -65,10 +56,7 @@ public final class MassDeletions {
     return nowMillis - 1;
   }
 
-  /**
-   * Describes a deletion for the audit log. A record with repeats summarizes several similar
-   * deletions.
-   */
+  /** Describes a deletion for the audit log. A record with repeats summarizes similar ones. */
   public static String describe(MassDeletion deletion) {
     String text = deletion.getCaller() + " began " + deletion.getOperation() + keys(deletion);
     return deletion.getRepeats() == 0
@@ -80,10 +68,7 @@ public final class MassDeletions {
             + Instant.ofEpochMilli(deletion.getLastMillis());
   }
 
-  /**
-   * Describes a deletion without key names, for users who may observe the cluster but not read the
-   * keys.
-   */
+  /** Describes a deletion for users who may observe the cluster but not read the keys. */
   public static String describeWithoutKeys(MassDeletion deletion) {
     return describe(deletion.toBuilder().clearKey().build());
   }

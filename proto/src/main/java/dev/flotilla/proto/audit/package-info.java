@@ -1,7 +1,4 @@
-/**
- * Audit logging of mass deletions, such as FLUSHDB and deletes by prefix. Balancers, nodes and
- * clients share these records.
- */
+/** The audit records of mass deletions, which balancers, nodes and clients share. */
 @NullMarked
 package dev.flotilla.proto.audit;
 

@@ -10,22 +10,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * The header of a Redis hash whose fields have expiry deadlines. The header precedes the root of
  * the hash's B+tree in the key's value, so nodes can expire, index and restore the key without
- * reading the tree's pages. It requires feature level 7 (the cluster-wide version that enables new
- * formats).
+ * reading the tree's pages. It requires feature level 7.
  *
  * <p>The encoding is the byte 0x02, a length byte, and the components as eight bytes each. Times
  * are milliseconds on the group's clock, or 0 if there is none.
  *
  * @param keyExpiresAt the expiry time of the key itself, which the group fills in on each write
- * @param emptyAt the latest field deadline if all fields have one. The key expires no later than
- *     this
+ * @param emptyAt the latest field deadline if all fields have one. The key expires no later
  * @param nextAt the earliest field deadline above the watermark
- * @param watermark the time up to which fields have expired: a field is expired if and only if its
- *     deadline is at or below the watermark. A command that finds fields past their deadline raises
- *     the watermark, and the fields are deleted later. The watermark is 0 while no expired field is
- *     stored
- * @param shift the total time by which restores from backups have postponed the deadlines stored in
- *     the pages
+ * @param watermark a field is expired if and only if its deadline is at or below this time. A
+ *     command that finds fields past their deadline raises the watermark, and the fields are
+ *     deleted later. The watermark is 0 while no expired field is stored
+ * @param shift the total time by which restores have postponed the deadlines stored in the pages
  * @param expiredFields the number of expired fields that are still stored
  */
 public record FieldExpiry(
@@ -59,18 +55,12 @@ public record FieldExpiry(
     return header.isInRange() ? header : null;
   }
 
-  /**
-   * Returns whether the components are small enough that a restore cannot overflow them, whatever a
-   * client has written.
-   */
+  /** Returns whether a restore cannot overflow the components, whatever a client has written. */
   private boolean isInRange() {
     return keyExpiresAt >= 0 && (emptyAt | nextAt | watermark | shift | expiredFields) >>> 62 == 0;
   }
 
-  /**
-   * Returns the expiry time of the key itself, given the effective expiry time that its group
-   * reports.
-   */
+  /** Returns the key's own expiry time, given the effective one that its group reports. */
   public static long keyExpiryOf(ValueType type, ByteString value, long effectiveExpiryMillis) {
     FieldExpiry header = effectiveExpiryMillis == 0 ? null : of(type, value);
     return header == null ? effectiveExpiryMillis : header.keyExpiresAt;
@@ -112,18 +102,12 @@ public record FieldExpiry(
         expiredFields);
   }
 
-  /**
-   * Returns when the key expires, either by its own TTL or with its last field, or 0 if it never
-   * does.
-   */
+  /** Returns when the key expires, by its own TTL or with its last field, or 0 if never. */
   public long effectiveExpiry() {
     return keyExpiresAt == 0 || (emptyAt != 0 && emptyAt < keyExpiresAt) ? emptyAt : keyExpiresAt;
   }
 
-  /**
-   * Returns when the hash next has expired fields to remove (a task of the balancers), or 0 if the
-   * whole key expires first.
-   */
+  /** Returns when the hash next has expired fields to remove, or 0 if the key expires first. */
   public long dueAt() {
     long due = watermark != 0 ? watermark : nextAt;
     return effectiveExpiry() != 0 && effectiveExpiry() <= due ? 0 : due;

@@ -39,11 +39,7 @@ public final class Levels {
 
   private Levels() {}
 
-  /**
-   * Returns the release that introduced a level, such as {@code 0.2}.
-   *
-   * @param level the level, or 0 for a process of release 0.1, which reports none
-   */
+  /** Returns the release that introduced a level, such as {@code 0.2}. Release 0.1 reports 0. */
   public static String release(int level) {
     return "0." + (Math.max(V0_1, level) - 1);
   }

@@ -12,18 +12,13 @@ import java.util.concurrent.TimeUnit;
  * samples, and any thread may read.
  */
 public final class RoundTrip {
-  /**
-   * Round trips below this limit are within one data center, which all fixed timeouts allow for.
-   */
+  /** Shorter round trips are within one data center, which all fixed timeouts allow for. */
   public static final long LOCAL_LIMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   /** The minimum difference in round-trip time for preferring one node to another. */
   public static final long MIN_DIFFERENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /**
-   * The maximum plausible round trip of a terrestrial link. Anything longer is a fault, and must
-   * not extend timeouts.
-   */
+  /** A longer round trip on a terrestrial link is a fault, and must not extend timeouts. */
   public static final long MAX_WAN_RTT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /** The length of one period of the window. One sample per period keeps the estimate current. */

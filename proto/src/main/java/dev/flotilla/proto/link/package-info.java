@@ -1,7 +1,4 @@
-/**
- * Round-trip time estimation for network connections. The package does no I/O, so it also runs in
- * deterministic simulation tests.
- */
+/** Round-trip time estimation for connections. It does no I/O, so it also runs in simulations. */
 @NullMarked
 package dev.flotilla.proto.link;
 

@@ -16,11 +16,7 @@ import java.util.List;
 
 /**
  * The metadata of each operation that a {@link Command} can carry: its key, required permissions,
- * size and feature level (the cluster-wide version that it needs).
- *
- * <p>Sizes include parts, which are the sub-records of a key, such as the pages of a collection. A
- * put edits a part by replacing it, or by splices (replacements of byte ranges). A note is an
- * opaque payload that a write passes on to watchers.
+ * size and feature level.
  *
  * <p>The constants from {@code PREPARE} to {@code ABORT} are the steps of two-phase commit. There,
  * {@code getPart()} is one group's share of the transaction, whose {@code large} flag requests a
@@ -306,10 +302,7 @@ public enum CommandOperation implements Operation<Command> {
     };
   }
 
-  /**
-   * Returns the feature level that an encoded command needs, or 0 if every release rejects the
-   * command.
-   */
+  /** Returns the feature level that an encoded command needs, or 0 if every release rejects it. */
   public static int levelOf(ByteString bytes) {
     try {
       Command command = Command.parseFrom(bytes);
@@ -335,13 +328,11 @@ public enum CommandOperation implements Operation<Command> {
     if (!command.getNote().isEmpty()) {
       return Math.max(Levels.V0_5, level);
     }
-    // A key's change revision is the revision at which its value or expiry last changed.
     int needed = condition(command).hasChangeRevisionIs() ? Levels.V0_4 : level;
     List<Command> nested = nestedCommands(command);
     for (int i = 0; i < nested.size(); i++) {
       CommandOperation operation = of(nested.get(i));
-      // A nested operation that transactions do not allow needs no level, because every version
-      // skips or rejects it.
+      // An operation that transactions forbid needs no level: every version skips or rejects it.
       if (operation.isAllowedInTransaction()) {
         needed = Math.max(needed, operation.level(nested.get(i)));
       }
@@ -359,10 +350,7 @@ public enum CommandOperation implements Operation<Command> {
     return ByteString.EMPTY;
   }
 
-  /**
-   * Returns the precondition on the key. The default instance means that the operation is
-   * unconditional.
-   */
+  /** Returns the precondition on the key, which is the default instance if there is none. */
   public Condition condition(Command command) {
     return Condition.getDefaultInstance();
   }
@@ -390,10 +378,7 @@ public enum CommandOperation implements Operation<Command> {
     return singleKey || isReadOnly();
   }
 
-  /**
-   * Returns whether the operation reads one key without changing it. Such operations occur only in
-   * transactions.
-   */
+  /** Returns whether the operation only reads one key, as occurs only in transactions. */
   public final boolean isReadOnly() {
     return this == CHECK || this == READ;
   }
@@ -407,10 +392,7 @@ public enum CommandOperation implements Operation<Command> {
     return List.of();
   }
 
-  /**
-   * Returns the keys that the command accesses. A write also counts as a read if its result reveals
-   * the key's state.
-   */
+  /** Returns the accessed keys. A write also counts as a read if its result reveals the state. */
   @Override
   public List<KeyRangeAccess> keyAccesses(Command command) {
     return isAllowedInTransaction()

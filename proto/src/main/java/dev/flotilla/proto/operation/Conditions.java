@@ -10,10 +10,7 @@ public final class Conditions {
 
   private Conditions() {}
 
-  /**
-   * Returns the condition that the key exists and its value was last written at this revision.
-   * Changes of only the expiry are ignored.
-   */
+  /** Requires that the key exists and its value was last written at this revision. */
   public static Condition revisionIs(long revision) {
     return Condition.newBuilder().setRevisionIs(revision).build();
   }

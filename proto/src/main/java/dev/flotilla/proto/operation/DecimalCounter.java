@@ -6,8 +6,7 @@ import java.util.OptionalLong;
 
 /**
  * Parses, formats and adds counter values, which are signed 64-bit integers stored as decimal text.
- * All replicas must apply the same rules, so any change needs a new feature level (the cluster-wide
- * format version).
+ * All replicas must apply the same rules, so any change needs a new feature level.
  */
 public final class DecimalCounter {
   /** The length of the longest value, {@link Long#MIN_VALUE}. */

@@ -6,17 +6,12 @@ import java.util.List;
 /**
  * The metadata of a command or query operation, which is available without executing it. Every
  * method that takes a message requires a message with this operation.
- *
- * @param <M> the type of message that carries the operation
  */
 public sealed interface Operation<M> permits CommandOperation, QueryOperation {
   /** Returns the operation's name in metrics and in the audit log. */
   String label();
 
-  /**
-   * Returns whether the operation is routed by a single key, and therefore follows that key when
-   * its slot migrates to another group.
-   */
+  /** Returns whether the operation is routed by a single key, and follows it when it migrates. */
   boolean isSingleKey();
 
   /** Returns the operation's key, or an empty key if it does not have exactly one. */
@@ -25,16 +20,10 @@ public sealed interface Operation<M> permits CommandOperation, QueryOperation {
   /** Returns the keys and ranges that the requesting user must be permitted to read or write. */
   List<KeyRangeAccess> keyAccesses(M message);
 
-  /**
-   * Returns the feature level (the cluster-wide version that enables new formats) that the
-   * operation requires. An older replica would skip the operation and diverge.
-   */
+  /** Returns the required feature level. An older replica would skip the operation and diverge. */
   int level();
 
-  /**
-   * Returns the feature level that a specific message requires. Some fields were introduced later
-   * than their operation.
-   */
+  /** Returns a message's feature level. Some fields were introduced later than their operation. */
   default int level(M message) {
     return level();
   }

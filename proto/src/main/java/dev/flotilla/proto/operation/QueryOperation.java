@@ -139,10 +139,7 @@ public enum QueryOperation implements Operation<Query> {
     return 0;
   }
 
-  /**
-   * Returns the query with a different {@link #maxValueBytes}, or unchanged if it has no such
-   * limit.
-   */
+  /** Returns the query with another {@link #maxValueBytes}, or unchanged if it has none. */
   public Query withMaxValueBytes(Query query, int bytes) {
     return query;
   }

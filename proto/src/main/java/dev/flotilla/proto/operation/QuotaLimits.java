@@ -4,10 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
 
-/**
- * The limits of storage quotas on key prefixes, and the error result with which a group rejects a
- * write because a quota is full.
- */
+/** The limits of storage quotas, and the error with which a full one rejects a write. */
 public final class QuotaLimits {
   public static final int MAX_QUOTAS = 256;
 
@@ -24,10 +21,7 @@ public final class QuotaLimits {
 
   private QuotaLimits() {}
 
-  /**
-   * Returns whether the prefix is short, plain text. Prefixes appear in messages, tables and metric
-   * labels.
-   */
+  /** Returns whether the prefix is short, plain text, fit for messages, tables and labels. */
   public static boolean isValidPrefix(ByteString prefix) {
     return prefix.size() <= MAX_PREFIX_BYTES
         && prefix.isValidUtf8()

@@ -20,10 +20,7 @@ public final class QuotaRules {
         : QuotaMeasure.QUOTA_MEASURE_LEGACY;
   }
 
-  /**
-   * Returns the measure of the keys that the quota may evict (delete to get below its limit). The
-   * amount to evict is expressed in this measure.
-   */
+  /** Returns the measure of the keys that the quota may evict, and of the amount to evict. */
   public static QuotaMeasure evictableMeasure(QuotaRule rule) {
     return rule.getOnlyVolatile() ? QuotaMeasure.QUOTA_MEASURE_VOLATILE : enforcedMeasure(rule);
   }

@@ -3,28 +3,19 @@ package dev.flotilla.proto.operation;
 import dev.flotilla.proto.level.Levels;
 
 /**
- * The limits of transactions. Replicas enforce the limits, so any change needs a new feature level
- * (the cluster-wide format version).
+ * The limits of transactions. Replicas enforce them, so any change needs a new feature level.
  *
  * <p>A <i>step</i> is one message of the two-phase commit. A <i>large transaction</i> does not fit
- * into one log entry, and uses many steps. A <i>part</i> is a sub-record of a key, such as a page
- * of a collection. The client's <i>session</i> stores a transaction's response to deduplicate
- * retries.
+ * into one log entry, and uses many steps.
  */
 public final class TxnLimits {
   /** The maximum number of operations in a transaction that a user sends. */
   public static final int MAX_PUBLIC_OPS = 1_000;
 
-  /**
-   * The maximum number of operations in a transaction that stores all its results in the session,
-   * rather than only its outcome.
-   */
+  /** The most operations in a transaction that stores all its results in the session. */
   public static final int MAX_STORED_RESULTS = 1_024;
 
-  /**
-   * The maximum number of operations in any transaction, including those that a balancer builds
-   * from Redis commands.
-   */
+  /** The most operations in any transaction, including those built from Redis commands. */
   public static final int MAX_OPS = 16_384;
 
   /**
@@ -35,9 +26,8 @@ public final class TxnLimits {
   public static final int MAX_BYTES = ValueLimits.MAX_BYTES + (512 << 10);
 
   /**
-   * The value of {@link #MAX_BYTES} before release 0.5 (feature level 6). A step requests the newer
-   * limit with a flag. Steps without that flag keep this limit, so that old log entries replay with
-   * their original results.
+   * The value of {@link #MAX_BYTES} before release 0.5 (feature level 6). Steps without the flag
+   * for the newer limit keep this one, so that old log entries replay with their original results.
    */
   public static final int LEGACY_MAX_BYTES = 4 << 20;
 
@@ -47,31 +37,22 @@ public final class TxnLimits {
   /** The maximum number of part edits and part reads of one transaction in one group. */
   public static final int MAX_PARTS = 65_536;
 
-  /**
-   * The encoding overhead that each part edit, splice (a replacement of a byte range within a part)
-   * and part read counts towards {@link #MAX_BYTES}, in addition to its content.
-   */
+  /** What each part edit, splice and part read adds to its content towards {@link #MAX_BYTES}. */
   public static final int PART_OVERHEAD_BYTES = 20;
 
   /**
    * The maximum size of the stored values and parts that one group must rewrite for a transaction's
-   * expiry changes and splices. A replica holds them all in memory, even though the command is
-   * small.
+   * expiry changes and splices. A replica holds them all in memory.
    */
   public static final int MAX_REWRITTEN_BYTES = 32 << 20;
 
   /** The latest expiry time that a command may specify. */
   public static final long MAX_EXPIRES_AT_MILLIS = 1L << 62;
 
-  /**
-   * The maximum size of an encoded step or its response: {@link #MAX_BYTES} plus 96 bytes of
-   * overhead per operation.
-   */
+  /** The maximum size of an encoded step or its response, with the overhead per operation. */
   public static final int MAX_STEP_BYTES = MAX_BYTES + 96 * MAX_OPS;
 
-  /**
-   * The maximum total number of locked keys in a group. A Prepare that would exceed it is rejected.
-   */
+  /** The maximum number of locked keys in a group. A Prepare that would exceed it is rejected. */
   public static final int MAX_LOCKED_KEYS = 65_536;
 
   /**
@@ -80,11 +61,7 @@ public final class TxnLimits {
    */
   public static final int MAX_CLEANUP_BATCH_SIZE = 1_000;
 
-  /**
-   * The maximum ballot (the number that orders transactions by age, oldest first). The retry of an
-   * aborted transaction needs a higher ballot, and this limit leaves room for that without
-   * overflow.
-   */
+  /** Leaves room for the higher ballot of an aborted transaction's retry, without overflow. */
   public static final long MAX_BALLOT = 1L << 62;
 
   /**
@@ -102,10 +79,7 @@ public final class TxnLimits {
   /** The number of keys or pages from which a step delays other clients noticeably. */
   public static final int HEAVY_STEP_RECORDS = 100;
 
-  /**
-   * The maximum size of a step of a large transaction, unless it consists of a single larger
-   * record.
-   */
+  /** The maximum size of a step of a large transaction, unless it is a single larger record. */
   public static final int LARGE_STEP_BYTES = 1 << 20;
 
   /** The error message for a transaction that exceeds {@link #MAX_REWRITTEN_BYTES}. */
@@ -121,10 +95,7 @@ public final class TxnLimits {
     return level >= Levels.V0_5 ? MAX_BYTES : LEGACY_MAX_BYTES;
   }
 
-  /**
-   * Returns the maximum size of one part, such that it fits into a response of {@code maxBytes}
-   * together with a small value.
-   */
+  /** Returns the largest part that fits into a response of {@code maxBytes} with a small value. */
   public static int maxPartBytes(int maxBytes) {
     return maxBytes - (64 << 10);
   }

@@ -8,10 +8,7 @@ public final class ValueLimits {
   /** The largest string or element of the Redis port, which stores it in several records. */
   public static final int MAX_REDIS_BYTES = 512 << 20;
 
-  /**
-   * The maximum value size of a cluster that was bootstrapped before release 0.5. No cluster has a
-   * lower limit.
-   */
+  /** The limit of a cluster bootstrapped before release 0.5. No cluster has a lower limit. */
   public static final int LEGACY_MAX_BYTES = 1 << 20;
 
   /** The error message for a value above the limit. Clients match on this text. */

@@ -32,8 +32,7 @@ public final class ValueTypes {
 
   /**
    * Returns the error message for a string operation on a key of this type. The text is stored in
-   * the replicated state to answer retries, so replicas of releases with different texts would
-   * diverge. Changing it therefore needs a new feature level (the cluster-wide format version).
+   * the replicated state to answer retries, so changing it needs a new feature level.
    */
   public static String wrongTypeMessage(ValueType type) {
     return "the key holds a Redis "

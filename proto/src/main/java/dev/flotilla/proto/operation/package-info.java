@@ -1,8 +1,7 @@
 /**
- * The command table: the metadata of each operation of kv.proto, namely its name, keys, required
- * permissions, size and feature level (the cluster-wide version that it needs). Request routing,
- * admission control and the state machine all consult this table, and pass the message itself on
- * unchanged.
+ * The command table: each operation of kv.proto with its name, keys, required permissions, size and
+ * feature level. Request routing, admission control and the state machine all consult this table,
+ * and pass the message itself on unchanged.
  */
 @NullMarked
 package dev.flotilla.proto.operation;

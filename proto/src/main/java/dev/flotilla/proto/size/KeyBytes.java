@@ -29,10 +29,7 @@ public final class KeyBytes {
         + (type == ValueType.VALUE_TYPE_STRING ? value.size() : ofCollection(type, value));
   }
 
-  /**
-   * Returns the size of a collection's root and leaves. If the root's format is unknown, only the
-   * root is counted.
-   */
+  /** Returns the size of a collection's root and leaves, or of only a root of unknown format. */
   public static long ofCollection(ValueType type, ByteString root) {
     // A hash with expiring fields has a fixed-size header before its root.
     if (FieldExpiry.of(type, root) != null) {
@@ -52,10 +49,8 @@ public final class KeyBytes {
   }
 
   /**
-   * Returns the size of a root and its leaves.
-   *
-   * @param mainTrees the number of trees that precede the auxiliary ones: two for a sorted set, and
-   *     otherwise one
+   * Returns the size of a root and its leaves. {@code mainTrees} trees precede the auxiliary ones:
+   * two for a sorted set, and otherwise one.
    */
   private static long ofRoot(ByteString root, int mainTrees) {
     try {

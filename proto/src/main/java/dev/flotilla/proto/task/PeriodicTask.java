@@ -23,7 +23,6 @@ public final class PeriodicTask implements AutoCloseable {
 
   private final String name;
 
-  /** Logs and counts failures, and tracks which tasks keep failing. */
   private final Tasks tasks;
 
   private volatile boolean failed;
@@ -117,10 +116,7 @@ public final class PeriodicTask implements AutoCloseable {
     }
   }
 
-  /**
-   * Stops the dedicated thread, if any, clears the task's failure state, and ignores later
-   * failures.
-   */
+  /** Stops any dedicated thread, clears the task's failure state, and ignores later failures. */
   @Override
   public void close() {
     closed = true;

@@ -17,15 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/**
- * Logs and counts the failures of periodic tasks, and tracks which tasks fail persistently.
- * Thread-safe.
- */
+/** Logs and counts the failures of periodic tasks, and tracks persistent ones. Thread-safe. */
 public final class Tasks {
-  /**
-   * The process-wide instance. Like the log and the JVM's metrics, it is shared by all nodes in the
-   * process.
-   */
+  /** The process-wide instance, which all nodes in the process share, like the log. */
   public static final Tasks PROCESS = new Tasks(System::nanoTime);
 
   /** An instance that rethrows unchecked exceptions, so that tests and simulations notice bugs. */
@@ -78,11 +72,7 @@ public final class Tasks {
     this.strict = strict;
   }
 
-  /**
-   * Creates a task.
-   *
-   * @param name a constant, because it is used as a metric label. Several tasks may share a name
-   */
+  /** Creates a task. The name is a metric label, so it must be constant. Tasks may share one. */
   public synchronized PeriodicTask named(String name) {
     failures.putIfAbsent(name, 0L);
     return new PeriodicTask(name, this);
@@ -111,10 +101,7 @@ public final class Tasks {
     return List.copyOf(byName.values());
   }
 
-  /**
-   * Truncates and sanitizes the failures that another process has reported, for display in the
-   * status output.
-   */
+  /** Truncates and sanitizes the failures that another process has reported, for display. */
   public static List<FailingTask> sanitize(List<FailingTask> reported) {
     return reported.stream()
         .limit(MAX_REPORTED)
@@ -169,10 +156,7 @@ public final class Tasks {
     return wraps && cause != null ? unwrap(cause) : failure;
   }
 
-  /**
-   * Counts a failure, and returns the level at which to log it, or empty if a similar line was
-   * logged recently.
-   */
+  /** Counts a failure, and returns its log level, or empty if a similar line is recent. */
   private synchronized Optional<Level> count(PeriodicTask task, String problem, boolean wasThrown) {
     if (strict) {
       return Optional.of(Level.INFO);

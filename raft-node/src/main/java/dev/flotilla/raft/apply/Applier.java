@@ -85,8 +85,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
             times,
             () -> wakeUp.run(),
             (handle, cause) -> fail(handle, "answering a query", cause));
-    // The first pass reports each state machine's position and next scheduled command; see
-    // publish().
+    // The first pass reports each state machine's position and wake; see publish().
     handles.values().forEach(this::markDirty);
   }
 
@@ -144,10 +143,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     return more ? 0 : waitNanos;
   }
 
-  /**
-   * Fails the requests that have timed out and finishes the writes of idle groups. Returns the
-   * nanoseconds until that is due again.
-   */
+  /** Expires requests and finishes idle groups' writes. Returns the nanoseconds until next due. */
   private long runTimers() {
     long nowNanos = clock.nanoTime();
     long nextNanos = Long.MAX_VALUE;
@@ -191,7 +187,6 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
       case ApplierWork.Checkpoint checkpoint -> checkpoint(handle(checkpoint.group()), checkpoint);
       case ApplierWork.Flush flush -> flush(handle(flush.group()), flush.blocking());
       case ApplierWork.Status status -> status(status.status(), status.future());
-      // Runs a caller's read-only function on the state machine.
       case ApplierWork.Inspect<?> visit -> visit.run(handle(visit.group()));
       case ApplierWork.Open open -> {
         handles.put(open.handle().group, open.handle());
@@ -452,10 +447,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     }
   }
 
-  /**
-   * Reports changes of the applied position and the wake to the event loop. A wake is the state
-   * machine's timer: the next command that it has scheduled for the leader to propose.
-   */
+  /** Reports changes of the applied position and the {@link Wake} to the event loop. */
   private void publish(StateMachineHandle handle) {
     if (handle.failure != null) {
       return;

@@ -10,10 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/**
- * A task that the node's event loop submits to the {@link Applier}, which runs the state machines
- * on another thread. The tasks of one group run in submission order.
- */
+/** A task that the event loop submits to the {@link Applier}. A group's tasks run in order. */
 public sealed interface ApplierWork {
 
   /** A task for the open state machine of one group. */
@@ -21,11 +18,7 @@ public sealed interface ApplierWork {
     int group();
   }
 
-  /**
-   * Applies the next committed entries.
-   *
-   * @param proposals the entries that were proposed on this node, in index order
-   */
+  /** Applies the next committed entries. The proposals are this node's, in index order. */
   record Apply(
       int group, List<Entry> entries, List<PendingProposals.Proposal> proposals, long bytes)
       implements GroupWork {}
@@ -34,10 +27,8 @@ public sealed interface ApplierWork {
    * Answers queries from a state that has applied {@code minIndex}.
    *
    * @param leaseEndNanos the end of the leader's read lease, before which the state must be read
-   *     (hazard H5 in docs/internals/hazards.md), or {@link Long#MAX_VALUE} if the queries do not
-   *     rely on a lease
-   * @param groupMillis the group's replicated wall-clock time, against which expiry times are
-   *     checked
+   *     (hazard H5), or {@link Long#MAX_VALUE} if the queries do not rely on a lease
+   * @param groupMillis the group's clock, against which expiry times are checked
    */
   record Query(
       int group,
@@ -55,20 +46,13 @@ public sealed interface ApplierWork {
   /** Starts loading what the entries will read, which need not be committed. */
   record Prefetch(int group, List<Entry> entries) implements GroupWork {}
 
-  /**
-   * Replaces the state with the snapshot in {@code directory}, whose log position is {@code meta}.
-   */
+  /** Replaces the state with the snapshot in {@code directory}, at the position {@code meta}. */
   record Install(int group, SnapshotMeta meta, String directory) implements GroupWork {}
 
   /** Writes a checkpoint of the state into the directory {@code staging}. */
   record Checkpoint(int group, String staging) implements GroupWork {}
 
-  /**
-   * Makes the state durable.
-   *
-   * @param blocking whether to wait until the entire state is durable, instead of only starting a
-   *     flush
-   */
+  /** Makes the state durable. Unless it is {@code blocking}, this only starts a flush. */
   record Flush(int group, boolean blocking) implements GroupWork {}
 
   /** Adds each replica's state hash and the corresponding applied index to a status message. */
@@ -102,16 +86,11 @@ public sealed interface ApplierWork {
   record Open(StateMachineHandle handle) implements ApplierWork {}
 
   /**
-   * Fails the group's waiting requests and closes its state machine, without a flush.
-   *
-   * @param then runs on the applier's thread, after its last report on this group to the event loop
+   * Fails the group's waiting requests and closes its state machine, without a flush. {@code then}
+   * runs on the applier's thread, after its last report on this group to the event loop.
    */
   record Close(int group, Runnable then) implements GroupWork {}
 
-  /**
-   * Flushes every state machine before the node stops.
-   *
-   * @param then runs on any thread, after the last flush
-   */
+  /** Flushes every state machine before the node stops, and runs {@code then} on any thread. */
   record Drain(Runnable then) implements ApplierWork {}
 }

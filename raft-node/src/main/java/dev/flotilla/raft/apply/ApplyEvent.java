@@ -8,9 +8,8 @@ import dev.flotilla.raft.snapshot.SnapshotStore.StoredSnapshot;
 import java.util.Optional;
 
 /**
- * A notification to the node's event loop from the {@link Applier}, which runs the state machines,
- * or from the {@link SnapshotWorker}. Events are never dropped, because a replica would wait
- * forever for a lost one.
+ * A notification to the node's event loop from the {@link Applier} or the {@link SnapshotWorker}.
+ * Events are never dropped, because a replica would wait forever for a lost one.
  */
 public sealed interface ApplyEvent {
 
@@ -27,12 +26,10 @@ public sealed interface ApplyEvent {
   }
 
   /**
-   * Reports the state machine's applied position.
+   * Reports the state machine's applied position and its next {@link Wake}, if any.
    *
    * @param bytes the size of the entries applied since the last such event; the event loop limits
    *     the bytes awaiting apply, and may submit that many more
-   * @param wake the timed command (such as one that expires keys) that the state machine next wants
-   *     the leader to propose, if any
    */
   record Applied(int group, AppliedPosition position, long bytes, Optional<Wake> wake)
       implements OfReplica {}
@@ -45,10 +42,7 @@ public sealed interface ApplyEvent {
   /** The snapshot at log position {@code base} has replaced the state. */
   record Installed(int group, SnapshotMeta base) implements OfReplica {}
 
-  /**
-   * Requests a checkpoint in the directory {@code staging}, because no stored snapshot is new
-   * enough for the peer.
-   */
+  /** Requests a checkpoint in {@code staging}, because no snapshot is new enough for the peer. */
   record CheckpointNeeded(int group, int peer, String staging) implements OfReplica {}
 
   record CheckpointTaken(int group, String staging, PendingCheckpoint checkpoint)
@@ -67,21 +61,12 @@ public sealed interface ApplyEvent {
   /** Reports whether the disk has enough space to apply entries, which is initially assumed. */
   record DiskSpaceChanged(int group, boolean hasSpace) implements OfReplica {}
 
-  /**
-   * The state machine threw an exception: its replica must stop (hazard H30 in
-   * docs/internals/hazards.md).
-   */
+  /** The state machine threw an exception, so its replica must stop (hazard H30). */
   record MachineFailed(int group, String reason, Throwable cause) implements OfReplica {}
 
-  /**
-   * The disk failed, so the node must stop.
-   *
-   * @param damagedGroup the group whose state is damaged, or 0 if there is none
-   */
+  /** The disk failed, so the node must stop. {@code damagedGroup} is 0 if no state is damaged. */
   record StorageFailed(String operation, int damagedGroup, Throwable cause) implements ApplyEvent {}
 
-  /**
-   * Every state machine is flushed, as {@link ApplierWork.Drain} requests before the node stops.
-   */
+  /** Every state machine is flushed, as {@link ApplierWork.Drain} requests. */
   record Drained() implements ApplyEvent {}
 }

@@ -41,9 +41,6 @@ public interface ApplyExecutor {
 
   List<? extends Worker> workers();
 
-  /**
-   * Fails the remaining requests and closes the state machines. Called after the workers have
-   * stopped.
-   */
+  /** Fails the remaining requests and closes the state machines, after the workers have stopped. */
   void close();
 }

@@ -30,10 +30,7 @@ final class ApplyScheduler {
   /** How long a task or a reply may wait for a worker that is running another task. */
   static final long MAX_WAIT_NANOS = 1_000_000L;
 
-  /**
-   * How long the watchdog keeps polling after it was last needed, which is cheaper than waking it
-   * again.
-   */
+  /** The watchdog polls so long after it was last needed, which is cheaper than waking it. */
   static final long WATCHDOG_LINGER_NANOS = 20 * MAX_WAIT_NANOS;
 
   private static final long NEVER = Long.MAX_VALUE;
@@ -81,11 +78,7 @@ final class ApplyScheduler {
   private int runningTasks;
   private long busySinceNanos;
 
-  /**
-   * Creates a scheduler.
-   *
-   * @param busyNanos accumulates the time during which at least one task was running
-   */
+  /** {@code busyNanos} accumulates the time during which at least one task was running. */
   ApplyScheduler(int workerCount, Clock clock, AtomicLong busyNanos) {
     this.clock = clock;
     this.busyNanos = busyNanos;
@@ -138,10 +131,7 @@ final class ApplyScheduler {
     ready.add(task);
   }
 
-  /**
-   * Returns an idle worker that must be woken to run a task or to become the watchdog, or null if
-   * none is needed or available.
-   */
+  /** Returns an idle worker that must wake to run a task or to become the watchdog, or null. */
   private @Nullable Worker selectWorkerToWake(long nowNanos) {
     if (ready.isEmpty() && unflushed.isEmpty() && delayed.isEmpty()) {
       return null;
@@ -273,10 +263,7 @@ final class ApplyScheduler {
       wakeUp = action;
     }
 
-    /**
-     * Runs at most one task, and returns the nanoseconds until the worker's thread should call
-     * again.
-     */
+    /** Runs at most one task, and returns the nanoseconds until the next call is due. */
     @Override
     public long pass() {
       Task task;

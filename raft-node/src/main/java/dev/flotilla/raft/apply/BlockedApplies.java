@@ -33,9 +33,7 @@ final class BlockedApplies {
     queue.addLast(work);
   }
 
-  /**
-   * Returns the nanoseconds until the next retry, or {@link Long#MAX_VALUE} if nothing is blocked.
-   */
+  /** Returns the nanoseconds until the next retry, or {@link Long#MAX_VALUE} without one. */
   long untilRetryNanos(long nowNanos) {
     return queue.isEmpty() ? Long.MAX_VALUE : Math.max(0, retryNanos - nowNanos);
   }
@@ -44,9 +42,7 @@ final class BlockedApplies {
     return queue.removeFirst();
   }
 
-  /**
-   * Returns the live queue of remaining work, so that several entries can be applied in one call.
-   */
+  /** Returns the live queue of remaining work, so that one call can apply several entries. */
   Deque<ApplierWork> remaining() {
     return queue;
   }

@@ -24,10 +24,8 @@ public final class EntryPages {
           new CommittedEntry(
               entry.index(),
               entry.term(),
-              // The leader's wall-clock timestamp.
               entry.stampMillis(),
-              // Whether clients sent the commands. A state machine accepts some commands, such as
-              // the steps of a slot migration, only from nodes.
+              // A state machine accepts some commands, such as migration steps, only from nodes.
               command && CommandFrame.isFromClients(entry.payload()),
               commands));
     }

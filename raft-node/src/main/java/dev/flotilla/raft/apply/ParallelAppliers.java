@@ -25,10 +25,7 @@ final class ParallelAppliers implements ApplyExecutor {
   private final NodeBudget budget;
   private final ApplyScheduler scheduler;
 
-  /**
-   * The appliers by group. The node's event loop adds an applier, and the worker that closes its
-   * state machine removes it.
-   */
+  /** The appliers by group. The event loop adds one, and the worker that closes it removes it. */
   private final Map<Integer, Applier> appliers = new ConcurrentHashMap<>();
 
   ParallelAppliers(
@@ -69,10 +66,7 @@ final class ParallelAppliers implements ApplyExecutor {
   }
 
   private void open(ApplierWork.Open open) {
-    // The applier starts with an empty map of state machines.
     Applier applier = new Applier(clock, listener, metrics, budget, new TreeMap<>());
-    // The scheduler runs the queue and flushes the client replies. Registering returns the callback
-    // with which the applier signals new work.
     applier.onWork(scheduler.register(applier::processQueue, applier.replies()));
     if (appliers.putIfAbsent(open.handle().group, applier) != null) {
       throw new IllegalStateException("group " + open.handle().group + " is open already");
@@ -89,10 +83,7 @@ final class ParallelAppliers implements ApplyExecutor {
     applier(close.group()).submit(new ApplierWork.Close(close.group(), closed));
   }
 
-  /**
-   * Collects the status of all replicas. Each applier gets a separate builder, because builders are
-   * not thread-safe.
-   */
+  /** Collects the replicas' status, with a builder per applier, as builders are not thread-safe. */
   private void status(NodeStatus.Builder status, CompletableFuture<NodeStatus> answer) {
     List<CompletableFuture<NodeStatus>> parts = new ArrayList<>();
     for (ReplicaStatus replica : status.getReplicasList()) {

@@ -62,9 +62,7 @@ public final class SavedStateMachine implements StateMachine {
     return results;
   }
 
-  /**
-   * Answers a query. A simple state machine has no use for the group's replicated wall-clock time.
-   */
+  /** Answers a query. A simple state machine has no use for the group's time. */
   @Override
   public byte[] query(byte[] query, long groupMillis) {
     return state.query(query);

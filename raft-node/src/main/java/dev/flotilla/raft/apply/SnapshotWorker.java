@@ -23,13 +23,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds, checksums, sends and receives snapshots on a dedicated thread, so that neither the node's
- * event loop nor the state machines wait (hazard H26 in docs/internals/hazards.md). This worker is
- * the only user of the groups' {@link SnapshotStore}s.
+ * event loop nor the state machines wait (hazard H26). This worker is the only user of the groups'
+ * {@link SnapshotStore}s.
  *
- * <p>When no stored snapshot is new enough for a peer, the worker creates a staging directory and
- * the state machine writes a checkpoint there. The worker then publishes the checkpoint (checksums
- * it and adds it to the store as a snapshot) and sends it. A snapshot's {@code base} is its log
- * position.
+ * <p>When no stored snapshot is new enough for a peer, the state machine writes a checkpoint into a
+ * staging directory. The worker then publishes it (checksums it and stores it) and sends it.
  */
 public final class SnapshotWorker implements SnapshotExchange.Listener {
   private static final Logger log = LoggerFactory.getLogger(SnapshotWorker.class);
@@ -112,10 +110,7 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     }
   }
 
-  /**
-   * Cancels the group's work without notifying the listener. Must be called on this worker's
-   * thread.
-   */
+  /** Cancels the group's work without notifying the listener. Call it on this worker's thread. */
   public void unregister(int group) throws IOException {
     exchange.unregister(group);
     for (Publication publication : List.copyOf(publications)) {
@@ -136,8 +131,7 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
 
   /**
    * Deletes all snapshots before {@code index}, up to which the log was compacted, even if none
-   * remains. The entries that follow those snapshots are gone, so neither a peer nor a restart
-   * could continue from them.
+   * remains. The entries after them are gone, so no peer or restart could continue from them.
    */
   public void onCompacted(int group, long index) {
     if (exchange.store(group).hasUnusedBefore(index)) {
@@ -145,10 +139,7 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     }
   }
 
-  /**
-   * Deletes the snapshots before the one at {@code index}, which the state machine has installed.
-   * The newest snapshot is always kept.
-   */
+  /** Deletes the snapshots before the installed one at {@code index}, but never the newest. */
   public void onInstalled(int group, long index) {
     submit(() -> prune(group, () -> exchange.store(group).pruneBefore(index)));
   }

@@ -45,10 +45,7 @@ public final class StateMachineHandle {
   /** The index and term of the last applied entry, as last reported to the event loop. */
   public AppliedPosition reportedPosition;
 
-  /**
-   * The timed command (such as one that expires keys) that the state machine next wants the leader
-   * to propose, as last reported to the event loop.
-   */
+  /** The state machine's next {@link Wake}, as last reported to the event loop. */
   Optional<Wake> publishedWake = Optional.empty();
 
   /** The number of bytes applied since the last report to the event loop. */

@@ -32,8 +32,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Wires up and starts a Raft node; the only implementation of {@link NodeProvider}. {@link #start}
  * uses the caller's disk and transport, whereas {@link #serve} opens a data directory and starts a
- * gRPC server. The node's incarnation is the random id of its data directory, which changes when
- * the disk is replaced.
+ * gRPC server.
  */
 public final class NodeAssembly implements NodeProvider {
   private static final Logger log = LoggerFactory.getLogger(RaftNode.class);
@@ -98,10 +97,7 @@ public final class NodeAssembly implements NodeProvider {
     }
   }
 
-  /**
-   * Describes a replica of a group whose state fits in memory, and which {@link SavedStateMachine}
-   * saves as one file.
-   */
+  /** Describes a replica whose state {@link SavedStateMachine} saves as one file. */
   private static ReplicaSpec spec(
       SimpleGroup group, Membership initialMembers, boolean bootstrap, NioDisk disk) {
     return new ReplicaSpec(

@@ -23,9 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The threads of one node: the event loop, the appliers that run the state machines, the snapshot
- * worker and the WAL's file thread. Each thread repeatedly calls a pass, which is one iteration of
- * its component's work.
+ * The threads of one node: the event loop, the appliers, the snapshot worker and the WAL's file
+ * thread. Each repeatedly calls a pass, which is one iteration of its component's work.
  */
 final class NodeThreads {
   private static final Logger log = LoggerFactory.getLogger(RaftNode.class);
@@ -98,8 +97,7 @@ final class NodeThreads {
     boolean ended = threads.stream().allMatch(thread -> thread.join(JOIN_MILLIS));
     env.transport().close();
     if (!ended) {
-      // A thread stuck in a system call may still use the files; they stay open until the process
-      // ends.
+      // A thread stuck in a system call may still use the files, so they stay open.
       log.error("{}: a thread did not stop, its files stay open", options.name());
       return false;
     }

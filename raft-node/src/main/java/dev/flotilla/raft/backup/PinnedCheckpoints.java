@@ -47,9 +47,7 @@ public final class PinnedCheckpoints {
   private static final class Pin {
     final int group;
 
-    /**
-     * The checkpoint's metadata, or null while the state machine is still writing the checkpoint.
-     */
+    /** The checkpoint's metadata, or null while the state machine is still writing it. */
     @Nullable OpenedCheckpoint description;
 
     long lastUsedNanos;
@@ -220,10 +218,7 @@ public final class PinnedCheckpoints {
     delete(id);
   }
 
-  /**
-   * Releases the idle checkpoints, or all checkpoints if disk space is low. Must be called
-   * frequently.
-   */
+  /** Releases the idle checkpoints, or all if disk space is low. Must be called frequently. */
   public void expire() throws IOException {
     boolean low = count() > 0 && disk.usableBytes() < minFreeBytes;
     long nowNanos = clock.nanoTime();

@@ -1,7 +1,4 @@
-/**
- * Checkpoint pinning for online backups: a node retains a checkpoint of a state machine while a
- * backup reads it.
- */
+/** Checkpoint pinning: a node retains a state machine's checkpoint while a backup reads it. */
 @NullMarked
 package dev.flotilla.raft.backup;
 

@@ -40,10 +40,7 @@ final class ConfigChange {
   private final LeadershipTransfer transfer;
   private final RoleChange roles;
 
-  /**
-   * The index of the last committed membership that this leader has acted on, or -1 at the start of
-   * a term.
-   */
+  /** The index of the last committed membership that this leader acted on, or -1 in a new term. */
   private long settledIndex = -1;
 
   ConfigChange(
@@ -138,10 +135,7 @@ final class ConfigChange {
     replication.broadcast();
   }
 
-  /**
-   * Returns the target itself if the voters do not change, or else the joint membership that leads
-   * to it.
-   */
+  /** Returns the target if the voters do not change, or else the joint membership before it. */
   static Membership firstStep(Membership current, Membership target) {
     if (current.voters().equals(target.voters())) {
       return target;

@@ -54,8 +54,7 @@ public record CoreStatus(
    *
    * @param state {@code probe}, {@code replicate}, {@code snapshot}, or {@code differs} if the
    *     follower's log checksum does not match the leader's
-   * @param unknownIncarnation an incarnation that sends messages as this node but is ignored,
-   *     because the membership records another, or 0 if there is none
+   * @param unknownIncarnation an ignored incarnation that sends messages as this node, or 0
    * @param caughtUp whether a learner could be promoted now
    */
   public record PeerStatus(

@@ -1,9 +1,8 @@
 package dev.flotilla.raft.core;
 
 /**
- * A live, read-only view of a replica's Raft state. The node uses the view to answer balancers,
- * which confirm a leader by querying a quorum themselves, as in ReadIndex. The view is accurate at
- * any moment, even during {@link RaftCore#step}.
+ * A live, read-only view of a replica's Raft state, from which the node answers the balancers' roll
+ * calls. The view is accurate at any moment, even during {@link RaftCore#step}.
  */
 public final class CoreView {
   private final ReplicaState replica;
@@ -28,10 +27,7 @@ public final class CoreView {
     return replica.commitment.index();
   }
 
-  /**
-   * Returns the latest membership in the log. The same instance is returned until the membership
-   * changes.
-   */
+  /** Returns the latest membership in the log, as the same instance until it changes. */
   public Membership membership() {
     return replica.memberships.effective();
   }

@@ -11,10 +11,7 @@ public sealed interface Effect {
   enum SendTiming {
     /** The message is sent immediately, in parallel with this node's own disk writes. */
     IMMEDIATE,
-    /**
-     * The message is sent only after every Append and PersistHardState emitted before it is on
-     * disk.
-     */
+    /** The message is sent only once every earlier Append and PersistHardState is on disk. */
     AFTER_DURABLE
   }
 
@@ -24,10 +21,7 @@ public sealed interface Effect {
    */
   record Append(List<Entry> entries) implements Effect {}
 
-  /**
-   * Writes term and vote. These writes and Appends reach the disk in the order emitted (hazard H13
-   * in docs/internals/hazards.md).
-   */
+  /** Writes term and vote. These writes and Appends reach the disk in order (hazard H13). */
   record PersistHardState(HardState hardState) implements Effect {}
 
   record Send(Message message, SendTiming when) implements Effect {}
@@ -85,12 +79,9 @@ public sealed interface Effect {
   record TransferEnded(int newLeader, String reason) implements Effect {}
 
   /**
-   * The incarnation of {@code node} (its replica's random id, which changes after data loss)
-   * differs from the one in the membership (hazard H50). Emitted once per incarnation, and at a
-   * limited rate when messages alternate between incarnations.
-   *
-   * @param registered the incarnation in the membership
-   * @param incarnation the sender's incarnation
+   * The sender's {@code incarnation} differs from the one that is {@code registered} for its node
+   * in the membership (hazard H50). Emitted once per incarnation, and at a limited rate when
+   * messages alternate between incarnations.
    */
   record UnknownPeerSeen(int node, long registered, long incarnation) implements Effect {}
 

@@ -1,9 +1,6 @@
 package dev.flotilla.raft.core;
 
-/**
- * Receives the outputs of {@link RaftCore#step}, such as messages to send and entries to store, in
- * order.
- */
+/** Receives the {@link Effect}s of {@link RaftCore#step} in order. */
 @FunctionalInterface
 public interface Effects {
   void emit(Effect effect);

@@ -14,8 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A follower whose election timeout expires first asks whether it could win. It raises its term
  * only when a quorum has lost the leader too and has no more up-to-date log. So a replica that was
- * disconnected, paused or removed (hazard H49 in docs/internals/hazards.md) returns without
- * disturbing the group.
+ * disconnected, paused or removed (hazard H49) returns without disturbing the group.
  *
  * <p>Refused requests cause no deadlock (hazard H15):
  *
@@ -30,8 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>The first election</b> of a group needs the votes of all voters ({@link
  * ReplicaState#needsAllVotes}). A replica that lost its disk looks like a new one, so a majority of
  * such replicas could otherwise start the group afresh while another voter still has its log.
- * Later, a vote counts only if the membership records the voter's incarnation (a random id that
- * changes when a replica loses its data).
+ * Later, a vote counts only if the membership records the voter's incarnation.
  *
  * <p><b>Lease reads.</b> A leader with a lease relies on its followers not to vote for {@code
  * electionTimeoutMin} after they heard from it. This promise survives a broken connection (which
@@ -45,30 +43,19 @@ final class Election {
   /** The time at which the election timeout expires. Unused on a leader. */
   private long deadlineNanos;
 
-  /**
-   * The time of the last message from a leader of the current or an earlier term, or {@code
-   * Progress.NEVER} (a time in the distant past).
-   */
+  /** When a leader of this or an earlier term was last heard, or {@code Progress.NEVER}. */
   private long leaderContactNanos;
 
-  /**
-   * Whether the connection to the current leader broke and no message has arrived from it since.
-   */
+  /** Whether the connection to the current leader broke and no message has come from it since. */
   private boolean leaderLost;
 
-  /**
-   * The time until which election timeouts are shortened, because the connection to the leader
-   * broke.
-   */
+  /** The time until which election timeouts are short, because the leader's connection broke. */
   private long shortTimeoutUntilNanos = Progress.NEVER;
 
   /** Whether an overdue election timeout was extended. Allowed once per leader contact. */
   private boolean timeoutExtended;
 
-  /**
-   * The votes of the current campaign; non-null exactly while the role is PRE_CANDIDATE or
-   * CANDIDATE.
-   */
+  /** The votes of the current campaign; non-null exactly in PRE_CANDIDATE and CANDIDATE. */
   private @Nullable VoteTally tally;
 
   /** The number of campaigns since startup, excluding pre-votes. */
@@ -127,9 +114,8 @@ final class Election {
   }
 
   /**
-   * Shortens the election timeout, because a leader whose connection broke is probably dead.
-   *
-   * @param deferCampaign whether to let the other followers campaign first
+   * Shortens the election timeout, because a leader whose connection broke is probably dead. With
+   * {@code deferCampaign}, the other followers campaign first.
    */
   void onLeaderUnreachable(boolean deferCampaign) {
     if (leaderLost) {
@@ -161,10 +147,7 @@ final class Election {
     startPreVote();
   }
 
-  /**
-   * Starts a pre-vote among the voters of the effective membership (the latest in the log,
-   * committed or not).
-   */
+  /** Starts a pre-vote among the voters of the effective membership. */
   private void startPreVote() {
     roles.toPreCandidate();
     VoteTally votes = new VoteTally(replica.quorum(), replica.needsAllVotes());
@@ -229,8 +212,6 @@ final class Election {
   /**
    * Counts a pre-vote. A late reply to an earlier campaign is ignored, because the role or the term
    * has changed since (hazard H17).
-   *
-   * @param incarnation the sender's incarnation
    */
   void onPreVoteReply(PreVoteReply reply, long incarnation) {
     if (!replica.isMember(reply.from())) {
@@ -305,11 +286,7 @@ final class Election {
         new VoteReply(replica.self, request.from(), replica.term(), /* granted= */ false));
   }
 
-  /**
-   * Counts a vote of the current term.
-   *
-   * @param incarnation the sender's incarnation
-   */
+  /** Counts a vote of the current term, given its sender's incarnation. */
   void onVoteReply(VoteReply reply, long incarnation) {
     VoteTally votes = tally;
     if (replica.role != Role.CANDIDATE
@@ -334,10 +311,7 @@ final class Election {
     }
   }
 
-  /**
-   * Campaigns immediately, because the current leader is transferring leadership to this replica
-   * (Raft thesis §3.10).
-   */
+  /** Campaigns at once, because the leader is transferring its leadership (Raft thesis §3.10). */
   void onTimeoutNow(TimeoutNow request) {
     if (replica.role == Role.FOLLOWER
         && replica.mayCampaign()
@@ -384,9 +358,7 @@ final class Election {
         replica.options.electionTimeoutMinNanos(), replica.options.electionTimeoutMaxNanos());
   }
 
-  /**
-   * Returns how long to wait for the outcome of a campaign that this replica started or voted in.
-   */
+  /** Returns how long to wait for the outcome of a campaign after starting or voting in it. */
   private long randomRetryTimeout() {
     if (replica.nowNanos < shortTimeoutUntilNanos) {
       long spread = replica.options.leaderLostElectionNanos();

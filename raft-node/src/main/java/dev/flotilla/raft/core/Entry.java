@@ -5,7 +5,6 @@ package dev.flotilla.raft.core;
  *
  * @param index the position in the log, starting at 1
  * @param term the term of the leader that proposed the entry, starting at 1
- * @param kind the type of the payload
  * @param stampMillis the proposing leader's wall-clock time in milliseconds since 1970, which is a
  *     state machine's only source of time. Entries that the Raft algorithm itself adds have 0,
  *     which has no effect, because the state machine's clock is the maximum of all timestamps
@@ -13,10 +12,7 @@ package dev.flotilla.raft.core;
  */
 public record Entry(long index, long term, EntryKind kind, long stampMillis, byte[] payload) {
 
-  /**
-   * The fixed size that is added to each payload wherever entries are limited by size, as in
-   * messages and caches.
-   */
+  /** The size added to each payload wherever entries are limited by size, as in messages. */
   public static final int OVERHEAD_BYTES = 48;
 
   public Entry {

@@ -6,9 +6,7 @@ package dev.flotilla.raft.core;
  */
 public enum EntryKind {
   COMMAND,
-  /**
-   * A leader's first entry. Committing it also commits all earlier entries (Raft thesis §3.6.2).
-   */
+  /** A leader's first entry. Committing it commits all earlier entries (Raft thesis §3.6.2). */
   NOOP,
   /** A {@link Membership}, effective as soon as it is appended (Raft thesis §4.1). */
   MEMBERSHIP

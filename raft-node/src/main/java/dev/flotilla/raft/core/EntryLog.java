@@ -14,10 +14,7 @@ import java.util.List;
  * durableIndex + 1 .. lastIndex}.
  */
 final class EntryLog {
-  /**
-   * The minimum size of the cached tail, which serves retransmissions and a follower that becomes
-   * leader.
-   */
+  /** The least cached tail, which serves retransmissions and a follower that becomes leader. */
   private static final long MIN_CACHED_BYTES = 64 << 10;
 
   private final LogReader stored;
@@ -235,10 +232,7 @@ final class EntryLog {
     forgetSlice();
   }
 
-  /**
-   * Returns the entries from {@code from} to at most {@code to}, limited in size as by {@link
-   * LogReader#read}.
-   */
+  /** Returns the entries in the inclusive range, limited in size as by {@link LogReader#read}. */
   List<Entry> slice(long from, long to, long maxBytes) {
     if (from <= base.index() || to > lastIndex || from > to) {
       throw new IllegalStateException(

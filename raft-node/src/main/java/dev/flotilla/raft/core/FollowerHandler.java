@@ -9,11 +9,8 @@ import java.util.List;
 /**
  * The follower's side of log replication (Raft thesis §3.5). A follower appends the leader's
  * entries, truncates a conflicting tail, adopts the leader's commit index, and acknowledges only
- * what is on disk.
- *
- * <p>A log's base is the position just before its first entry. An incarnation is a replica's random
- * id, which changes when the replica loses its data. A sender is unknown if this replica's log does
- * not list its node and incarnation as a member. Hazard numbers refer to docs/internals/hazards.md.
+ * what is on disk. A sender is unknown if this replica's log does not list its node and incarnation
+ * as a member. Hazard numbers refer to docs/internals/hazards.md.
  */
 final class FollowerHandler {
   private final ReplicaState replica;
@@ -38,10 +35,9 @@ final class FollowerHandler {
   }
 
   /**
-   * Accepts the sender as the leader of the current term. Two members that claim the same term are
-   * a fatal error. A member's claim overrides that of an unknown node.
-   *
-   * @return whether the sender is followed
+   * Accepts the sender as the leader of the current term, and returns whether it is followed. Two
+   * members that claim the same term are a fatal error. A member's claim overrides an unknown
+   * node's.
    */
   private boolean follow(int leader, long incarnation) {
     boolean known = replica.isKnownMember(leader, incarnation);
@@ -143,9 +139,7 @@ final class FollowerHandler {
     return true;
   }
 
-  /**
-   * Acknowledges an append. The reply's rejected index, hint index and hint term are unused, and 0.
-   */
+  /** Acknowledges an append. The reply's rejected index and hints are unused, and 0. */
   private void accept(AppendEntries request, long matchIndex) {
     replica.out.sendWhenDurable(
         new AppendEntriesReply(
@@ -198,14 +192,12 @@ final class FollowerHandler {
 
   /**
    * Sends the current term to a leader of an earlier term, so that it steps down. Without a reply,
-   * that leader would stay in its term, and this replica would keep ignoring its messages (hazard
-   * H15).
+   * that leader would stay in its term, and this replica would keep ignoring it (hazard H15).
    *
-   * <p>A leader numbers its heartbeat broadcasts (rounds) within each term, and confirms ReadIndex
-   * reads by the replies. This reply carries no heartbeat round number and no log position of the
-   * old term (hazard H18). The old leader may lead the current term by the time the reply arrives.
-   * A reply to round 10 of its old term would then confirm round 10 of the new term, and thus reads
-   * that no quorum has confirmed.
+   * <p>This reply carries no heartbeat round number and no log position of the old term (hazard
+   * H18). The old leader may lead the current term by the time the reply arrives. A reply to round
+   * 10 of its old term would then confirm round 10 of the new term, and thus reads that no quorum
+   * has confirmed.
    */
   void replyToStaleLeader(Message message) {
     replica.out.sendWhenDurable(

@@ -25,15 +25,10 @@ final class HeartbeatRounds {
   /** The round number of a reply that acknowledges no round. */
   static final long NO_ROUND = 0;
 
-  /**
-   * The number of recent rounds whose send time is kept. A reply to an older round does not extend
-   * the lease.
-   */
+  /** The recent rounds whose send time is kept. A reply to an older one extends no lease. */
   private static final int TRACKED_ROUNDS = 64;
 
-  /**
-   * The number of phases (offsets within the heartbeat interval), which all groups of a node share.
-   */
+  /** The number of phases (offsets within the heartbeat interval) that a node's groups share. */
   private static final int PHASES = 4;
 
   private final ReplicaState replica;
@@ -84,22 +79,14 @@ final class HeartbeatRounds {
     return nextHeartbeatNanos;
   }
 
-  /**
-   * Advances the heartbeat time by whole periods, so that a late tick does not shift later
-   * heartbeats.
-   */
+  /** Advances the heartbeat time by whole periods, so that a late tick shifts no later one. */
   void scheduleNextHeartbeat() {
     long period = replica.options.heartbeatNanos();
     long overdueNanos = replica.nowNanos - nextHeartbeatNanos;
     nextHeartbeatNanos += (overdueNanos / period + 1) * period;
   }
 
-  /**
-   * Starts a round: sends a heartbeat to every follower.
-   *
-   * @param quiesce whether to announce that heartbeats will pause because the group is idle; see
-   *     {@link Quiescence}
-   */
+  /** Starts a round: sends a heartbeat to every follower, which may announce {@link Quiescence}. */
   void send(boolean quiesce) {
     round++;
     sentNanos[(int) (round % TRACKED_ROUNDS)] = replica.nowNanos;
@@ -111,10 +98,7 @@ final class HeartbeatRounds {
     }
   }
 
-  /**
-   * Creates a heartbeat for one incarnation of the follower (its random id, which changes when it
-   * loses its data).
-   */
+  /** Creates a heartbeat for one incarnation of the follower. */
   private Message.Heartbeat heartbeatTo(Progress progress, boolean quiesce) {
     // Cap the commit index at the match index, above which the follower's log may differ from ours
     // (hazard H20).

@@ -1,28 +1,20 @@
 package dev.flotilla.raft.core;
 
 /**
- * An event that drives the Raft algorithm of one replica. The node passes each input to {@link
- * RaftCore#step}, together with the current time. The algorithm responds with {@link Effect}s,
- * which the node carries out.
+ * An event that drives the Raft algorithm of one replica. The node passes it to {@link
+ * RaftCore#step} with the current time, and carries out the resulting {@link Effect}s.
  */
 public sealed interface Input {
 
   /** Time has passed; deadlines may be due. */
   record Tick() implements Input {}
 
-  /**
-   * A peer's message arrived.
-   *
-   * @param incarnation the sending replica's random id, which changes when the replica loses its
-   *     data (hazard H50 in docs/internals/hazards.md), or 0 if there is none
-   */
+  /** A peer's message arrived, with the sender's incarnation (hazard H50), or 0 without one. */
   record Receive(Message message, long incarnation) implements Input {}
 
   /**
-   * A client proposes a command.
-   *
-   * @param proposalId an id that the caller chooses and the resulting effect repeats
-   * @param timestampMillis the wall-clock time to store in the entry
+   * A client proposes a command. The resulting effect repeats the caller's {@code proposalId}, and
+   * the entry stores the wall-clock time {@code timestampMillis}.
    */
   record Propose(long proposalId, long timestampMillis, byte[] payload) implements Input {}
 
@@ -41,10 +33,8 @@ public sealed interface Input {
   record TransferLeadership(int target) implements Input {}
 
   /**
-   * Changes the membership.
-   *
-   * @param target the desired voters and learners. The target must not be joint, and must keep the
-   *     incarnations that the latest membership in the log records
+   * Changes the membership. The target must not be joint, and must keep the incarnations that the
+   * latest membership in the log records.
    */
   record ChangeMembership(long proposalId, long timestampMillis, Membership target)
       implements Input {}
@@ -79,16 +69,10 @@ public sealed interface Input {
     }
   }
 
-  /**
-   * A complete, verified snapshot at log position {@code base} is on disk. Node {@code from} sent
-   * it in {@code term}.
-   */
+  /** A complete, verified snapshot at {@code base}, sent in {@code term}, is on disk. */
   record SnapshotReceived(int from, long term, SnapshotMeta base) implements Input {}
 
-  /**
-   * The snapshot transfer to {@code peer} ended. On success the peer holds everything up to {@code
-   * index}.
-   */
+  /** A snapshot transfer ended. On success the peer holds everything up to {@code index}. */
   record SnapshotSent(int peer, boolean success, long index) implements Input {}
 
   /**
@@ -103,9 +87,6 @@ public sealed interface Input {
     }
   }
 
-  /**
-   * The node {@code peer} sent a keep-alive, which replaces heartbeats while the group is idle; see
-   * {@link Quiescence}.
-   */
+  /** The peer sent a keep-alive, which replaces heartbeats during {@link Quiescence}. */
   record PeerAlive(int peer) implements Input {}
 }

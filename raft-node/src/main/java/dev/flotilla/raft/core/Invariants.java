@@ -3,9 +3,6 @@ package dev.flotilla.raft.core;
 /**
  * Checks the Raft invariants after every {@link RaftCore#step}. The checks are cheap enough to be
  * always enabled, and a replica that violates one must stop before it sends anything.
- *
- * <p>A log's base is the position just before its first entry. The announced index is the one up to
- * which the node may apply entries.
  */
 final class Invariants {
   private final ReplicaState replica;

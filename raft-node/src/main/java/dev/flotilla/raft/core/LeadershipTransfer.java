@@ -24,10 +24,7 @@ final class LeadershipTransfer {
 
   private long deadlineNanos;
 
-  /**
-   * Whether this replica no longer leads, and the next leader is unknown. Implies {@code target !=
-   * 0}.
-   */
+  /** Whether this replica stepped down and knows no next leader. Implies {@code target != 0}. */
   private boolean awaitingLeader;
 
   private boolean timeoutNowSent;
@@ -87,8 +84,7 @@ final class LeadershipTransfer {
 
   /**
    * Returns the recently active voter with the longest log, or null if there is none. Followers in
-   * state PROBE (whose last matching index is still unknown) are included: in a group without
-   * writes, no append is sent that would end that state.
+   * state PROBE are included: in a group without writes, no append would end that state.
    */
   @Nullable Progress bestFollower() {
     Progress best = null;
@@ -115,10 +111,7 @@ final class LeadershipTransfer {
         : replica.rttNanos.applyAsLong(candidate.node) < replica.rttNanos.applyAsLong(other.node);
   }
 
-  /**
-   * Returns the node's progress if it votes in the effective membership (the latest in the log), or
-   * else null.
-   */
+  /** Returns the node's progress if it votes in the effective membership, or else null. */
   private @Nullable Progress voter(int node) {
     return replica.memberships.effective().voters().contains(node) ? followers.find(node) : null;
   }

@@ -19,9 +19,7 @@ public interface LogReader {
    */
   List<Entry> read(long from, long to, long maxBytes);
 
-  /**
-   * Returns the membership effective at an index of the log. Reads all entries up to that index.
-   */
+  /** Returns the membership effective at an index of the log. Reads all entries up to there. */
   default Membership membershipAt(long index) {
     long pageBytes = 1L << 20;
     Membership membership = base().membership();

@@ -10,10 +10,8 @@ import java.util.TreeSet;
 /**
  * The Raft configuration of a group. While {@code outgoingVoters} is not empty, the configuration
  * is joint, and every decision (vote, commit, read, check-quorum) needs a majority of both voter
- * sets (Raft thesis §4.3, hazard H6 in docs/internals/hazards.md).
- *
- * <p>A member is registered once the membership records its incarnation: the random id of its
- * replica, which changes when the replica loses its data.
+ * sets (Raft thesis §4.3, hazard H6 in docs/internals/hazards.md). A member is registered once the
+ * membership records its incarnation.
  *
  * @param voters the (incoming) voters, by node id
  * @param outgoingVoters the voters being replaced; empty unless joint

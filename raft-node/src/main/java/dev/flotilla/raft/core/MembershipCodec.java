@@ -36,18 +36,13 @@ public final class MembershipCodec {
     writeNodes(out, membership.voters());
     writeNodes(out, membership.outgoingVoters());
     writeNodes(out, membership.learners());
-    // Outgoing voters that become learners when the joint configuration ends.
     writeNodes(out, membership.learnersNext());
     writeInt(out, membership.members().size());
     membership.members().values().forEach(member -> writeMember(out, member));
     return out.toByteArray();
   }
 
-  /**
-   * Decodes a membership.
-   *
-   * @throws IllegalArgumentException when the bytes are not a membership
-   */
+  /** Decodes a membership, or throws {@code IllegalArgumentException}. */
   public static Membership decode(byte[] payload) {
     return decode(ByteBuffer.wrap(payload));
   }
@@ -105,8 +100,6 @@ public final class MembershipCodec {
     byte[] address = member.address().getBytes(StandardCharsets.UTF_8);
     writeInt(out, address.length);
     out.writeBytes(address);
-    // Whether this learner becomes a voter once it has caught up, and the node (or 0) that is
-    // removed then.
     out.write(member.promote() ? 1 : 0);
     writeInt(out, member.replaces());
   }

@@ -7,13 +7,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memberships (Raft configurations) in the log, by index; the latest is the effective one. A
- * membership takes effect when its entry is appended, committed or not (Raft thesis §4.1). So
- * truncating the log restores the membership before it.
- *
- * <p>A log's base is the position just before its first entry. An incarnation is a replica's random
- * id, which changes when the replica loses its data; the membership registers the one valid
- * incarnation of each node.
+ * The memberships in the log, by index; the latest is the effective one. A membership takes effect
+ * when its entry is appended, committed or not (Raft thesis §4.1). So truncating the log restores
+ * the membership before it.
  *
  * <p>Invariant: indexes ascend strictly; the first element is the membership effective at the log's
  * base.
@@ -32,10 +28,7 @@ final class MembershipHistory {
     quorum = new Quorum(base.membership());
   }
 
-  /**
-   * Scans the stored entries once to recover the memberships, and the terms and checksums of {@code
-   * log}.
-   */
+  /** Recovers the memberships, and the terms and checksums of {@code log}, in one scan. */
   static MembershipHistory recover(LogReader stored, EntryLog log) {
     MembershipHistory memberships = new MembershipHistory(log.base());
     long next = log.base().index() + 1;
@@ -58,10 +51,7 @@ final class MembershipHistory {
     return history.getLast().membership();
   }
 
-  /**
-   * Returns the log index of the effective membership, which is at or before the base if the log
-   * has no membership entry.
-   */
+  /** Returns the effective membership's index, at or before the base if the log has none. */
   long effectiveIndex() {
     return history.getLast().index();
   }
@@ -80,10 +70,7 @@ final class MembershipHistory {
     return history.getFirst().membership();
   }
 
-  /**
-   * Returns the latest membership that contains the node, among the one effective at {@code index}
-   * and those after it, or null if none does.
-   */
+  /** Returns the latest membership with the node, from that at {@code index} on, or null. */
   @Nullable Membership lastContaining(int node, long index) {
     for (int i = history.size() - 1; i >= 0; i--) {
       IndexedMembership indexed = history.get(i);
@@ -98,9 +85,8 @@ final class MembershipHistory {
   }
 
   /**
-   * Returns the index of the membership effective at {@code commitIndex} if the node has been
-   * removed, that is, if neither that membership nor a later one contains the node. Returns 0
-   * otherwise, or if that membership is empty.
+   * Returns the index of the membership effective at {@code commitIndex} if neither it nor a later
+   * one contains the node. Returns 0 otherwise, or if that membership is empty.
    */
   long removalIndexOf(int node, long commitIndex) {
     for (int i = history.size() - 1; i >= 0; i--) {
@@ -202,10 +188,7 @@ final class MembershipHistory {
     }
   }
 
-  /**
-   * Replaces all memberships, even newer ones, with that of a snapshot (hazard H40 in
-   * docs/internals/hazards.md).
-   */
+  /** Replaces all memberships, even newer ones, with that of a snapshot (hazard H40). */
   void resetTo(SnapshotMeta base) {
     history.clear();
     history.add(new IndexedMembership(base.index(), base.membership()));

@@ -47,16 +47,12 @@ import org.jspecify.annotations.Nullable;
  * replaces leaves in the same joint change.
  */
 final class MembershipReconciler {
-  /**
-   * How many election timeouts a leader waits for all voters to respond before it registers only
-   * some.
-   */
+  /** How many election timeouts a leader waits for all voters before it registers only some. */
   private static final int REGISTRATION_TIMEOUTS = 10;
 
   /**
-   * The number of election timeouts between two demotions of voters to learners. Without this
-   * pause, a node that alternates between two incarnations would keep its group busy with
-   * membership changes.
+   * The election timeouts between two demotions of voters. Without this pause, a node that
+   * alternates between two incarnations would keep its group busy with membership changes.
    */
   private static final int DEMOTION_TIMEOUTS = 10;
 
@@ -64,11 +60,6 @@ final class MembershipReconciler {
   private final ProgressTracker followers;
   private final LeadershipTransfer transfer;
 
-  /**
-   * Proposes the changes. The current membership is "settled" if it is committed and not joint, and
-   * the leader has committed in its term. A new one is "ready" if its voters could elect and commit
-   * immediately.
-   */
   private final ConfigChange change;
 
   private long registrationDeadlineNanos;
@@ -231,9 +222,8 @@ final class MembershipReconciler {
   }
 
   /**
-   * Returns whether a learner could be promoted now. State PROBE (its last matching index is still
-   * unknown) does not exclude it: in a group without writes, no append is sent that would end that
-   * state.
+   * Returns whether a learner could be promoted now. State PROBE does not exclude it: in a group
+   * without writes, no append is sent that would end that state.
    */
   boolean isPromotable(int node) {
     Progress progress = followers.find(node);

@@ -6,9 +6,8 @@ public enum MembershipStatus {
   /** The replica has not yet received a membership. */
   JOINING,
   /**
-   * The membership records a different replica id for this node (a replica gets a new random id
-   * when it loses its data), or this replica replaces one that lost its data. The replica counts in
-   * no quorum until the leader has recorded its id in the membership.
+   * The membership records another incarnation for this node, or this replica replaces one that
+   * lost its data. It counts in no quorum until the leader has registered it.
    */
   REPLACED,
   /** The group has removed the replica. */

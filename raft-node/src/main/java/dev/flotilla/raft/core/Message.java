@@ -4,8 +4,7 @@ import java.util.List;
 
 /**
  * A Raft message between two replicas of one group. {@code term} is the sender's term, except in a
- * pre-vote request and its grant, where it is the term in which the candidate would campaign
- * (hazard H15 in docs/internals/hazards.md).
+ * pre-vote request and its grant, where it is the term of the intended campaign (hazard H15).
  */
 public sealed interface Message {
   int from();
@@ -47,10 +46,8 @@ public sealed interface Message {
   }
 
   /**
-   * Raft's RequestVote.
-   *
-   * @param leadershipTransfer whether the leader itself requested this campaign, so receivers do
-   *     not check whether a leader is alive (Raft thesis §3.10)
+   * Raft's RequestVote. With {@code leadershipTransfer}, the leader itself requested this campaign,
+   * so receivers do not check whether a leader is alive (Raft thesis §3.10).
    */
   record VoteRequest(
       int from, int to, long term, long lastLogIndex, long lastLogTerm, boolean leadershipTransfer)
@@ -61,8 +58,7 @@ public sealed interface Message {
   /**
    * Replicates the entries that follow {@code prevIndex}.
    *
-   * @param prevChecksum the chained checksum of the leader's log up to {@code prevIndex}, see
-   *     {@link LogChain}, or 0 if unknown
+   * @param prevChecksum the leader's {@link LogChain} at {@code prevIndex}, or 0 if unknown
    */
   record AppendEntries(
       int from,
@@ -121,9 +117,8 @@ public sealed interface Message {
    *     confirms only the reads that arrived before this round was sent (hazards H2, H3)
    * @param commitIndex the minimum of the receiver's match index and the leader's commit index
    *     (hazard H20)
-   * @param toIncarnation the random id of the replica that has that match index, or 0 if there is
-   *     none. Any other replica of the node, such as one created after a disk loss, must ignore
-   *     {@code commitIndex} (hazard H50)
+   * @param toIncarnation the incarnation that has that match index, or 0 if there is none. Any
+   *     other must ignore {@code commitIndex} (hazard H50)
    * @param quiesce whether heartbeats may pause because the group is idle; see {@link Quiescence}
    */
   record Heartbeat(
@@ -153,16 +148,11 @@ public sealed interface Message {
   }
 
   /**
-   * Acknowledges a heartbeat.
-   *
-   * @param round the acknowledged round, or 0 if the message replies to a pulse or only reports the
-   *     current term to a stale leader
+   * Acknowledges a heartbeat round. The round is 0 if the message replies to a pulse or only
+   * reports the current term to a stale leader.
    */
   record HeartbeatReply(int from, int to, long term, long round) implements Message {}
 
-  /**
-   * Tells the receiver to campaign immediately, if its log reaches {@code lastIndex} (Raft thesis
-   * §3.10).
-   */
+  /** Tells the receiver to campaign now, if its log reaches {@code lastIndex} (thesis §3.10). */
   record TimeoutNow(int from, int to, long term, long lastIndex) implements Message {}
 }

@@ -4,9 +4,8 @@ import dev.flotilla.raft.core.Effect.SendTiming;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Emits the effects (outputs) of one {@link RaftCore#step} in order. If the term or vote has
- * changed, the effect that persists them is emitted first, so no message or entry of a term
- * precedes the write of the term itself (hazards H10, H13 in docs/internals/hazards.md).
+ * Emits the effects of one {@link RaftCore#step} in order. A changed term or vote is persisted
+ * first, so no message or entry of a term precedes the write of the term itself (hazards H10, H13).
  */
 final class Outbox {
   private final VoteState voteState;

@@ -4,11 +4,7 @@ import dev.flotilla.raft.core.flow.CatchUp;
 import dev.flotilla.raft.core.flow.Inflights;
 import java.util.Locale;
 
-/**
- * A leader's replication state for one follower or learner, valid for one term. A round is one
- * numbered broadcast of heartbeats. An incarnation is a replica's random id, which changes when the
- * replica loses its data.
- */
+/** A leader's replication state for one follower or learner, valid for one term. */
 final class Progress {
   enum State {
     /** The last matching index is unknown, so only one append at a time is in flight. */
@@ -39,10 +35,7 @@ final class Progress {
   /** The next entry to send. Always above {@code matchIndex}. */
   long nextIndex;
 
-  /**
-   * The index at which the follower's log has the leader's term but a different checksum, so that
-   * one of the logs is corrupt ({@link LogComparison}), or 0 if there is none.
-   */
+  /** The index at which the follower's checksum differs ({@link LogComparison}), or 0. */
   long mismatchIndex;
 
   /**
@@ -60,10 +53,7 @@ final class Progress {
 
   long ackedRoundSentNanos = NEVER;
 
-  /**
-   * In state SNAPSHOT, whether the transfer has succeeded and the follower has yet to acknowledge
-   * the installation.
-   */
+  /** In state SNAPSHOT, whether the transfer has succeeded but the installation is unconfirmed. */
   boolean snapshotDelivered;
 
   /** The last index that the delivered snapshot covers. */

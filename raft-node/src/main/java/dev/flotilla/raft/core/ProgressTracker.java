@@ -7,12 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the replication {@link Progress} of every node that a leader sends to. These are the
- * members of the effective (latest) membership and, until that is committed, the members of the
- * committed one, so that a removed node learns of its removal.
- *
- * <p>An incarnation is a replica's random id, which changes when the replica loses its data; the
- * membership registers the one valid incarnation of each node. A round is one numbered broadcast of
- * heartbeats.
+ * members of the effective membership and, until that is committed, the members of the committed
+ * one, so that a removed node learns of its removal.
  *
  * <p>Invariant: the list is sorted by node id, excludes the leader, and is empty unless this
  * replica is the leader.
@@ -70,9 +66,7 @@ final class ProgressTracker {
         new Progress(
             node, incarnation, replica.log.lastIndex() + 1, replica.options, replica.nowNanos);
     progress.inflights.setRoundTrip(replica.rttNanos.applyAsLong(node));
-    // Log compaction may temporarily spare the entries above pinnedIndex, so that the follower can
-    // catch up without a snapshot. Start with the whole log, because the follower has not yet
-    // reported which entries it has.
+    // Retain the whole log at first, because the follower has not yet reported its entries.
     progress.pinnedIndex = replica.log.base().index();
     return progress;
   }
@@ -95,10 +89,7 @@ final class ProgressTracker {
     all = List.copyOf(updated);
   }
 
-  /**
-   * Returns the index up to which a node has stored the log. The leader counts only what is on its
-   * own disk.
-   */
+  /** Returns the index up to which a node has stored the log. The leader counts only its disk. */
   long matchIndexOf(int node) {
     if (node == replica.self) {
       return replica.log.durableIndex();
@@ -116,10 +107,9 @@ final class ProgressTracker {
   }
 
   /**
-   * Returns the time at which the last round that a node acknowledged was <em>sent</em>, or the
-   * current time for the leader itself. The leader's lease counts from this time. Counted from the
-   * reply's arrival, the lease could outlast the follower's election timeout (hazard H4 in
-   * docs/internals/hazards.md).
+   * Returns when the last round that a node acknowledged was <em>sent</em>, or the current time for
+   * the leader itself. The leader's lease counts from this time. Counted from the reply's arrival,
+   * it could outlast the follower's election timeout (hazard H4).
    */
   long ackedRoundSentOf(int node) {
     if (node == replica.self) {

@@ -54,8 +54,7 @@ final class Quiescence {
     } else if (input instanceof Input.Receive(Message message, _)
         && message.from() == replica.leader) {
       if (message.isPulse()) {
-        // A pulse (an unnumbered heartbeat that only shows that its sender is alive) may overtake
-        // the leader's other messages, so it neither starts nor ends a pause.
+        // A pulse may overtake the leader's other messages, so it neither starts nor ends a pause.
         return;
       }
       boolean announced =

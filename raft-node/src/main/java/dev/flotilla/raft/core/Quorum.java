@@ -28,11 +28,7 @@ final class Quorum {
     }
   }
 
-  /**
-   * Returns the largest value that a quorum has reached. Given match indexes, this is the index
-   * stored on a quorum; given contact times, the time since which a quorum has responded; given
-   * heartbeat round numbers, the last round that a quorum has acknowledged.
-   */
+  /** Returns the largest value that a quorum has reached, such as a match index or a round. */
   long quorumValue(IntToLongFunction valueOf) {
     long value = majorityValue(incoming, valueOf);
     return outgoing.length == 0 ? value : Math.min(value, majorityValue(outgoing, valueOf));
@@ -42,10 +38,7 @@ final class Quorum {
     return majorityOf(incoming, agrees) && (outgoing.length == 0 || majorityOf(outgoing, agrees));
   }
 
-  /**
-   * Returns whether a vote is lost, because the refusals leave no majority in one of the voter
-   * sets.
-   */
+  /** Returns whether the refusals leave no majority in one of the voter sets. */
   boolean isBlockedBy(IntPredicate refuses) {
     return blockedIn(incoming, refuses) || (outgoing.length != 0 && blockedIn(outgoing, refuses));
   }

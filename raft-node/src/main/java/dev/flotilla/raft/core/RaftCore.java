@@ -17,10 +17,7 @@ import java.util.random.RandomGenerator;
  * The Raft algorithm for one replica, as a single-threaded state machine without I/O. This class
  * compares terms (Raft thesis §3.3) and dispatches inputs. If a step throws, after a violated
  * invariant or a disk failure, every later step throws too, and the replica must stop. Only a disk
- * failure stops the whole node.
- *
- * <p>An incarnation is a replica's random id, which changes on data loss. A log's base is the
- * position before its first entry. Hazards are listed in docs/internals/hazards.md.
+ * failure stops the whole node. Hazards are listed in docs/internals/hazards.md.
  */
 public final class RaftCore {
 
@@ -54,7 +51,6 @@ public final class RaftCore {
   private final Election election;
   private final FollowerHandler follower;
 
-  /** Handles logs whose checksums differ at the same index and term. */
   private final LogComparison logMismatches;
 
   private final ConfigChange configChange;

@@ -88,10 +88,7 @@ public record RaftOptions(
         enabled);
   }
 
-  /**
-   * Returns the interval of the node-to-node keep-alives that replace the heartbeats of idle
-   * groups.
-   */
+  /** Returns the interval of the nodes' keep-alives, which replace idle groups' heartbeats. */
   public long keepAliveNanos() {
     return Math.max(heartbeatNanos, electionTimeoutMinNanos / 3);
   }

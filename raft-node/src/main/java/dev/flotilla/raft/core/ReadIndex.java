@@ -16,10 +16,7 @@ import java.util.Arrays;
  * reads wait for the next one. A lost round costs only time: a later one confirms its reads too.
  */
 final class ReadIndex {
-  /**
-   * The maximum number of rounds in flight for reads. More concurrent rounds would add messages
-   * without making reads faster.
-   */
+  /** More rounds in flight for reads would add messages without making reads faster. */
   private static final int MAX_ROUNDS_IN_FLIGHT = 4;
 
   private static final int MAX_PENDING = 65_536;
@@ -108,10 +105,7 @@ final class ReadIndex {
     return leased ? rounds.leaseEndNanos() : Progress.NEVER;
   }
 
-  /**
-   * Sends a heartbeat round, and attaches the waiting reads to it if an entry of this term is
-   * committed.
-   */
+  /** Sends a heartbeat round, with the waiting reads if an entry of this term is committed. */
   void startRound() {
     rounds.send(/* quiesce= */ false);
     if (nextBatch.count > 0 && replica.committedInTerm()) {

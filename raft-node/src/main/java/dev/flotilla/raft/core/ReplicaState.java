@@ -6,11 +6,6 @@ import java.util.random.RandomGenerator;
 /**
  * The Raft state that the components of a {@link RaftCore} share. Each field is changed by only one
  * component.
- *
- * <p>The effective membership is the latest one in the log, committed or not. An incarnation is a
- * replica's random id, which changes when the replica loses its data; the membership registers the
- * one valid incarnation of each node. A group is initialised once any member is registered. A
- * replacement is a replica that knows that it succeeds a lost one on the same node.
  */
 final class ReplicaState {
   final int self;
@@ -28,10 +23,8 @@ final class ReplicaState {
   final EntryLog log;
   final MembershipHistory memberships;
 
-  /** The commit index and the applied index. */
   final Commitment commitment;
 
-  /** Emits the outputs of the current step, such as messages and log writes. */
   final Outbox out;
 
   /** The current role. Changed by {@link RoleChange} only. */

@@ -10,9 +10,6 @@ import java.util.function.IntToLongFunction;
  * The leader's side of log replication, with pipelining (Raft thesis §3.5, §10.2). Entries are sent
  * to the followers while they are still being written to the leader's own disk. The leader counts
  * itself towards a commit only after {@link Input.LogDurable}.
- *
- * <p>A round is one numbered broadcast of heartbeats. A log's base is the position just before its
- * first entry.
  */
 final class Replication {
   private static final byte[] EMPTY_PAYLOAD = new byte[0];
@@ -21,7 +18,6 @@ final class Replication {
   private final ProgressTracker followers;
   private final HeartbeatRounds rounds;
 
-  /** Decides whether a follower is sent entries, a snapshot or nothing. */
   private final ReplicationPlan plan;
 
   private final UncommittedBytes uncommitted = new UncommittedBytes();
@@ -49,10 +45,7 @@ final class Replication {
     broadcast();
   }
 
-  /**
-   * Returns whether a payload fits within the limit on uncommitted bytes. If nothing is
-   * uncommitted, a payload of any size fits.
-   */
+  /** Returns whether a payload fits the limit on uncommitted bytes. Any fits if there are none. */
   boolean hasCapacityFor(byte[] payload) {
     return uncommitted.total() == 0
         || uncommitted.total() + Entry.OVERHEAD_BYTES + payload.length
@@ -146,7 +139,6 @@ final class Replication {
     // Within a term a follower's log never shrinks, so a delayed or duplicate reply is still true.
     progress.matchIndex = Math.max(progress.matchIndex, matchIndex);
     progress.nextIndex = Math.max(progress.nextIndex, progress.matchIndex + 1);
-    // Releases entries that were kept from compaction so that this follower could catch up.
     plan.onMatched(progress);
     switch (progress.state) {
       case PROBE -> progress.toReplicate();

@@ -1,10 +1,8 @@
 package dev.flotilla.raft.core;
 
 /**
- * Decides whether the leader sends a follower entries, a snapshot or nothing. {@link #next} covers
- * every state, so that no follower is left stalled (hazard H43 in docs/internals/hazards.md). This
- * class also decides how far compaction may advance the log's base (the position just before its
- * first entry).
+ * Decides whether the leader sends a follower entries, a snapshot or nothing, and how far the log
+ * may be compacted. {@link #next} covers every state, so no follower is left stalled (hazard H43).
  *
  * <p>After a snapshot a follower needs the entries that follow it. If the log were compacted past
  * the snapshot during the transfer, the follower would need another one, and under steady writes
@@ -32,10 +30,7 @@ final class ReplicationPlan {
   /** The highest index up to which the state machine has requested compaction. */
   private long requestedIndex;
 
-  /**
-   * The expected duration of a snapshot transfer. This field and the next two are copied from the
-   * last compaction request.
-   */
+  /** A snapshot transfer's expected duration. This and the next two are from the last request. */
   private long transferNanos;
 
   // Whether the node has space to retain entries for lagging followers.
@@ -77,8 +72,7 @@ final class ReplicationPlan {
       return;
     }
     if (!success) {
-      // The follower may be down: continue when it replies to a heartbeat, and delay the next
-      // snapshot.
+      // The follower may be down: wait for its reply to a heartbeat, and delay the next snapshot.
       progress.pinnedUntilNanos = Progress.NEVER;
       progress.snapshotRetryNanos = replica.nowNanos + replica.options.electionTimeoutMinNanos();
       progress.toProbe(progress.matchIndex + 1);
@@ -103,9 +97,7 @@ final class ReplicationPlan {
     }
   }
 
-  /**
-   * Compacts the log as far as possible now, and remembers the requested index for later attempts.
-   */
+  /** Compacts as far as possible now, and remembers the requested index for later attempts. */
   void compact(Input.Compact request) {
     transferNanos = request.transferNanos();
     hasSpace = request.hasSpace();
@@ -125,8 +117,7 @@ final class ReplicationPlan {
 
   /**
    * Compacts up to the requested index, but not beyond the entries that followers still need, or
-   * the announced index (the last that the node may apply, because it is committed and on the local
-   * disk).
+   * the announced index.
    */
   void compactNow() {
     long index = Math.min(requestedIndex, replica.commitment.announcedIndex());

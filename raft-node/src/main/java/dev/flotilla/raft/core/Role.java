@@ -4,9 +4,7 @@ package dev.flotilla.raft.core;
 public enum Role {
   /** Receives entries from a leader, or waits for one. */
   FOLLOWER,
-  /**
-   * Asks whether it could win an election, before it raises its term (pre-vote, Raft thesis §9.6).
-   */
+  /** Asks whether it could win an election, before it raises its term (Raft thesis §9.6). */
   PRE_CANDIDATE,
   /** Asks for votes in a new term. */
   CANDIDATE,

@@ -2,11 +2,7 @@ package dev.flotilla.raft.core;
 
 /** The transitions between Raft roles, which the components of a {@link RaftCore} request. */
 interface RoleChange {
-  /**
-   * Becomes a follower or learner in {@code term}, the current one or a later one.
-   *
-   * @param leader the leader of that term, or 0 if unknown
-   */
+  /** Becomes a follower or learner in this or a later term, whose leader is 0 if unknown. */
   void toFollower(long term, int leader);
 
   void toPreCandidate();

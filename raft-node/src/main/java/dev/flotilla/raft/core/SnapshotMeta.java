@@ -2,26 +2,19 @@ package dev.flotilla.raft.core;
 
 /**
  * The metadata of a Raft snapshot: the last included index and term, and the membership in effect
- * there. This record also describes the position just before a log's first entry. A new log begins
- * after index 0 and term 0, with the bootstrap membership.
+ * there. This record also describes a log's base. A new log begins after index 0 and term 0, with
+ * the bootstrap membership.
  *
- * @param logChecksum the chained checksum of the log up to this position ({@link LogChain}), or 0
- *     if unknown
+ * @param logChecksum the {@link LogChain} at this position, or 0 if unknown
  */
 public record SnapshotMeta(long index, long term, int logChecksum, Membership membership) {
 
-  /**
-   * Creates the metadata for a new log (index 0), or for a log whose checksum is unknown because
-   * its earlier entries were lost.
-   */
+  /** Creates the metadata for a new log (index 0), or for one whose checksum is unknown. */
   public SnapshotMeta(long index, long term, Membership membership) {
     this(index, term, index == 0 ? LogChain.START : LogChain.UNKNOWN, membership);
   }
 
-  /**
-   * Returns the metadata for a new log that starts from an existing state, with a fresh checksum
-   * chain.
-   */
+  /** Returns the metadata for a new log from an existing state, with a fresh checksum chain. */
   public static SnapshotMeta ofNewLog(long index, long term, Membership membership) {
     return new SnapshotMeta(index, term, LogChain.START, membership);
   }

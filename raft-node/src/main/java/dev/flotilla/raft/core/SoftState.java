@@ -2,8 +2,7 @@ package dev.flotilla.raft.core;
 
 /**
  * Reports changes of role, term, leader and membership at the end of a {@link RaftCore#step}.
- * Intermediate states within a step are not reported. The effective membership is the latest in the
- * log, whether or not it is committed.
+ * Intermediate states within a step are not reported.
  */
 final class SoftState {
   private final ReplicaState replica;

@@ -4,10 +4,7 @@ import java.util.TreeMap;
 
 /**
  * Detects and reports messages whose sender is not the registered incarnation of its node (hazard
- * H50 in docs/internals/hazards.md). An incarnation is a replica's random id, which changes when
- * the replica loses its data; the membership registers the one valid incarnation of each node. Any
- * other incarnation is called stale or unknown. A member is unregistered until its incarnation is
- * recorded.
+ * H50 in docs/internals/hazards.md). Any other incarnation is called stale or unknown.
  */
 final class StaleReplicaFilter {
   private final ReplicaState replica;
@@ -40,7 +37,6 @@ final class StaleReplicaFilter {
     if (progress != null) {
       progress.clearUnknownReplica();
       if (replica.memberships.effective().incarnationOf(node) == 0) {
-        // Resets the follower's replication progress if its incarnation has changed.
         followers.onUnregisteredMessage(node, incarnation);
       }
     }
@@ -51,10 +47,7 @@ final class StaleReplicaFilter {
     return ignoredCount;
   }
 
-  /**
-   * Reports an incarnation once. If two incarnations alternate, reports at most one per election
-   * timeout.
-   */
+  /** Reports an incarnation once, and alternating ones at most once per election timeout. */
   private void report(int node, long incarnation) {
     Report before = reported.get(node);
     boolean due =

@@ -8,8 +8,7 @@ import java.util.Arrays;
  * §3.5), so a run begins where the term grows.
  *
  * <p>Invariant: {@code firstIndexes} and {@code terms} ascend strictly. The first run begins at the
- * log's base (the position just before its first entry), so the base's term stays known after
- * compaction.
+ * log's base, so the base's term stays known after compaction.
  */
 final class TermIndex {
   private long[] firstIndexes = new long[8];

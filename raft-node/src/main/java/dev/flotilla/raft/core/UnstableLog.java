@@ -56,10 +56,7 @@ final class UnstableLog {
     }
   }
 
-  /**
-   * Removes the oldest entries until the rest fits into {@code maxBytes}, but no entry above {@code
-   * maxIndex}.
-   */
+  /** Removes the oldest entries until the rest fits, but none above {@code maxIndex}. */
   void evict(long maxBytes, long maxIndex) {
     while (bytes > maxBytes && size > 0 && first <= maxIndex) {
       dropFirst();

@@ -16,11 +16,7 @@ final class VoteTally {
 
   private final Quorum quorum;
 
-  /**
-   * Whether the vote must be unanimous, as in a new group's first election. Voters that have lost
-   * their disks look like those of a new group. A majority of them could otherwise elect a leader
-   * with an empty log, although another voter still has the group's data.
-   */
+  /** Whether the vote must be unanimous; see {@link Quorum#allMatch}. */
   private final boolean requiresAllVoters;
 
   private final Set<Integer> granted = new HashSet<>();

@@ -3,9 +3,7 @@ package dev.flotilla.raft.env;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/**
- * Thrown when a data directory is locked by another process, or by another node of this process.
- */
+/** Thrown when another process, or another node of this one, has locked a data directory. */
 public final class DirectoryInUseException extends IOException {
   private static final long serialVersionUID = 1L;
 

@@ -20,10 +20,7 @@ public interface Disk {
 
   boolean exists(String path) throws IOException;
 
-  /**
-   * Returns the sorted names (not paths) in a directory, or an empty list if the directory is
-   * missing.
-   */
+  /** Returns the sorted names (not paths) in a directory, or none if it is missing. */
   List<String> list(String directory) throws IOException;
 
   /** Creates a directory and its missing parents; each parent is synced. */
@@ -41,10 +38,7 @@ public interface Disk {
   /** Deletes a directory with everything in it, if it exists. */
   void deleteRecursively(String directory) throws IOException;
 
-  /**
-   * Makes creations, renames and deletions in this directory durable. {@code ""} is the node's
-   * directory.
-   */
+  /** Makes creations, renames and deletions in a directory durable. {@code ""} is the node's. */
   void syncDirectory(String directory) throws IOException;
 
   /** Returns the free space in bytes. */

@@ -2,10 +2,7 @@ package dev.flotilla.raft.env;
 
 import java.io.IOException;
 
-/**
- * Thrown when the disk is full. Unlike other I/O failures this one is temporary: the write can be
- * retried later.
- */
+/** Thrown when the disk is full. Unlike other I/O failures, the write can be retried later. */
 public final class DiskFullException extends IOException {
   private static final long serialVersionUID = 1L;
 

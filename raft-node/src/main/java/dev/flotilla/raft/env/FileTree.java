@@ -13,9 +13,7 @@ public final class FileTree {
 
   /**
    * Deletes the directory with everything in it, if it exists. Symbolic links are deleted, not
-   * followed.
-   *
-   * @throws IOException at the first file that cannot be deleted; the rest stays
+   * followed. Fails at the first file that cannot be deleted, and leaves the rest.
    */
   public static void delete(Path root) throws IOException {
     if (!Files.exists(root, LinkOption.NOFOLLOW_LINKS)) {

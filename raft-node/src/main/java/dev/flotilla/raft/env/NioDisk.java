@@ -27,11 +27,7 @@ import java.util.stream.Stream;
 public final class NioDisk implements Disk {
   private final Path root;
 
-  /**
-   * Creates the directory and its missing parents durably.
-   *
-   * @param root absolute or relative path of the node's directory
-   */
+  /** Creates the node's directory and its missing parents durably. */
   public NioDisk(Path root) throws IOException {
     this.root = root.toAbsolutePath().normalize();
     createWithParents(this.root);
@@ -41,11 +37,7 @@ public final class NioDisk implements Disk {
     return root;
   }
 
-  /**
-   * Returns the absolute path, for libraries that open files themselves.
-   *
-   * @throws IllegalArgumentException when the path leads out of the directory
-   */
+  /** Returns the absolute path for libraries, and throws if it leads out of the directory. */
   public Path resolve(String path) {
     if (path.isEmpty()) {
       return root;

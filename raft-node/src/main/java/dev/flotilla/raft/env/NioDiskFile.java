@@ -33,10 +33,7 @@ final class NioDiskFile implements DiskFile {
     }
   }
 
-  /**
-   * Calls fdatasync, which avoids a write to the file system's journal unless the file's size has
-   * changed.
-   */
+  /** Calls fdatasync, which writes the file system's journal only if the size has changed. */
   @Override
   public void sync() throws IOException {
     channel.force(false);

@@ -22,15 +22,11 @@ import java.util.regex.Pattern;
  * log has lost its votes.
  *
  * <p>The first line holds the format version, except that format 1 is written as 2 and format 2 as
- * 1. From format 3 on, the file also holds the feature level (the cluster-wide version that enables
- * new formats; see {@link NodeLevel}). In a cluster that was restored from a backup, it also holds
- * the generation (the random id of that restore).
+ * 1. From format 3 on, the file also holds the feature level and, after a restore, the generation;
+ * see {@link NodeLevel}.
  */
 public final class NodeIdentityFile {
-  /**
-   * The older of the two formats of release 0.1, which must be migrated before a node can use the
-   * directory.
-   */
+  /** The older of release 0.1's two formats, which must be migrated before a node can use it. */
   public static final int FORMAT_1 = 1;
 
   private static final String FILE_NAME = "IDENTITY";
@@ -68,13 +64,11 @@ public final class NodeIdentityFile {
   }
 
   /**
-   * Reads the file, or creates it with a new incarnation (a random id of this directory).
+   * Reads the file, or creates it with a new incarnation and the format {@code newFormat}.
    *
    * @param clusterId the cluster's name, without line breaks
-   * @param random generates the incarnation
    * @param dataDirectories subdirectories that a node creates; if one exists without an identity
    *     file, opening fails
-   * @param newFormat the format to record if the file is created
    * @throws NodeIdentityException when the directory belongs to another node or cluster, has a
    *     format that this version cannot serve, or the file is damaged
    */

@@ -8,9 +8,8 @@ import java.util.function.BooleanSupplier;
  * The version state of a running node during rolling upgrades and restores. Thread-safe.
  *
  * <p>An upgrade first raises the <b>format</b> of the data directory, after which no earlier
- * release can open it. The <b>feature level</b> (the cluster-wide version that enables new formats)
- * rises once the whole cluster is upgraded, after which the node refuses peers of an earlier
- * release. Both numbers are durable and never decrease.
+ * release can open it. The <b>feature level</b> rises once the whole cluster is upgraded, after
+ * which the node refuses peers of an earlier release. Both numbers are durable and never decrease.
  *
  * <p>The <b>generation</b> is a random number chosen by each restore from a backup, or 0 in a
  * cluster that was never restored. Nodes of different generations refuse each other.
@@ -48,8 +47,7 @@ public final class NodeLevel {
         file.format(),
         file.level(),
         file.generation(),
-        // Read the file again, because the node's startup may have changed it since this instance
-        // was created.
+        // Read the file again, because the node's startup may have changed it meanwhile.
         change ->
             change.apply(
                 NodeIdentityFile.find(disk, owner.clusterId(), owner.node())
@@ -73,10 +71,7 @@ public final class NodeLevel {
     isEmpty = nodeIsEmpty;
   }
 
-  /**
-   * Records a restore's generation if the node has no data. Returns whether the node now belongs to
-   * that generation.
-   */
+  /** Records a generation if the node has no data. Returns whether the node now belongs to it. */
   public synchronized boolean joinGeneration(long requested) throws IOException {
     if (requested != generation && requested != 0 && isEmpty.getAsBoolean()) {
       store.save(file -> file.setGeneration(requested));

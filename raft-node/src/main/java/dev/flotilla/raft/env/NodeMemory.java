@@ -17,8 +17,7 @@ public final class NodeMemory {
 
   /**
    * The amount by which the queues may exceed their limit. It is for small messages, so that large
-   * ones cannot delay a heartbeat or a bystander, and for one entry that is being replicated or
-   * applied.
+   * ones cannot delay a heartbeat or a bystander, and for one entry being replicated or applied.
    */
   public static final long OVERDRAFT_BYTES = 8L << 20;
 

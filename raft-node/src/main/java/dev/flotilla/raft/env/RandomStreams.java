@@ -2,10 +2,7 @@ package dev.flotilla.raft.env;
 
 import java.util.random.RandomGenerator;
 
-/**
- * A source of named random number generators. The generators are independent: using one does not
- * affect the numbers of another.
- */
+/** A source of named random number generators. Using one does not affect another's numbers. */
 public interface RandomStreams {
   RandomGenerator stream(String name);
 }

@@ -22,10 +22,7 @@ public final class SeededStreams implements RandomStreams {
     return new SplittableRandom(mix(seed ^ mix(hash(name))));
   }
 
-  /**
-   * Computes the 64-bit FNV-1a hash. {@link String#hashCode} has only 32 bits, too few for many
-   * names.
-   */
+  /** Computes the 64-bit FNV-1a hash. The 32 bits of {@link String#hashCode} are too few. */
   private static long hash(String name) {
     long hash = FNV_OFFSET;
     for (int i = 0; i < name.length(); i++) {

@@ -53,10 +53,7 @@ public enum SystemError {
             || message.contains(new String(translated, StandardCharsets.UTF_8)));
   }
 
-  /**
-   * The localized error texts. Loaded lazily, when a message first fails to match the English text,
-   * so that startup does not pay for the native calls.
-   */
+  /** The localized error texts, loaded lazily so that startup does not pay for native calls. */
   private static final class Translations {
     static final Map<SystemError, byte[]> BY_ERROR = load();
 

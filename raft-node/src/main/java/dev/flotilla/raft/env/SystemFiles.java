@@ -4,8 +4,7 @@ import java.util.regex.Pattern;
 
 /**
  * Recognizes the files that file systems, file servers and desktops create automatically. A
- * directory that contains nothing else counts as empty, because its user often can neither read nor
- * delete these files.
+ * directory with nothing else counts as empty, as its user often can neither read nor delete them.
  */
 public final class SystemFiles {
   private static final Pattern NAMES =

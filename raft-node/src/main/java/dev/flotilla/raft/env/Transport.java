@@ -51,10 +51,7 @@ public interface Transport extends AutoCloseable {
     send(toNode, batch);
   }
 
-  /**
-   * Sends on the stream for snapshots, which has its own connection. Returns false when the message
-   * was dropped.
-   */
+  /** Sends on the snapshots' own connection. Returns false when the message was dropped. */
   boolean sendBulk(int toNode, BulkMessage message);
 
   @Override

@@ -1,7 +1,7 @@
 /**
  * Abstractions of the clock, disk, network and randomness, which allow deterministic simulation
- * testing. One contract test covers both the real and the simulated implementation of each. Nothing
- * else in this module uses time, files, sockets or randomness directly.
+ * testing. One contract test covers both the real and the simulated implementation of each. Code
+ * that runs in the simulator uses no time, files, sockets or randomness directly.
  */
 @NullMarked
 package dev.flotilla.raft.env;

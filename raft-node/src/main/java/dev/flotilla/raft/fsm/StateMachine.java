@@ -24,9 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface StateMachine extends AutoCloseable {
 
-  /**
-   * Returns the last applied position. After a restart, this is the position of the durable state.
-   */
+  /** Returns the last applied position. After a restart, this is that of the durable state. */
   AppliedPosition applied();
 
   /**
@@ -46,9 +44,7 @@ public interface StateMachine extends AutoCloseable {
    */
   byte[] query(byte[] query, long groupMillis);
 
-  /**
-   * Answers an internal query, which comes from a node instead of a client and may be privileged.
-   */
+  /** Answers a query that comes from a node instead of a client, and so may be privileged. */
   default byte[] queryOwn(byte[] query, long groupMillis) {
     return query(query, groupMillis);
   }
@@ -152,16 +148,10 @@ public interface StateMachine extends AutoCloseable {
    */
   void install(String directory);
 
-  /**
-   * Returns the latest timestamp of any applied entry in milliseconds since 1970, or 0 before the
-   * first entry.
-   */
+  /** Returns the latest timestamp of any applied entry in milliseconds since 1970, or else 0. */
   long clockMillis();
 
-  /**
-   * Returns a hash of the whole replicated state, including the client sessions that deduplicate
-   * retries.
-   */
+  /** Returns a hash of the whole replicated state, including the retry sessions. */
   long stateHash();
 
   /**
@@ -177,18 +167,10 @@ public interface StateMachine extends AutoCloseable {
     return new Size(0, 0);
   }
 
-  /**
-   * The logical size of a state.
-   *
-   * @param keys the number of keys or other items
-   * @param bytes the size of the keys and values, without history and overhead
-   */
+  /** The number of a state's keys or items, and their bytes without history and overhead. */
   record Size(long keys, long bytes) {}
 
-  /**
-   * Returns statistics on the unfinished two-phase commits in this state. May be called from any
-   * thread.
-   */
+  /** Returns statistics on unfinished two-phase commits. May be called from any thread. */
   default Unfinished unfinished() {
     return Unfinished.NONE;
   }
@@ -265,10 +247,7 @@ public interface StateMachine extends AutoCloseable {
     return Optional.empty();
   }
 
-  /**
-   * Returns the next command that this state machine has scheduled for the leader to propose, if
-   * any.
-   */
+  /** Returns the next command that this state machine wants the leader to propose, if any. */
   Optional<Wake> wake();
 
   @Override

@@ -10,11 +10,7 @@ public class StateStorageException extends RuntimeException {
 
   private final boolean damage;
 
-  /**
-   * Creates an exception.
-   *
-   * @param damage whether the stored data is corrupt; see {@link #isDamage}
-   */
+  /** Creates an exception. For {@code damage}, see {@link #isDamage}. */
   public StateStorageException(String message, boolean damage) {
     super(message);
     this.damage = damage;

@@ -14,30 +14,24 @@ import org.jspecify.annotations.Nullable;
 /**
  * Collects the records of the write-ahead log in a reusable buffer and writes them to the active
  * segment as checksummed batches. Each segment begins with a checkpoint, which lists every group's
- * hard state, last index and base (the position just before its first entry).
+ * hard state, last index and base.
  *
- * <p>A record's location (its segment's sequence number and its offset) is known as soon as it is
- * buffered, because the batch is written at the segment's end. Invariants: batches below {@code
- * syncedBelow} are on disk; the buffer's position is {@link LogFormat#BATCH_HEADER_BYTES} when no
- * record is buffered.
+ * <p>A record's {@linkplain LogPointer location} is known as soon as it is buffered, because the
+ * batch is written at the segment's end. Invariants: batches below {@code syncedBelow} are on disk;
+ * the buffer's position is {@link LogFormat#BATCH_HEADER_BYTES} when no record is buffered.
  */
 final class BatchWriter {
   private static final int INITIAL_BUFFER_BYTES = 256 << 10;
   private static final int MAX_ZERO_FILL_BYTES = 1 << 20;
   private static final byte[] NO_PAYLOAD = {};
 
-  /**
-   * The size of a checkpoint's fields before the membership: last index u64, term u64 and vote u32.
-   */
+  /** A checkpoint's fields before the membership: last index u64, term u64 and vote u32. */
   private static final int CHECKPOINT_FIXED_BYTES = 20;
 
   private final ReservedSpace reserved;
   private final int maxBufferBytes;
 
-  /**
-   * How far the file is extended with zeros at a time, so that most syncs need not record a new
-   * file size.
-   */
+  /** How far the file is zero-filled at a time, so that most syncs record no new file size. */
   private final int zeroFillBytes;
 
   private final CRC32C crc = new CRC32C();
@@ -111,10 +105,7 @@ final class BatchWriter {
     put(RecordType.HARD_STATE, (byte) 0, group, state.term(), state.vote(), 0, NO_PAYLOAD);
   }
 
-  /**
-   * Writes a record that sets a group's base: CREATE (a new log), COMPACT, or RESET (after a
-   * snapshot).
-   */
+  /** Writes a record that sets a group's base: CREATE, COMPACT, or RESET (after a snapshot). */
   void putBase(RecordType type, int group, SnapshotMeta base) throws IOException {
     byte[] membership = MembershipCodec.encode(base.membership());
     put(type, (byte) 0, group, base.term(), base.index(), base.logChecksum(), membership);
@@ -242,10 +233,7 @@ final class BatchWriter {
     writeBatch();
   }
 
-  /**
-   * Returns the write buffer if the location is still buffered, else null; see {@link
-   * #bufferOffset}.
-   */
+  /** Returns the write buffer if it still holds the location, else null. */
   @Nullable ByteBuffer bufferHolding(long location) {
     return LogPointer.sequence(location) == segment.sequence
             && LogPointer.offset(location) >= segment.end()

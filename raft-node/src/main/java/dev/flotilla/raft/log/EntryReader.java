@@ -12,8 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads Raft entries from the write-ahead log's segment files, through a read-ahead buffer called
- * the window, or from its write buffer. Each entry is checked against its checksum and the {@link
- * EntryIndex}.
+ * the window, or from its write buffer. Each is checked against its checksum and the index.
  */
 final class EntryReader {
   private static final int WINDOW_BYTES = 64 << 10;
@@ -25,12 +24,7 @@ final class EntryReader {
   private long windowLocation;
   private int windowLength;
 
-  /**
-   * Creates a reader.
-   *
-   * @param writer the writer, whose buffer may hold entries that are not in a segment yet, or null
-   *     for a read-only log
-   */
+  /** Creates a reader. The writer's buffer may hold entries. It is null for a read-only log. */
   EntryReader(NavigableMap<Long, Segment> segments, @Nullable BatchWriter writer) {
     this.segments = segments;
     this.writer = writer;
@@ -100,8 +94,7 @@ final class EntryReader {
     }
     byte[] payload = new byte[record.payloadLength()];
     record.payload().get(payload);
-    // This field holds a timestamp in an entry's record, and a checksum in a record that sets the
-    // start of a group's log.
+    // In an entry's record, this field holds the timestamp.
     return new Entry(index, record.term(), kind, record.timestampOrChecksum(), payload);
   }
 }

@@ -10,8 +10,7 @@ import java.util.List;
 
 /**
  * A group's Raft log, stored in the write-ahead log that all groups of a node share. Writes are
- * buffered until {@link WriteAheadLog#sync()}. A failed write poisons the shared log, so that all
- * later calls fail too. A log's base is the position just before its first entry.
+ * buffered until {@link WriteAheadLog#sync()}. A failed write makes all later calls fail too.
  */
 public final class GroupLog implements LogReader {
   private final WriteAheadLog log;
@@ -47,8 +46,7 @@ public final class GroupLog implements LogReader {
 
   /**
    * Returns whether retaining the entry at {@code index} prevents the shared log from shrinking by
-   * {@code bytes}. The shared log shrinks only by deleting its oldest segment files. An entry's
-   * location includes the sequence number of its segment.
+   * {@code bytes}. The shared log shrinks only by deleting its oldest segment files.
    */
   public boolean blocksReclaim(long index, long bytes) {
     return log.blocksReclaim(LogPointer.sequence(state.entries().location(index)), bytes);
@@ -69,10 +67,7 @@ public final class GroupLog implements LogReader {
     }
   }
 
-  /**
-   * Appends entries without a gap. If the first one's index exists, the tail from there on is
-   * replaced.
-   */
+  /** Appends entries without a gap. If the first one's index exists, they replace that tail. */
   public void append(List<Entry> entries) {
     log.checkUsable(state);
     if (entries.isEmpty()) {
@@ -127,9 +122,7 @@ public final class GroupLog implements LogReader {
     log.markReclaimable();
   }
 
-  /**
-   * Empties the log because a snapshot has replaced it. The log then begins after the given base.
-   */
+  /** Empties the log because a snapshot has replaced it. The log then begins after the base. */
   public void resetTo(SnapshotMeta base) {
     log.checkUsable(state);
     try {

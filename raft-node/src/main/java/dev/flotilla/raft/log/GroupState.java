@@ -42,9 +42,7 @@ final class GroupState {
     this.hardState = hardState;
   }
 
-  /**
-   * Throws unless an entry may have this index: directly after the last one, or in place of one.
-   */
+  /** Throws unless an entry may have this index: directly after the last, or in place of one. */
   void checkAppend(long index) {
     if (index <= base.index() || index > lastIndex() + 1) {
       throw new IllegalArgumentException(

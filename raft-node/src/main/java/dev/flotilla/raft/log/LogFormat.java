@@ -67,10 +67,7 @@ final class LogFormat {
     return (position + ALIGNMENT - 1) & -ALIGNMENT;
   }
 
-  /**
-   * Returns a segment's file name, which is its zero-padded hexadecimal sequence number, so that
-   * names sort in sequence order.
-   */
+  /** Returns a segment's file name: its number in zero-padded hexadecimal, so that names sort. */
   static String segmentName(long sequence) {
     return String.format(Locale.ROOT, "%0" + SEQUENCE_DIGITS + "x", sequence) + SEGMENT_SUFFIX;
   }

@@ -55,10 +55,7 @@ final class LogRecovery {
     this.identity = identity;
   }
 
-  /**
-   * A record with its segment's path. The location packs the segment's sequence number and the byte
-   * offset.
-   */
+  /** A record with its segment's path and its {@link LogPointer}. */
   record LocatedRecord(Record record, String path, long location) {}
 
   void run() throws IOException {
@@ -87,10 +84,7 @@ final class LogRecovery {
     return held;
   }
 
-  /**
-   * Returns the number of the batch that rewrites the held records, which is the number of their
-   * original first batch.
-   */
+  /** Returns the number for the batch that rewrites the held records: that of their first batch. */
   long nextBatch() {
     return heldNumber;
   }
@@ -200,10 +194,7 @@ final class LogRecovery {
     }
   }
 
-  /**
-   * Returns the index of the next segment after {@code at} that begins with a valid batch, or the
-   * number of segments if there is none.
-   */
+  /** Returns the next segment after {@code at} that begins with a valid batch, or their count. */
   private int nextWithBatches(int at) throws IOException {
     int next = at + 1;
     while (next < scanners.size() && firstNumber(next) == 0) {
@@ -247,8 +238,7 @@ final class LogRecovery {
       heldPosition = batch.position();
       heldPreviousCrc = previousCrc;
     }
-    // A checkpoint (the summary of all groups at a segment's start) only repeats known state, so it
-    // is verified immediately and not held back.
+    // A checkpoint only repeats known state, so it is verified at once and not held back.
     for (LocatedRecord record : parseRecords(segment, batch)) {
       if (record.record().isCheckpoint()) {
         replay.apply(record.record(), record.path(), record.location());

@@ -24,17 +24,16 @@ import org.jspecify.annotations.Nullable;
  * Salvages the intact part of a damaged write-ahead log. Changes nothing before {@link
  * #replaceLog}.
  *
- * <p>The log is written in numbered, checksummed batches of records. A run is a series of batches
- * without a gap that begins with a checkpoint (the summary of all groups at the start of each
- * segment). Damage ends a run; the next one begins with a later segment. The end of a run is a
- * state that the log really had at some time. So for each group:
+ * <p>A run is a series of {@link Batch}es without a gap that begins with a segment's checkpoint.
+ * Damage ends a run; the next one begins with a later segment. The end of a run is a state that the
+ * log really had at some time. So for each group:
  *
  * <ul>
  *   <li>If all its live entries are in a run that reaches the log's end, the group has lost
  *       nothing: everything else is in the checkpoint at the run's beginning.
  *   <li>Otherwise it may have lost something. The newest run that has its entries without a hole is
- *       kept. The replica must take a new incarnation (a new random id, so that its group no longer
- *       relies on its earlier votes and acknowledgements) before the log is replaced.
+ *       kept. The replica must take a new incarnation before the log is replaced, so that its group
+ *       no longer relies on its earlier votes and acknowledgements.
  * </ul>
  */
 public final class LogRepair implements AutoCloseable {
@@ -90,26 +89,18 @@ public final class LogRepair implements AutoCloseable {
     return Collections.unmodifiableSortedSet(new TreeSet<>(intact.keySet()));
   }
 
-  /**
-   * Returns the groups that may have lost records. Groups missing from the log entirely are not
-   * listed.
-   */
+  /** Returns the groups that may have lost records, except those missing from the log entirely. */
   public SortedSet<Integer> damagedGroups() {
     return Collections.unmodifiableSortedSet(new TreeSet<>(damaged.keySet()));
   }
 
-  /**
-   * Returns the group's last term and vote in the log, or {@link HardState#INITIAL} if there are
-   * none.
-   */
+  /** Returns the group's last term and vote in the log, or else {@link HardState#INITIAL}. */
   public HardState hardState(int group) {
     GroupState state = intact.getOrDefault(group, damaged.get(group));
     return state == null ? HardState.INITIAL : state.hardState();
   }
 
-  /**
-   * Returns the group's last membership in the log, or {@link Membership#EMPTY} if there is none.
-   */
+  /** Returns the group's last membership in the log, or else {@link Membership#EMPTY}. */
   public Membership membership(int group) {
     GroupState state = intact.getOrDefault(group, damaged.get(group));
     return state == null
@@ -164,7 +155,6 @@ public final class LogRepair implements AutoCloseable {
       throws IOException {
     to.setHardState(from.hardState());
     log.sync();
-    // The base is the position just before the log's first entry.
     SnapshotMeta base = from.base();
     long next = base.index() + 1;
     while (next <= from.lastIndex()) {
@@ -350,10 +340,7 @@ public final class LogRepair implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns whether the run contains all of the group's entries. Those from before the run have the
-   * location {@code ABSENT}.
-   */
+  /** Returns whether the run has all of the group's entries. Earlier ones are {@code ABSENT}. */
   private static boolean isComplete(GroupState state) {
     return state.entries().isEmpty() || state.entries().firstLocation() != LogPointer.ABSENT;
   }

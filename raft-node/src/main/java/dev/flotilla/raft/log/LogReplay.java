@@ -13,13 +13,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Rebuilds every group's state from the records of the write-ahead log, in write order.
- *
- * <p>Each segment begins with a checkpoint, which lists each group's base (the position just before
- * its first entry, with the log's checksum there), hard state and last index. The first checkpoint
- * gives the initial state; every later one must agree with the state replayed so far. Entries in
- * deleted segments are marked absent. By the end, all of them must have been compacted, reset or
- * replaced.
+ * Rebuilds every group's state from the records of the write-ahead log, in write order. The first
+ * segment's checkpoint gives the initial state; every later one must agree with the state replayed
+ * so far. Entries in deleted segments are marked absent. By the end, all of them must have been
+ * compacted, reset or replaced.
  */
 final class LogReplay {
   private final SortedMap<Integer, GroupState> groups = new TreeMap<>();
@@ -32,12 +29,7 @@ final class LogReplay {
     return groups;
   }
 
-  /**
-   * Applies one record to the state.
-   *
-   * @param location the record's segment number and byte offset, packed by {@link LogPointer}
-   * @throws LogDamagedException when a valid record does not fit the state
-   */
+  /** Applies the record at a {@link LogPointer}, and throws if it does not fit the state. */
   void apply(Record record, String path, long location) throws LogDamagedException {
     try {
       if (!sawCheckpoint && record.type() != RecordType.CHECKPOINT) {

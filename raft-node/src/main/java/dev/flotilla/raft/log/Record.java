@@ -8,15 +8,13 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A view of one write-ahead log record in a buffer. A base is the position just before the first
- * entry of a group's log. A checkpoint is the summary of all groups at the start of a segment.
+ * A view of one write-ahead log record in a buffer.
  *
  * @param type the record type, or null if its code is unknown
  * @param kind the code of an entry's kind (command, no-op or membership)
  * @param index the index of an entry or a base, the vote of a hard state, or the number of groups
  *     in a checkpoint
- * @param timestampOrChecksum the timestamp of an entry, or the chained checksum of the group's
- *     entries up to a base ({@link SnapshotMeta#logChecksum})
+ * @param timestampOrChecksum an entry's timestamp, or a base's {@link SnapshotMeta#logChecksum}
  * @param bytes the whole record, including its header
  */
 record Record(
@@ -28,9 +26,7 @@ record Record(
     long timestampOrChecksum,
     ByteBuffer bytes) {
 
-  /**
-   * Returns the record at an offset of a buffer, or null if it is incomplete or fails its checksum.
-   */
+  /** Returns the record at an offset, or null if it is incomplete or fails its checksum. */
   static @Nullable Record parse(ByteBuffer from, int at, int limit) {
     Record record = parseUnchecked(from, at, limit);
     if (record == null) {
@@ -69,10 +65,7 @@ record Record(
         .order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  /**
-   * Returns the base that the record carries if its type is CREATE (a new log), COMPACT, or RESET
-   * (after a snapshot).
-   */
+  /** Returns the base that the record carries if its type is CREATE, COMPACT or RESET. */
   SnapshotMeta base() {
     return new SnapshotMeta(
         index, term, (int) timestampOrChecksum, MembershipCodec.decode(payload()));

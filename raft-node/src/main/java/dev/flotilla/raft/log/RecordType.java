@@ -2,10 +2,7 @@ package dev.flotilla.raft.log;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * The types of records in the write-ahead log. The codes are stored on disk and never change their
- * meaning. A base is the position just before the first entry of a group's log.
- */
+/** The types of records in the write-ahead log. The codes on disk never change their meaning. */
 enum RecordType {
   /** A Raft entry of a group, which replaces any existing entries from its index on. */
   ENTRY(1),

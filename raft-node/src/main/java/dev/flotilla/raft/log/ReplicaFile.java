@@ -225,10 +225,7 @@ public final class ReplicaFile implements AutoCloseable {
     record = next;
   }
 
-  /**
-   * Creates a copy under a temporary name and renames it, so that every file with the final name
-   * was valid once.
-   */
+  /** Creates a copy by renaming, so that every file with the final name was valid once. */
   private void createCopy(Disk disk, String path) throws IOException {
     DiskFiles.writeAtomically(disk, path, encode(sequence, record));
   }
@@ -249,10 +246,7 @@ public final class ReplicaFile implements AutoCloseable {
     return bytes;
   }
 
-  /**
-   * Returns the reason why these bytes are not this replica's record, or an empty string if they
-   * are.
-   */
+  /** Returns why these bytes are not this replica's record, or an empty string if they are. */
   private static String validationError(ByteBuffer bytes, LogIdentity owner, int group) {
     if (bytes.remaining() < BYTES) {
       return "is cut short";

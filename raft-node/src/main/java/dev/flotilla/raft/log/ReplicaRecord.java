@@ -5,8 +5,7 @@ import dev.flotilla.raft.core.HardState;
 /**
  * The persistent state of a replica that must survive the loss of its log.
  *
- * @param incarnation the replica's random identity, never 0. Changes after data loss, so that the
- *     group can detect the loss (hazard H50 in docs/internals/hazards.md)
+ * @param incarnation the replica's random identity, never 0, which reveals data loss (hazard H50)
  * @param rejoining whether the incarnation is new after data loss. The replica neither votes nor
  *     campaigns until the group's membership records the new incarnation
  */

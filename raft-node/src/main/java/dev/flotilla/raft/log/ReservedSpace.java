@@ -29,10 +29,7 @@ final class ReservedSpace {
   private final long bytes;
   private final BackgroundWork background;
 
-  /**
-   * Whether no creation is needed, because the file exists, is being created, or was never
-   * requested.
-   */
+  /** Whether the file exists, is being created, or was never requested. */
   private final AtomicBoolean skipCreation = new AtomicBoolean(true);
 
   /** How often the space was released, which may happen while the file is being created. */
@@ -45,18 +42,13 @@ final class ReservedSpace {
     this.background = background;
   }
 
-  /**
-   * Enables the ballast file and starts creating it. Until this call, {@link #reserve} does
-   * nothing.
-   */
+  /** Enables the ballast file and starts creating it. Until then, {@link #reserve} does nothing. */
   void request() {
     skipCreation.set(false);
     reserve();
   }
 
-  /**
-   * Creates the file in the background if it was requested, is missing, and enough space is free.
-   */
+  /** Creates the file in the background if it was requested, is missing, and there is space. */
   void reserve() {
     if (skipCreation.compareAndSet(false, true)) {
       background.submit(() -> {
@@ -96,9 +88,7 @@ final class ReservedSpace {
     return true;
   }
 
-  /**
-   * Releases the space. Returns false if the failure was not a full disk or nothing was reserved.
-   */
+  /** Releases the space, or returns false if the disk was not full or nothing was reserved. */
   boolean release(IOException failure) throws IOException {
     if (!DiskFullException.isCauseOf(failure) || !disk.exists(path)) {
       return false;

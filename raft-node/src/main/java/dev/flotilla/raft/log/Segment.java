@@ -36,11 +36,9 @@ final class Segment {
   }
 
   /**
-   * Appends an aligned batch. If it exceeds the file, zeros are written after it, so that later
-   * batches overwrite existing blocks: an fdatasync that need not journal a new size takes about
-   * half the time.
-   *
-   * @param extensionBytes how far to extend the file, if needed
+   * Appends an aligned batch. If it exceeds the file, {@code extensionBytes} of zeros follow it, so
+   * that later batches overwrite existing blocks: an fdatasync that need not journal a new size
+   * takes about half the time.
    */
   void append(ByteBuffer batch, int extensionBytes) throws IOException {
     long newEnd = end + batch.remaining();
@@ -65,12 +63,7 @@ final class Segment {
     end = newEnd;
   }
 
-  /**
-   * Returns how to write the zeros: in page-sized writes if this segment's batches are small on
-   * average, and otherwise in large ones. Linux may cache a file in units as large as the writes
-   * that created them, and each sync processes a whole unit. Large writes of zeros are cheaper, but
-   * would thus slow down the sync of every small batch.
-   */
+  /** Returns page-sized writes if this segment's batches are small on average, else large ones. */
   ZeroFill zeroFill() {
     return ZeroFill.forBatchesOf(appendedBytes / Math.max(1, appendedBatches));
   }

@@ -22,7 +22,6 @@ final class SegmentAllocator {
   private final Disk disk;
   private final String directory;
 
-  /** The node and data directory that own the log, which each segment's header records. */
   private final LogIdentity identity;
 
   private final BackgroundWork background;
@@ -41,10 +40,7 @@ final class SegmentAllocator {
     this.background = background;
   }
 
-  /**
-   * Creates a segment synchronously and durably, zero-filled up to {@code allocatedBytes} bytes.
-   * {@link ZeroFill} selects the size of those writes, here one page.
-   */
+  /** Creates a segment synchronously and durably, zero-filled up to {@code allocatedBytes}. */
   Segment create(long sequence, long allocatedBytes) throws IOException {
     String path = directory + "/" + LogFormat.segmentName(sequence);
     return publish(
@@ -75,9 +71,8 @@ final class SegmentAllocator {
   }
 
   /**
-   * Returns the prepared segment, if there is one.
+   * Returns the prepared segment, if any, and optionally waits for one that is being created.
    *
-   * @param wait whether to wait for a segment that is being created
    * @throws IOException when the disk failed in the background
    */
   Optional<Segment> take(boolean wait) throws IOException {
@@ -98,10 +93,8 @@ final class SegmentAllocator {
   }
 
   /**
-   * Throws a background failure promptly (hazard H32 in docs/internals/hazards.md), because the
-   * next segment may not be needed for a long time.
-   *
-   * @throws IOException when the disk failed in the background
+   * Throws a disk failure in the background promptly (hazard H32), because the next segment may not
+   * be needed for a long time.
    */
   void checkFailure() throws IOException {
     IOException failed = failure.get();
@@ -135,10 +128,8 @@ final class SegmentAllocator {
   }
 
   /**
-   * Closes a new segment after opening the log has failed.
-   *
-   * @param unwritten whether nothing was written to the segment, so that it can be deleted;
-   *     otherwise it may hold the only copy of some records
+   * Closes a new segment after opening the log has failed. It is deleted only if it is {@code
+   * unwritten}, because otherwise it may hold the only copy of some records.
    */
   void abandon(Segment segment, boolean unwritten, Exception cause) {
     try {

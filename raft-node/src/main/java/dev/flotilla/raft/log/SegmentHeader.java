@@ -8,9 +8,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Encodes and checks the first sector of a write-ahead log segment. The header holds the segment's
- * sequence number and its owner: the node id and the incarnation (the random id of the node's data
- * directory).
+ * Encodes and checks the first sector of a write-ahead log segment, which holds the segment's
+ * sequence number and its owner's {@link LogIdentity}.
  */
 final class SegmentHeader {
   private SegmentHeader() {}

@@ -6,10 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Finds batches (numbered, checksummed groups of records) in a write-ahead log segment, during
- * recovery and repair. The file is read through a {@link Window}.
- */
+/** Finds the {@link Batch}es in a segment during recovery and repair, through a {@link Window}. */
 final class SegmentScanner {
   private static final int WINDOW_BYTES = 1 << 20;
 
@@ -71,8 +68,7 @@ final class SegmentScanner {
 
   /**
    * Searches every sector from the position on for a valid batch that was written after batch
-   * {@code missing} had been synced. Such a batch proves that the missing one was damaged, not
-   * torn.
+   * {@code missing} had been synced, which proves that the missing one was damaged, not torn.
    */
   @Nullable Batch findProofOfSync(long from, long missing) throws IOException {
     for (long at = from; at < size; at += LogFormat.ALIGNMENT) {

@@ -51,10 +51,7 @@ public final class WriteAheadLog implements AutoCloseable {
   /** The active segment's size at which the next one is prepared. */
   private long prepareAt;
 
-  /**
-   * The first failure, which is never cleared, because a failed fsync cannot be retried safely
-   * (hazard H32 in docs/internals/hazards.md).
-   */
+  /** The first failure. It is never cleared, as a failed fsync cannot be retried (hazard H32). */
   private @Nullable IOException failure;
 
   private WriteAheadLog(
@@ -112,11 +109,9 @@ public final class WriteAheadLog implements AutoCloseable {
           new BatchWriter(
               options, active, recovery.nextBatch(), recovery.previousCrc(), reservedSpace);
       writer.startSegment(active, replay.groups().values());
-      // If the previous process died during its last sync, the records of that sync may exist only
-      // in the kernel's cache. They are therefore copied to the new segment, and the originals are
-      // dropped once the new segment is synced.
+      // If the previous process died during its last sync, that sync's records may exist only in
+      // the kernel's cache. So they are copied to the new segment; see LogRecovery.
       replay.moveTo(active, writer, recovery.lastSyncRecords());
-      // Throws if a group needs an entry that recovery did not find.
       replay.finish(directory);
       unwritten = false;
       writer.sync();
@@ -132,7 +127,6 @@ public final class WriteAheadLog implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       recovery.close(e);
       if (active != null) {
-        // Close the new segment, and delete it if nothing was written to it.
         allocator.abandon(active, unwritten, e);
       }
       throw e;
@@ -140,19 +134,15 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Returns whether the directory holds a log. A damaged log also counts while {@link LogRepair}
-   * has not finished replacing it with its intact parts. A node that once had a log and finds none
-   * has lost it.
+   * Returns whether the directory holds a log, even a damaged one that {@link LogRepair} has not
+   * finished replacing. A node that once had a log and finds none has lost it.
    */
   public static boolean exists(Disk disk, String directory) throws IOException {
     return LogRepair.isReplacing(disk, directory)
         || disk.list(directory).stream().anyMatch(LogFormat::isSegmentName);
   }
 
-  /**
-   * Reserves disk space for the log. When a write finds the disk full, that space is released for
-   * it; see {@link ReservedSpace}.
-   */
+  /** Reserves disk space for a write that finds the disk full; see {@link ReservedSpace}. */
   public void reserveSpace() {
     reservedSpace.request();
   }
@@ -355,10 +345,8 @@ public final class WriteAheadLog implements AutoCloseable {
   private void rollSegmentIfDue() throws IOException {
     Segment active = writer.segment();
     if (active.end() >= prepareAt) {
-      // If reserveSpace() was called and the reserve is missing, try to create it again.
       reservedSpace.reserve();
       long slack = options.segmentBytes() / SLACK_DIVISOR;
-      // zeroFill() selects the size of the writes that fill the new file with zeros.
       allocator.prepare(
           active.sequence + 1, LogFormat.align(options.segmentBytes() + slack), active.zeroFill());
       prepareAt = active.end() + Math.max(1, options.segmentBytes() / RETRY_DIVISOR);

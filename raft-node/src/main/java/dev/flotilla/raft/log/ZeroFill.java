@@ -5,9 +5,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Strategies for preallocating file space by writing zeros. If a file were only extended to its
- * size, the first write to each block would allocate it and need a commit of the file system's
- * journal.
+ * Strategies for preallocating file space by writing zeros. If a file were only extended, the first
+ * write to each block would allocate it and need a commit of the file system's journal.
  */
 enum ZeroFill {
   /**

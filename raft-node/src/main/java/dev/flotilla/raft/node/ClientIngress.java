@@ -21,9 +21,7 @@ import java.util.function.Consumer;
 /**
  * Accepts client requests on the transport's threads and queues them for the node's event loop.
  * Requests that are malformed, too large, for a group not hosted here, or beyond the {@link
- * InflightLimit} are refused without involving the event loop. A roll call, with which a balancer
- * asks a replica for its term or its changed keys in order to validate a read cache, goes directly
- * to the group's handler.
+ * InflightLimit} are refused without involving the loop. A roll call goes directly to its handler.
  */
 final class ClientIngress {
   private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -66,11 +64,7 @@ final class ClientIngress {
   private final EventQueue queue;
   private final NodeMetrics metrics;
 
-  /**
-   * Creates the ingress.
-   *
-   * @param groups the open replicas by group id, which the event loop keeps up to date
-   */
+  /** {@code groups} has the open replicas by group id, which the event loop keeps up to date. */
   ClientIngress(
       NodeOptions.Limits limits,
       Map<Integer, Group> groups,
@@ -89,10 +83,8 @@ final class ClientIngress {
   }
 
   /**
-   * Queues or refuses each request of a batch.
-   *
-   * @param internal whether the requests come from the control plane instead of a client, and may
-   *     be privileged
+   * Queues or refuses each request of a batch. Internal requests come from the control plane
+   * instead of a client, and may be privileged.
    */
   void submit(ClientChannel channel, RequestBatch batch, boolean internal) {
     long nowNanos = clock.nanoTime();

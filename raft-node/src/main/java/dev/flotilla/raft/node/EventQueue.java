@@ -29,27 +29,16 @@ public final class EventQueue implements ApplyEvent.Listener {
 
   private static final int MAX_ADMIN_REQUESTS = 256;
 
-  /**
-   * A decoded batch of messages from a peer.
-   *
-   * @param report the sending node's status, which is piggybacked on every batch
-   */
+  /** A decoded batch of messages from a peer, with the status that is piggybacked on it. */
   record PeerBatch(int from, PeerReport report, List<GroupMessage> messages, long bytes) {}
 
   /**
-   * A Raft message for one group.
-   *
-   * @param incarnation the sending replica's random id, or 0 if unknown
-   * @param groupMillis the sender's reading of the clock that timestamps the group's log entries,
-   *     or 0 if unknown
+   * A Raft message for one group, with the sender's incarnation and its reading of the group's
+   * clock, each 0 if unknown.
    */
   record GroupMessage(int group, Message message, long incarnation, long groupMillis) {}
 
-  /**
-   * A reusable holder for the input of one pass. The internal events are split into {@code
-   * applyEvents}, which are results from the state machine and snapshot threads, and other {@code
-   * events}, such as admin requests.
-   */
+  /** A reusable holder for the input of one pass. */
   static final class PassInput {
     final ArrayList<ApplyEvent> applyEvents = new ArrayList<>();
     final ArrayDeque<LoopEvent> events = new ArrayDeque<>();

@@ -9,10 +9,7 @@ import org.jspecify.annotations.Nullable;
 public final class FileThread implements BackgroundWork, AutoCloseable {
   private static final long JOIN_MILLIS = 5_000;
 
-  /**
-   * The pending tasks. The queue stays short, because the log only prepares one segment ahead and
-   * deletes old ones.
-   */
+  /** Stays short, because the log only prepares one segment ahead and deletes old ones. */
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
 
   private final PollingThread thread;
@@ -30,10 +27,7 @@ public final class FileThread implements BackgroundWork, AutoCloseable {
     thread.wake();
   }
 
-  /**
-   * Runs all pending tasks, and returns how many nanoseconds the thread may sleep unless it is
-   * woken.
-   */
+  /** Runs all pending tasks, and returns the nanoseconds that the thread may then sleep. */
   private long runTasks() {
     for (Runnable task = poll(); task != null; task = poll()) {
       task.run();

@@ -20,12 +20,7 @@ sealed interface LoopEvent {
 
   record PeerDisconnected(int node) implements LoopEvent {}
 
-  /**
-   * Requests the node's status.
-   *
-   * @param groups the replicas to include; null for all
-   * @param stateHash whether to include the hash of each state machine's data
-   */
+  /** Requests the node's status, with the replicas of the given groups, or of all for null. */
   record StatusRequested(
       @Nullable Set<Integer> groups, boolean stateHash, CompletableFuture<NodeStatus> future)
       implements LoopEvent {}
@@ -47,19 +42,15 @@ sealed interface LoopEvent {
   record OpenRequested(ReplicaSpec spec, CompletableFuture<Boolean> done) implements LoopEvent {}
 
   /**
-   * Requests the deletion of a replica. The result is false if there is no such replica, or it is
-   * being opened or deleted.
-   *
-   * @param incarnation the random id of the replica to delete, or 0 for whichever replica the node
-   *     has
+   * Requests the deletion of a replica, or of whichever the node has for incarnation 0. The result
+   * is false if there is no such replica, or it is being opened or deleted.
    */
   record DeleteRequested(int group, long incarnation, CompletableFuture<Boolean> done)
       implements LoopEvent {}
 
   /**
-   * Requests that a replica be bootstrapped from a seed: an initial state that was uploaded to the
-   * node, as in a restore. The result is false if the replica already has entries, or is being
-   * opened or deleted.
+   * Requests that a replica be bootstrapped from a seed. The result is false if the replica already
+   * has entries, or is being opened or deleted.
    */
   record SeedBootstrapRequested(ReplicaSpec spec, CompletableFuture<Boolean> done)
       implements LoopEvent {}
@@ -70,11 +61,9 @@ sealed interface LoopEvent {
   /**
    * Requests a copy of a replica's data, for disaster recovery.
    *
-   * @param stateOnly whether to copy only the state machine's checkpoint, without the later log
-   *     entries
+   * @param stateOnly whether to copy only the state machine's checkpoint, without later entries
    * @param stopIfEqualTo null for a temporary copy. Otherwise an earlier copy: if the replica is
-   *     unchanged since then, it is copied permanently and deleted, and if it has changed, the
-   *     request fails
+   *     unchanged since then, it is copied permanently and deleted, and otherwise the request fails
    */
   record CopyRequested(
       int group,

@@ -34,16 +34,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Serves backup requests by passing them to the node's event loop, or to the applier thread that
- * runs the state machines.
- *
- * <p>A backup agent (a process that takes backups) reads checkpoints and log entries, and stores
- * them in a target (a backup storage location). To take a cut (one consistent log position per
- * group), {@link #hold} delays new writes and returns the log ends, and {@link #release} confirms
- * them with a ReadIndex round and resumes writing.
- *
- * <p>Each group has a replicated wall clock, which timestamps its log entries and never goes back.
- * That clock therefore stays ahead after the voters' clocks were set too far ahead.
+ * Serves backup requests by passing them to the node's event loop, or to the applier. To take a
+ * cut, {@link #hold} delays new writes and returns the log ends, and {@link #release} confirms them
+ * with a ReadIndex round and resumes writing.
  */
 final class NodeBackup implements BackupHandler {
   private record Applied(long index, long stateHash) {}
@@ -51,10 +44,7 @@ final class NodeBackup implements BackupHandler {
   private final ReplicaContext context;
   private final EventQueue queue;
 
-  /**
-   * The replicas by group id, confined to the node's event loop thread. A replica's {@code cuts}
-   * holds and releases its writes, and reads its group's clock.
-   */
+  /** The replicas by group id, confined to the node's event loop thread. */
   private final SortedMap<Integer, Replica> replicas;
 
   NodeBackup(ReplicaContext context, EventQueue queue, SortedMap<Integer, Replica> replicas) {
@@ -171,11 +161,6 @@ final class NodeBackup implements BackupHandler {
     return started.thenCompose(finished -> finished);
   }
 
-  /**
-   * Retains the log entries that the agent has not stored yet.
-   *
-   * @param archived the last index that the agent has stored, by group
-   */
   @Override
   public void keepLog(String agent, Map<Integer, Long> archived, long durationMillis) {
     long untilNanos = context.clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(durationMillis);
@@ -187,21 +172,11 @@ final class NodeBackup implements BackupHandler {
     showTargets(Map.of("", TargetRecord.newBuilder().setProgress(progress).build()), clockGroup);
   }
 
-  /**
-   * Sets the backup progress that the node's status reports, by target name. {@link #showProgress}
-   * does so for a single unnamed target.
-   *
-   * @param clockGroup the group whose replicated wall clock timestamps the backups
-   */
   @Override
   public void showTargets(Map<String, TargetRecord> targets, int clockGroup) {
     context.backupRetention.setTargets(targets, clockGroup);
   }
 
-  /**
-   * Returns the time of the group's replicated wall clock, and how far it is ahead of the voters'
-   * own clocks.
-   */
   @Override
   public CompletableFuture<Optional<GroupTime>> timeOf(int group) {
     return onLoop(() ->

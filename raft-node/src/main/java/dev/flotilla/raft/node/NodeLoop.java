@@ -39,10 +39,7 @@ import org.slf4j.LoggerFactory;
 public final class NodeLoop {
   private static final Logger log = LoggerFactory.getLogger(NodeLoop.class);
 
-  /**
-   * The maximum number of fsyncs in one pass. A durable write can cause another one, such as the
-   * entry that leaves a joint membership.
-   */
+  /** The most fsyncs in one pass. A durable write can cause another, as in a joint membership. */
   private static final int MAX_SYNCS_PER_PASS = 4;
 
   private static final long WAL_CHECK_INTERVAL_NANOS = 1_000_000_000L;
@@ -124,10 +121,7 @@ public final class NodeLoop {
     this.keepAliveNanos = context.nowNanos;
   }
 
-  /**
-   * Returns a view of a replica, or null if the group is not hosted. Only the event loop's thread
-   * may use the view.
-   */
+  /** Returns a view of a replica, or null if it is not hosted. Only the event loop may use it. */
   public @Nullable ReplicaView view(int group) {
     Replica replica = replicas.get(group);
     return replica == null ? null : replica.view();
@@ -142,10 +136,7 @@ public final class NodeLoop {
     queue.setWakeUp(action);
   }
 
-  /**
-   * Runs one pass; returns the nanoseconds until the next call is due, {@link Long#MAX_VALUE} for
-   * never.
-   */
+  /** Runs one pass. Returns the nanoseconds until the next is due, or {@link Long#MAX_VALUE}. */
   public long pass() {
     if (stopped) {
       return Long.MAX_VALUE;
@@ -167,7 +158,6 @@ public final class NodeLoop {
       sendKeepAlives();
       syncAndSend();
       sealIfIdle();
-      // The awaited nodes are the prospective members that are not connected to this node yet.
       peerSet.refresh(
           replicas.values(), activeReplicas, membershipChanges.awaitedNodes(), context.nowNanos);
       context.resumeApplying();
@@ -244,17 +234,13 @@ public final class NodeLoop {
       case LoopEvent.DeleteRequested requested ->
           replicaSet.delete(requested.group(), requested.incarnation(), requested.done());
       case LoopEvent.SeedBootstrapRequested requested ->
-          // A seed is an uploaded initial state, as in a restore.
           replicaSet.bootstrapFromSeed(requested.spec(), requested.done());
       case LoopEvent.BootstrapRequested requested -> replicaSet.bootstrap(requested.done());
-      // Copies a replica to local files, for the recovery of a group that has lost its quorum.
       case LoopEvent.CopyRequested requested ->
           ReplicaCopier.start(context, queue, wal, replicaSet, requested);
       case LoopEvent.BackupRequested requested -> requested.run().run();
-      // Another thread has finished its part of opening, copying or deleting a replica.
       case LoopEvent.StepDone step -> step.next().run();
       case LoopEvent.AddressesChanged changed -> {
-        // These are the nodes' addresses as recorded in the cluster's metadata.
         context.addresses.setRegistered(changed.registered());
         peerSet.invalidate();
       }
@@ -271,7 +257,6 @@ public final class NodeLoop {
   }
 
   private void receive(EventQueue.PeerBatch batch) {
-    // Each batch carries the sending node's status, such as its wall-clock time.
     context.recordReport(batch.from(), batch.report());
     if (batch.report().keepAlive()) {
       Input alive = new Input.PeerAlive(batch.from());
@@ -286,18 +271,13 @@ public final class NodeLoop {
       if (replica == null) {
         context.metrics.peerMessagesRefused.incrementAndGet();
       } else {
-        // The message comes with the sending replica's random id, and its reading of the clock that
-        // timestamps the group's log entries.
         replica.receive(
             groupMessage.message(), groupMessage.incarnation(), groupMessage.groupMillis());
       }
     }
   }
 
-  /**
-   * Dispatches the client requests. A group's requests of one pass share one log entry and one
-   * ReadIndex round.
-   */
+  /** Dispatches client requests, with one log entry and one ReadIndex round per group. */
   private void dispatchCalls() {
     for (ClientCall call : input.calls) {
       Replica replica = replicas.get(call.group());
@@ -325,10 +305,7 @@ public final class NodeLoop {
     }
   }
 
-  /**
-   * Sends each peer one periodic keep-alive, which replaces the heartbeats of all quiescent (idle)
-   * groups.
-   */
+  /** Sends each peer one periodic keep-alive, which replaces the heartbeats of all idle groups. */
   private void sendKeepAlives() {
     if (context.nowNanos - keepAliveNanos >= 0) {
       long period = context.options.raft().keepAliveNanos();
@@ -357,10 +334,7 @@ public final class NodeLoop {
     }
   }
 
-  /**
-   * Reports failures of the thread that preallocates and deletes log segments now, not when the
-   * next segment is needed.
-   */
+  /** Reports failures of the log's file thread now, not when the next segment is needed. */
   private void checkDisk() {
     try {
       wal.checkBackground();
@@ -385,9 +359,8 @@ public final class NodeLoop {
   }
 
   /**
-   * Seals an idle log by appending an empty batch of records. That batch is written after the last
-   * sync and so proves that the sync completed. Recovery then cannot mistake damage to the synced
-   * data for a torn write (hazard H34).
+   * Seals an idle log with an empty batch, which proves that the last sync completed. Recovery then
+   * cannot mistake damage to the synced data for a torn write (hazard H34).
    */
   private void sealIfIdle() {
     if (wal.isUnsealed() && context.nowNanos - sealNanos >= 0) {

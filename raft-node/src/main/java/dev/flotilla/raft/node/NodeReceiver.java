@@ -48,8 +48,6 @@ final class NodeReceiver implements Transport.Receiver {
       Optional<Message> message = MessageCodec.decode(fromNode, options.node(), encoded);
       if (message.isPresent()) {
         messages.add(
-            // A message carries the sending replica's random id (its incarnation), and may carry
-            // its reading of the clock that timestamps the group's log entries.
             new EventQueue.GroupMessage(
                 encoded.getGroup(),
                 message.get(),
@@ -59,8 +57,7 @@ final class NodeReceiver implements Transport.Receiver {
         metrics.peerMessagesRefused.incrementAndGet();
       }
     }
-    // A keep-alive replaces the heartbeats of all idle groups. The PeerReport is the sending node's
-    // status, such as its clock and whether its disk is nearly full.
+    // A keep-alive replaces the heartbeats of all idle groups.
     if ((!messages.isEmpty() || batch.getKeepAlive())
         && !queue.offerPeer(
             new EventQueue.PeerBatch(fromNode, PeerReport.of(batch), messages, bytes))) {

@@ -64,13 +64,10 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   private final ApplyExecutor applier;
   private final SnapshotWorker snapshots;
 
-  /** Checks clients' requests, and queues them for the event loop. */
   private final ClientIngress ingress;
 
-  /** Receives the messages of other nodes. */
   private final NodeReceiver receiver;
 
-  /** Serves backup processes' requests for checkpoints and log entries. */
   private final NodeBackup backup;
 
   private final NodeMetrics metrics;
@@ -86,7 +83,6 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   /**
    * Assembles a node from its recovered state.
    *
-   * @param incarnation the random id of the node's data directory
    * @param onDisk the groups that have a directory, open or not
    * @param opener opens a replica while the node runs
    */
@@ -119,7 +115,6 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     loop = new NodeLoop(context, queue, wal, replicas, incarnation, fatal);
     ingress = new ClientIngress(limits, replicas.acceptingGroups, env.clock(), queue, metrics);
     backup = new NodeBackup(context, queue, replicas.open);
-    // The exchange runs the snapshot transfers to and from peers.
     receiver = new NodeReceiver(options, queue, snapshots.exchange(), metrics);
   }
 
@@ -166,7 +161,6 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
             .setResult(result));
   }
 
-  /** Adds a mass deletion, such as FLUSHDB or a delete by prefix, to the audit log. */
   @Override
   public void recordDeletion(MassDeletion deletion) {
     log.info(
@@ -192,10 +186,6 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     ingress.submit(channel, batch);
   }
 
-  /**
-   * Submits requests of the control plane, which may do what clients may not, such as assigning
-   * slots.
-   */
   @Override
   public void submitOwn(ClientChannel channel, RequestBatch batch) {
     ingress.submit(channel, batch, /* internal= */ true);
@@ -216,7 +206,6 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     return enqueue(done -> new LoopEvent.OpenRequested(spec, done));
   }
 
-  /** Bootstraps a replica from an initial state that was uploaded to this node. */
   @Override
   public CompletableFuture<Boolean> foundReplica(ReplicaSpec spec) {
     return enqueue(done -> new LoopEvent.SeedBootstrapRequested(spec, done));
@@ -233,28 +222,16 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
         && metrics.groups().values().stream().allMatch(group -> group.leaderChanges.get() == 0);
   }
 
-  /**
-   * Deletes the group's replica if it has the given incarnation (random id), or regardless if that
-   * is 0.
-   */
   @Override
   public CompletableFuture<Boolean> deleteReplica(int group, long replicaIncarnation) {
     return enqueue(done -> new LoopEvent.DeleteRequested(group, replicaIncarnation, done));
   }
 
-  /**
-   * Copies a replica's state and, unless {@code stateOnly}, its log, for a recovery from quorum
-   * loss.
-   */
   @Override
   public CompletableFuture<ReplicaCopy> copyReplica(int group, boolean stateOnly) {
     return enqueue(done -> new LoopEvent.CopyRequested(group, stateOnly, null, done));
   }
 
-  /**
-   * Deletes a replica of a group that has lost its quorum and keeps a copy of it, provided that the
-   * replica has not changed since {@link #copyReplica} returned {@code earlierCopy}.
-   */
   @Override
   public CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy earlierCopy) {
     return enqueue(done ->
@@ -282,10 +259,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     return enqueue(future -> new LoopEvent.LeaderRequested(group, future));
   }
 
-  /**
-   * Creates the new Raft groups of which this node is an initial member. Completes with false if
-   * there are none.
-   */
+  /** Creates the new groups of which this node is an initial member. Yields false without any. */
   @Override
   public CompletableFuture<Boolean> bootstrap() {
     CompletableFuture<Boolean> bootstrapped = enqueue(LoopEvent.BootstrapRequested::new);
@@ -316,7 +290,6 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     }
   }
 
-  /** Prepares for shutdown. The future completes when the node may stop, or at the timeout. */
   @Override
   public CompletableFuture<Void> drain(long timeoutMillis) {
     long deadlineNanos = env.clock().nanoTime() + timeoutMillis * NANOS_PER_MILLI;

@@ -12,9 +12,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Tells the transport which nodes to connect to: the members of all groups, and the nodes that are
- * to become members. A removed member stays connected for a while, so that it learns of its
- * removal.
+ * Tells the transport which nodes to connect to: the current and prospective members of all groups.
+ * A removed member stays connected for a while, so that it learns of its removal.
  */
 final class PeerSet {
   private static final long LINGER_NANOS = 10_000_000_000L;
@@ -38,20 +37,15 @@ final class PeerSet {
     this.transport = transport;
   }
 
-  /**
-   * Forces the next refresh to recompute the peers, because a replica was closed or addresses have
-   * changed.
-   */
+  /** Makes the next refresh recompute the peers, after a replica closed or addresses changed. */
   void invalidate() {
     invalid = true;
   }
 
   /**
-   * Updates the transport after membership changes. Called in every iteration of the node's event
-   * loop.
+   * Updates the transport after membership changes. Called in every pass of the event loop.
    *
-   * @param active the replicas that this iteration has visited, and whose members may thus have
-   *     changed
+   * @param active the replicas that this pass has visited, and whose members may have changed
    * @param awaitedNow the nodes that an operator has asked to add to a group, whose leader adds a
    *     node only once it is connected. Only those with a known address are dialed
    */
@@ -88,11 +82,7 @@ final class PeerSet {
     return needed.keySet();
   }
 
-  /**
-   * Returns the addresses of the needed nodes. A replica needs its contacts: the members in its
-   * last committed membership and in all later ones. A replica that is not itself a member needs
-   * every known node.
-   */
+  /** Returns the addresses of the replicas' contacts. A non-member needs every known node. */
   private SortedMap<Integer, String> computeNeeded(Collection<Replica> replicas) {
     SortedMap<Integer, String> nodes = new TreeMap<>();
     for (Replica replica : replicas) {

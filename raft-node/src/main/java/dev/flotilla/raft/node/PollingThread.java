@@ -37,9 +37,8 @@ public final class PollingThread {
   }
 
   /**
-   * Signals that work has arrived, so that another pass runs without delay. This method writes
-   * {@code signalled} before it reads {@code parked}, and {@link #park} does the reverse, so no
-   * signal is lost.
+   * Signals that work has arrived, so that another pass runs without delay. This writes {@code
+   * signalled} before it reads {@code parked}, and {@link #park} the reverse, so no signal is lost.
    */
   public void wake() {
     signalled = true;

@@ -10,10 +10,7 @@ import java.util.Arrays;
 final class RecentPercentile {
   private static final long ROTATION_NANOS = 30_000_000_000L;
 
-  /**
-   * The histogram of all durations so far, in which bucket n counts those from 2^n to 2^(n+1)
-   * nanoseconds.
-   */
+  /** The histogram of all durations so far. */
   private final DurationStat stat;
 
   private long[] countsAtWindowStart = new long[DurationStat.BUCKETS];
@@ -25,10 +22,7 @@ final class RecentPercentile {
     this.lastRotationNanos = nowNanos;
   }
 
-  /**
-   * Returns the percentile in nanoseconds, interpolated within a histogram bucket, or 0 if nothing
-   * was recorded.
-   */
+  /** Returns the percentile, interpolated within a bucket, or 0 if nothing was recorded. */
   long p99Nanos(long nowNanos) {
     long[] counts = new long[DurationStat.BUCKETS];
     Arrays.setAll(counts, stat::inBucket);

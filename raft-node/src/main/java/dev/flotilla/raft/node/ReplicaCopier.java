@@ -22,9 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Copies a replica's state and log to local files ({@link ReplicaCopies}) for the recovery of a
  * group that has lost its majority, and optionally deletes the replica afterwards. The steps
  * alternate between the node's event loop, which reads a bounded number of entries at a time, and
- * background threads, so that slow work does not delay heartbeats (hazard H26 in
- * docs/internals/hazards.md). An incarnation is a replica's random id, which changes when the
- * replica loses its data.
+ * background threads, so that slow work does not delay heartbeats (hazard H26).
  */
 final class ReplicaCopier {
   private interface Step {
@@ -80,10 +78,7 @@ final class ReplicaCopier {
     return new IllegalArgumentException(reason);
   }
 
-  /**
-   * Returns the position of the last entry. An empty log ends at its base, the position up to which
-   * it was compacted.
-   */
+  /** Returns the position of the last entry. An empty log ends at its base. */
   private static LogPosition endOf(GroupLog log) {
     long last = log.lastIndex();
     return position(
@@ -97,9 +92,6 @@ final class ReplicaCopier {
 
   private void begin() {
     long incarnation = replica.directory.identity().incarnation();
-    // A recovery makes two requests. The first takes a temporary copy. The second passes that copy
-    // as stopIfEqualTo: if the replica is unchanged since, a permanent copy is taken and the
-    // replica is deleted.
     @Nullable ReplicaCopy earlierCopy = request.stopIfEqualTo();
     if (earlierCopy != null
         && (earlierCopy.getIncarnation() != incarnation
@@ -116,8 +108,6 @@ final class ReplicaCopier {
 
   private void checkpoint() {
     CompletableFuture<Boolean> taken = new CompletableFuture<>();
-    // The applier, which runs the state machine, takes the checkpoint between two batches of
-    // entries.
     context.applier.submit(new ApplierWork.Inspect<>(replica.group, this::checkpoint, taken));
     var _ =
         taken.whenComplete((_, failure) -> {
@@ -212,10 +202,7 @@ final class ReplicaCopier {
     }
   }
 
-  /**
-   * Deletes the partial copy and fails the request. Nothing else is affected, so the node keeps
-   * running.
-   */
+  /** Deletes the partial copy and fails the request. The node keeps running. */
   private void fail(Throwable cause) {
     String directory = copy.getFolder();
     context.snapshots.submit(() -> {

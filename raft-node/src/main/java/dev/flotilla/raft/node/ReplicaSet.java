@@ -38,16 +38,14 @@ import org.slf4j.LoggerFactory;
 /**
  * A node's open replicas, and the steps that open and delete a replica while the node runs (hazard
  * H58 in docs/internals/hazards.md). Confined to the node's event loop thread, unless stated
- * otherwise. Slow file operations run on the snapshot worker, a background thread.
+ * otherwise. Slow file operations run on the snapshot worker.
  *
- * <p>A closing replica is removed from the event loop, then from the applier (which runs the state
- * machines), then from the snapshot worker. Each processes its work in order, so all events of the
- * old replica have reached the event loop before its group can be opened again.
+ * <p>A closing replica is removed from the event loop, then from the applier, then from the
+ * snapshot worker. Each processes its work in order, so all events of the old replica have reached
+ * the event loop before its group can be opened again.
  *
- * <p>An incarnation is a replica's random id, which changes when the replica loses its data. A seed
- * is an uploaded initial state from which a group is bootstrapped, as in a restore. Committing a
- * seed durably records the decision to use it. From then until the bootstrap is finished, opening
- * the group's replica recreates it from the seed, even after a crash.
+ * <p>From the commit of a {@linkplain Seeds seed} until its bootstrap is finished, opening the
+ * group's replica recreates it from the seed, even after a crash.
  */
 final class ReplicaSet {
   private static final Logger log = LoggerFactory.getLogger(ReplicaSet.class);
@@ -75,9 +73,7 @@ final class ReplicaSet {
   private final Function<ReplicaSpec, ReplicaOpening> opener;
   private final Map<Integer, ReplicaSpec> specs = new TreeMap<>();
 
-  /**
-   * The future of the open or delete operation in progress, of which each group has at most one.
-   */
+  /** The open or delete operation in progress, of which each group has at most one. */
   private final Map<Integer, CompletableFuture<Boolean>> pendingOperations = new TreeMap<>();
 
   private final Map<Integer, ReplicaOpening> openings = new TreeMap<>();
@@ -85,17 +81,11 @@ final class ReplicaSet {
   private final ArrayDeque<Runnable> whenDurable = new ArrayDeque<>();
 
   /**
-   * The groups whose deletion may be unfinished. The deletion must be finished before such a group
-   * is reopened. Otherwise the next startup would find the deletion's marker file, and delete the
-   * new replica.
+   * The groups whose deletion may be unfinished. It must be finished before the group is reopened,
+   * or the next startup would find its marker file and delete the new replica.
    */
   private final Set<Integer> partlyDeleted = new TreeSet<>();
 
-  /**
-   * Creates a set without open replicas.
-   *
-   * @param onDisk the groups that have a directory
-   */
   ReplicaSet(
       ReplicaContext context,
       EventQueue queue,
@@ -115,11 +105,9 @@ final class ReplicaSet {
   void add(RecoveredReplica replica) {
     ReplicaSpec spec = replica.spec();
     int group = spec.group();
-    // The constructor reads from the state machine, so it must run before the state machine is
-    // handed to the applier's thread.
+    // The constructor reads the state machine, so it must run before the applier gets it.
     Replica opened = new Replica(context, replica);
-    // The event loop visits only the replicas that have work (activeReplicas), and must learn of
-    // this one.
+    // The event loop visits only activeReplicas, and must learn of this one.
     open.put(group, opened);
     context.activeReplicas.reset(open.values());
     specs.put(group, spec);
@@ -128,18 +116,14 @@ final class ReplicaSet {
     }
     storedGroups.add(group);
     context.applier.submit(new ApplierWork.Open(replica.stateMachine()));
-    // The exchange transfers snapshots to and from other nodes.
     context.snapshots.exchange().register(group, replica.snapshots());
     context.metrics.add(group, replica.stateMachine().metrics);
     acceptingGroups.put(
         group,
         new ClientIngress.Group(
             spec.maxCommandBytes(),
-            // Decides which requests may exceed that size limit.
             replica.stateMachine().machine::acceptsLarge,
-            // The group's share of the node's limit on requests in flight.
             replica.inflight(),
-            // Answers the requests (roll calls) with which balancers validate their read caches.
             opened.rollCalls::answer));
   }
 
@@ -162,10 +146,7 @@ final class ReplicaSet {
     }
   }
 
-  /**
-   * Creates a replica from the group's seed, provided that the node has no replica of the group or
-   * one without entries.
-   */
+  /** Creates a replica from the group's seed, unless the node has one with entries. */
   void bootstrapFromSeed(ReplicaSpec spec, CompletableFuture<Boolean> done) {
     int group = spec.group();
     Disk disk = context.env.disk();
@@ -196,10 +177,7 @@ final class ReplicaSet {
     }
   }
 
-  /**
-   * Opens a replica's directory and state machine in the background ({@code opening.prepare}), and
-   * then its log on the event loop ({@code opening.finish}).
-   */
+  /** Opens directory and state machine in the background, then the log on the event loop. */
   private void prepare(ReplicaSpec spec) {
     int group = spec.group();
     ReplicaOpening opening = opener.apply(spec);
@@ -210,9 +188,8 @@ final class ReplicaSet {
         opening::prepare,
         () -> {
           RecoveredReplica replica = opening.finish();
-          // Start the replica only once the WAL durably contains the group. Otherwise the replica
-          // could store a vote in its directory and crash, and the restart would find a vote
-          // without a log, and conclude that the log was lost.
+          // Start the replica only once the WAL durably contains the group. Otherwise a restart
+          // could find a vote without a log, and conclude that the log was lost.
           whenDurable.add(() -> {
             finishSeed(group);
             openings.remove(group);
@@ -230,10 +207,7 @@ final class ReplicaSet {
     }
   }
 
-  /**
-   * Reopens the replicas that are empty and were never contacted, this time as initial members of
-   * new groups.
-   */
+  /** Reopens the empty, never contacted replicas as initial members of new groups. */
   void bootstrap(CompletableFuture<Boolean> done) {
     List<ReplicaSpec> waiting =
         specs.values().stream()
@@ -309,7 +283,6 @@ final class ReplicaSet {
     specs.remove(group);
     acceptingGroups.remove(group);
     context.metrics.remove(group);
-    // The set of nodes to stay connected to must be recomputed.
     peers.invalidate();
     membershipChanges.close(group);
     replica.close(ErrorCode.ERROR_CODE_SHUTTING_DOWN, "this node has closed its replica");
@@ -331,10 +304,7 @@ final class ReplicaSet {
     }
   }
 
-  /**
-   * Deletes a group's data. A marker file ({@link Tombstones}) is written first, which makes a
-   * restart complete the deletion.
-   */
+  /** Deletes a group's data. A marker in {@link Tombstones} lets a restart finish that. */
   private void erase(int group, Step then) {
     Disk disk = context.env.disk();
     partlyDeleted.add(group);
@@ -378,7 +348,6 @@ final class ReplicaSet {
     }
   }
 
-  /** Runs the steps that were waiting for the WAL to be synced. */
   void onDurable() {
     while (!whenDurable.isEmpty()) {
       whenDurable.remove().run();

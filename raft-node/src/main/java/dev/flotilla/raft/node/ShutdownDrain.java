@@ -48,7 +48,6 @@ final class ShutdownDrain {
     this.deadlineNanos = deadlineNanos;
     waiters.add(done);
     for (Replica replica : replicas.values()) {
-      // The replica refuses new requests, and is drained once none is in flight.
       replica.drain();
       if (replica.isLeader()) {
         pendingTransfers++;
@@ -85,8 +84,6 @@ final class ShutdownDrain {
     if (stage == Stage.FINISHING
         && (timedOut || replicas.values().stream().allMatch(Replica::isDrained))) {
       stage = Stage.FLUSHING;
-      // The applier, which runs the state machines on another thread, finishes its queue and
-      // flushes them.
       context.applier.submit(new ApplierWork.Drain(() -> events.onEvent(new ApplyEvent.Drained())));
     }
     if (stage == Stage.FLUSHING && timedOut) {

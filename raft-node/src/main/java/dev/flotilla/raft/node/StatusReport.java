@@ -22,10 +22,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * Builds the admin API's status message for a node and its replicas. An incarnation is the random
- * id of a node's data directory or of a replica, and changes after data loss.
- */
+/** Builds the admin API's status message for a node and its replicas. */
 final class StatusReport {
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
@@ -66,7 +63,6 @@ final class StatusReport {
             .setDiskFull(context.disk.isFull(context.nowNanos))
             .setBackground(background())
             .setFsyncP99Micros(fsyncs.p99Nanos(context.nowNanos) / 1_000);
-    // The component that retains log entries for backups also knows the backups' progress.
     context.backupRetention.status(replicas, context.clock).ifPresent(status::setBackup);
     for (Replica replica : replicas) {
       status.addReplicas(build(replica));
@@ -105,13 +101,9 @@ final class StatusReport {
             .setMembershipSettled(core.membershipSettled())
             // Why the state machine cannot serve clients, or empty if it can.
             .setOutOfService(replica.outOfServiceReason().orElse(""))
-            // Each group replicates a wall clock through its log, which can get ahead of the
-            // voters' system clocks. replica.cuts, which records log positions for backups, exposes
-            // that clock.
             .setTimeAheadMillis(replica.cuts.timeAheadMillis())
             .setKeys(replica.stateSize().keys())
             .setStateBytes(replica.stateSize().bytes());
-    // The locks and decision records of unfinished two-phase commits.
     StateMachine.Unfinished unfinished = replica.unfinishedTransactions();
     status.setLocks(unfinished.locks()).setDecisions(unfinished.decisions());
     // Only the leader reports a lock's age, because a lagging follower may still have a lock that
@@ -123,8 +115,6 @@ final class StatusReport {
       status.setOldestOrdinaryLockMillis(
           ordinarySince == 0 ? 0 : Math.max(0, replica.cuts.groupMillis() - ordinarySince));
     }
-    // The times since the last contact with a leader, since a leadership transfer was requested,
-    // and since this replica lost its leadership without a transfer.
     if (core.sinceLeaderContactNanos() != Long.MAX_VALUE) {
       status.setSinceLeaderContactMillis(core.sinceLeaderContactNanos() / NANOS_PER_MILLI);
     }
@@ -167,7 +157,6 @@ final class StatusReport {
                       && !membership.outgoingVoters().contains(node))
               .setIncarnation(member.incarnation())
               .setAddress(context.addresses.resolve(node, member.address()))
-              // Whether a learner becomes a voter once caught up, and which node it then replaces.
               .setPromote(member.promote())
               .setReplaces(member.replaces());
       for (CoreStatus.PeerStatus peer : core.peers()) {

@@ -40,10 +40,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Recovers a node from its disk: identity, log, state machines, and steps that a crash interrupted.
- *
- * <p>A replica that lost data rejoins its group with a new incarnation (random id). A replica that
- * cannot recover its term and vote refuses to start. A replica may also be bootstrapped from a
- * seed, which is an uploaded initial state, as in a restore.
+ * A replica that lost data rejoins its group with a new incarnation. One that cannot recover its
+ * term and vote refuses to start.
  */
 public final class NodeRecovery {
   private static final Logger log = LoggerFactory.getLogger(NodeRecovery.class);
@@ -58,7 +56,6 @@ public final class NodeRecovery {
   private final NodeMetrics metrics;
   private final NodeEvents events;
 
-  /** The node's limit on unanswered requests, against which each replica counts its own share. */
   private final InflightLimit inflightLimit;
 
   /** The number of replicas opened since startup. Confined to the node's event loop thread. */
@@ -95,8 +92,7 @@ public final class NodeRecovery {
   private NodeRuntime recover(List<ReplicaSpec> configured, BackgroundWork background)
       throws IOException {
     Disk disk = env.disk();
-    // The marker file means that a new cluster's bootstrap is unfinished, so the replicas create
-    // their groups instead of joining them.
+    // While a new cluster's bootstrap is unfinished, replicas create their groups, not join them.
     boolean bootstrap = BootstrapMarker.isSet(disk);
     List<ReplicaSpec> specs = new ArrayList<>();
     for (ReplicaSpec spec : configured) {
@@ -143,7 +139,6 @@ public final class NodeRecovery {
           env,
           incarnation,
           wal,
-          // The groups that have a directory on this disk and are not being deleted.
           Tombstones.liveGroups(disk),
           recovered,
           spec -> new Opening(spec, owner, opened),
@@ -177,7 +172,6 @@ public final class NodeRecovery {
     StateMachine machine = StateRecovery.openMachine(spec, directory);
     try {
       // If a bootstrap from a seed has begun but not finished, install the seed's state.
-      // committedBase returns the log position of such a seed.
       Optional<SnapshotMeta> seed = Seeds.committedBase(env.disk(), spec.group());
       if (seed.isPresent()) {
         StateRecovery.install(
@@ -202,8 +196,7 @@ public final class NodeRecovery {
       AppliedPosition applied = machine.applied();
       Membership membership = groupLog.membershipAt(applied.index());
       ReplicaIdentity identity = directory.identity();
-      // A replica that replaces a lost one has rejoined once the membership records its
-      // incarnation.
+      // A replacement has rejoined once the membership records its incarnation.
       if (identity.replacement()
           && membership.incarnationOf(options.node()) == identity.incarnation()) {
         directory.clearRejoining();
@@ -253,9 +246,8 @@ public final class NodeRecovery {
       try {
         spec = joinOnlyIfDeleted(spec);
         ReplicaDirectory directory = walRecovery.openOrCreateDirectory(spec, inWal);
-        // If this replica's log was earlier found to conflict with entries that a quorum shares,
-        // its state is corrupt and must be discarded before it is opened. That requires the WAL,
-        // and so happens in finish().
+        // If the log was found to conflict with a quorum's, the state is corrupt and must be
+        // discarded before it is opened. That requires the WAL, and so happens in finish().
         state = directory.isLogDiverged() ? null : openState(spec, directory);
       } catch (IOException | RuntimeException e) {
         abandon(e);
@@ -266,7 +258,6 @@ public final class NodeRecovery {
     @Override
     public RecoveredReplica finish() throws IOException {
       try {
-        // Discard a conflicting log, and create the group's log in the WAL if necessary.
         walRecovery.reconcile(spec, wal);
         ReplicaDirectory directory = walRecovery.directory(spec.group());
         State opened = state == null ? openState(spec, directory) : state;

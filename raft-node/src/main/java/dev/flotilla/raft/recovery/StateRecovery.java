@@ -16,15 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens one group's state machine and reconciles it with the log. The {@code base} of a snapshot is
- * its last entry, and that of the log is the entry before its first.
+ * Opens one group's state machine and reconciles it with the log.
  *
  * <p>A gap means that the log does not continue from the state machine's last applied entry. A
  * crash leaves only one kind: the log was reset to a snapshot that the state machine has not
  * installed. The snapshot is then installed again. Other gaps are closed from the log or from an
- * intact snapshot. If neither is possible, data is lost and the replica takes a new incarnation (a
- * new random id, under which it rejoins its group). Its log then restarts at the state's position
- * with an empty membership, and the leader sends the rest.
+ * intact snapshot. If neither is possible, data is lost and the replica takes a new incarnation.
+ * Its log then restarts at the state's position with an empty membership, and the leader sends the
+ * rest.
  */
 final class StateRecovery {
   private static final Logger log = LoggerFactory.getLogger(StateRecovery.class);
@@ -70,9 +69,8 @@ final class StateRecovery {
   }
 
   /**
-   * Installs the newest intact snapshot that the log continues from, if any. That need not be the
-   * newest stored one, because the node may have crashed after receiving a snapshot but before
-   * resetting the log to it.
+   * Installs the newest intact snapshot that the log continues from, if any. A newer one may be
+   * stored, if the node crashed after receiving it but before resetting the log to it.
    */
   private void install(StateMachine machine) throws IOException {
     for (StoredSnapshot snapshot : snapshots.newestFirst()) {
@@ -118,8 +116,7 @@ final class StateRecovery {
         "its state is at %s of term %s and its log holds %s..%s"
             .formatted(
                 applied.index(), applied.term(), groupLog.base().index() + 1, groupLog.lastIndex());
-    // An incarnation that was just created has neither voted nor acknowledged entries, and can be
-    // kept.
+    // A fresh incarnation has neither voted nor acknowledged entries, and can be kept.
     if (!directory.hasFreshRejoinIdentity()) {
       if (spec.isOnlyMember(nodeId, groupLog.membershipAt(groupLog.lastIndex()))) {
         throw new LogDamagedException(

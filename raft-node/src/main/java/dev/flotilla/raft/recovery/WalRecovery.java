@@ -36,14 +36,9 @@ import org.slf4j.LoggerFactory;
  * (hazards H34, H35 in docs/internals/hazards.md).
  *
  * <p>Every step is crash-safe and idempotent. First, each replica that may have lost durable data
- * gets a new incarnation (random id); it neither votes nor serves until its group has admitted it
- * again. Only then is the log replaced by its intact part. The leader sends the missing entries.
- * Replicas that lost nothing keep their incarnation.
- *
- * <p>A seed is an uploaded initial state from which a group is bootstrapped, as in a restore. A
- * seed is committed from the decision to use it until the bootstrap has finished, and its base is
- * its log position. {@link Tombstones} are the marker files of replica deletions. A spec's {@code
- * bootstrap} is the group's initial membership, which is empty for a replica that joins.
+ * gets a new incarnation; it neither votes nor serves until its group has admitted it again. Only
+ * then is the log replaced by its intact part. The leader sends the missing entries. Replicas that
+ * lost nothing keep their incarnation.
  */
 final class WalRecovery {
   private static final Logger log = LoggerFactory.getLogger(WalRecovery.class);
@@ -55,18 +50,9 @@ final class WalRecovery {
   private final LogIdentity owner;
   private final Map<Integer, ReplicaSpec> specs = new TreeMap<>();
 
-  /**
-   * The replica directories by group, for the configured groups and any found only in the damaged
-   * log.
-   */
+  /** The directories of the configured groups, and of any found only in the damaged log. */
   private final SortedMap<Integer, ReplicaDirectory> directories = new TreeMap<>();
 
-  /**
-   * Prepares the recovery.
-   *
-   * @param random generates new incarnations
-   * @param owner identifies this node and its data directory, so that foreign files are detected
-   */
   WalRecovery(
       NodeOptions options,
       Disk disk,
@@ -141,11 +127,7 @@ final class WalRecovery {
     directories.keySet().retainAll(specs.keySet());
   }
 
-  /**
-   * Opens or creates a group's directory without using the log.
-   *
-   * @param inWal whether the log holds the group
-   */
+  /** Opens or creates a group's directory without using the log. */
   ReplicaDirectory openOrCreateDirectory(ReplicaSpec spec, boolean inWal) throws IOException {
     int group = spec.group();
     Optional<SnapshotMeta> seed = Seeds.committedBase(disk, group);
@@ -171,7 +153,6 @@ final class WalRecovery {
     return directory;
   }
 
-  /** Returns the directory of a configured group, once the log is open. */
   ReplicaDirectory directory(int group) {
     ReplicaDirectory directory = directories.get(group);
     if (directory == null) {
@@ -309,8 +290,7 @@ final class WalRecovery {
       Membership initial = directory.isRejoining() ? Membership.EMPTY : spec.bootstrap();
       wal.create(group, new SnapshotMeta(0, 0, initial));
     } else if (spec.isNew() && wasNeverContacted(directory, wal.group(group).orElseThrow())) {
-      // With isNew, the operator has declared that the group does not exist yet, so there is
-      // nothing to join.
+      // The operator has declared the group new, so there is nothing to join.
       log.info("{}: was waiting to join, but the group is declared new", name(group));
       directory.clearRejoining();
       wal.remove(group);
@@ -324,10 +304,7 @@ final class WalRecovery {
     }
   }
 
-  /**
-   * Resets a replica that was flagged because its log differs from that of a quorum, so that it
-   * rejoins as a new one.
-   */
+  /** Resets a replica whose log differs from a quorum's, so that it rejoins as a new one. */
   private void discardDivergedLog(int group, WriteAheadLog wal) throws IOException {
     ReplicaDirectory directory = directories.get(group);
     if (directory == null || !directory.isLogDiverged()) {
@@ -357,10 +334,7 @@ final class WalRecovery {
         && directory.hardState().equals(HardState.INITIAL);
   }
 
-  /**
-   * Returns the newer of the two stored copies of term and vote. The directory's copy is written
-   * first.
-   */
+  /** Returns the newer copy of term and vote. The directory's copy is written first. */
   static HardState newer(HardState inDirectory, HardState inLog, String name) throws IOException {
     if (inDirectory.term() != inLog.term()) {
       return inDirectory.term() > inLog.term() ? inDirectory : inLog;

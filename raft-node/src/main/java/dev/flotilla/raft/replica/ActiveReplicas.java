@@ -5,20 +5,15 @@ import java.util.Collection;
 import java.util.function.Consumer;
 
 /**
- * The replicas that a pass (one iteration of the node's event loop) visits: those that have had an
- * input, or whose deadline has passed. So a pass costs no more on a node with many groups. Confined
- * to the event loop's thread.
- *
- * <p>A replica's deadline changes only through an input, so it is read once, after the pass.
+ * The replicas that a pass of the node's event loop visits: those that have had an input, or whose
+ * deadline has passed. So a pass costs no more on a node with many groups. A deadline changes only
+ * through an input, so it is read once, after the pass. Confined to the event loop's thread.
  */
 public final class ActiveReplicas {
   /** The number of replicas below which every pass visits all of them. */
   public static final int MIN_REPLICAS = 10;
 
-  /**
-   * The interval at which all replicas are visited, for work without a deadline, such as retrying a
-   * compaction.
-   */
+  /** How often all replicas are visited, for work without a deadline, such as compaction. */
   private static final long VISIT_ALL_NANOS = 100_000_000L;
 
   /** All open replicas in group order, indexed by {@link Replica#position}. */
@@ -58,7 +53,6 @@ public final class ActiveReplicas {
     active.set(0, all.length);
   }
 
-  /** Adds the replicas whose deadline has passed. */
   public void addDue(long nowNanos) {
     if (!hasManyReplicas() || nowNanos - visitedAllNanos >= VISIT_ALL_NANOS) {
       visitedAllNanos = nowNanos;
@@ -100,9 +94,7 @@ public final class ActiveReplicas {
     return first;
   }
 
-  /**
-   * Returns whether any replica had paused its heartbeats, being idle, at the end of the last pass.
-   */
+  /** Returns whether any replica had paused its heartbeats at the end of the last pass. */
   public boolean anyQuiescent() {
     return !quiescent.isEmpty();
   }

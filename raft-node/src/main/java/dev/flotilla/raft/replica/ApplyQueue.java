@@ -22,16 +22,12 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Feeds one replica's committed entries, confirmed reads and received snapshots to the applier,
- * which runs the state machine on another thread. A window limits the entries that are submitted
- * but not yet applied, and reads are queued behind the entries that they depend on. A snapshot's
- * {@code base} is its log position. Confined to the node's event loop thread.
+ * Feeds one replica's committed entries, confirmed reads and received snapshots to the applier. A
+ * window limits the entries that are submitted but not yet applied, and reads are queued behind the
+ * entries that they depend on. Confined to the node's event loop thread.
  */
 final class ApplyQueue {
-  /**
-   * Maximum bytes of entries submitted to the applier and not yet applied (hazard H52 in
-   * docs/internals/hazards.md).
-   */
+  /** Maximum bytes of entries in the window (hazard H52 in docs/internals/hazards.md). */
   private static final long MAX_WINDOW_BYTES = 8L << 20;
 
   /**
@@ -60,25 +56,18 @@ final class ApplyQueue {
   private final StateMachineHandle stateMachine;
   private final ClientRequests requests;
 
-  /**
-   * The group's replicated wall clock, which is advanced to each entry's timestamp. A read's {@code
-   * groupMillis} is a time on this clock.
-   */
+  /** Advanced to each entry's timestamp. A read's {@code groupMillis} is on this clock. */
   private final LeaderClock leaderClock;
 
   /**
-   * The window's size, which follows that of the Raft core's cache of log entries and is thus
-   * smaller on a small heap. The minimum is one page: the entries passed to the state machine in
-   * one call.
+   * The window's size, which follows that of the Raft core's entry cache and is thus smaller on a
+   * small heap. The minimum is one page: the entries of one call to the state machine.
    */
   private final long windowBytes;
 
   private final List<ReadyRead> readyReads = new ArrayList<>();
 
-  /**
-   * The pending requests for the state hash (a checksum of the state machine's contents) at an
-   * index above {@link #submittedIndex}.
-   */
+  /** The pending requests for the state hash at an index above {@link #submittedIndex}. */
   private final NavigableMap<Long, CompletableFuture<OptionalLong>> hashes = new TreeMap<>();
 
   /** The last entry that is committed and durable. */
@@ -144,7 +133,6 @@ final class ApplyQueue {
         index, position.term(), core.checksumAt(index), core.membershipAt(index));
   }
 
-  /** Records that entries up to {@code index} are committed and durable. */
   void onCommitted(long index) {
     durableCommitIndex = Math.max(durableCommitIndex, index);
   }
@@ -171,15 +159,11 @@ final class ApplyQueue {
     requests.backpressure.onProgress(applied.index(), durableCommitIndex);
   }
 
-  /** Records the directory of the snapshot that is offered to the core next. */
   void setOffered(String directory) {
     offeredDirectory = directory;
   }
 
-  /**
-   * Prepares to install the offered snapshot, which the Raft core has accepted. The log restarts at
-   * {@code base}.
-   */
+  /** Prepares to install the snapshot that the core accepted. The log restarts at its base. */
   void install(SnapshotMeta base) {
     durableCommitIndex = base.index();
     submittedIndex = base.index();
@@ -283,8 +267,7 @@ final class ApplyQueue {
       Entry entry = entries.get(i);
       bytes += entry.sizeBytes();
       leaderClock.advanceTo(entry.stampMillis());
-      // A proposal holds the client requests that await the entry's results. There is none if
-      // another node proposed the entry.
+      // There is no proposal if another node proposed the entry.
       PendingProposals.Proposal proposal = requests.takeCommitted(entry.index(), entry.term());
       if (proposal != null) {
         proposal.calls().getFirst().onQueued(context.nowNanos);

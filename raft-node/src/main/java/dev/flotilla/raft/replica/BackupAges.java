@@ -11,29 +11,22 @@ import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Computes, without side effects, the age of the backups in each target (backup storage location)
- * and whether they are overdue. A target is written either continuously by the backup service, or
- * by individual backups. The process that writes a target reports the time of its newest complete
- * backup ({@code backupMillis}) and of its newest restore point ({@code restorableMillis}), which
- * archived log entries can make later. Both are times on the metadata group's clock, which advances
- * with the timestamps that the group's leader puts on log entries.
+ * Computes the age of the backups in each target and whether they are overdue. A target is written
+ * either continuously by the backup service, or by individual backups. Its writer reports the time
+ * of its newest complete backup ({@code backupMillis}) and of its newest restore point ({@code
+ * restorableMillis}), both on the metadata group's {@link LeaderClock}.
  *
- * @param groupMillis the current time of that clock, if this node hosts the group. This time takes
+ * @param groupMillis the current time of that clock, if this node hosts the group. It takes
  *     precedence over the node's wall clock, which may be wrong
  */
 record BackupAges(
     SortedMap<String, TargetRecord> targets, OptionalLong groupMillis, long wallMillis) {
-  /**
-   * The maximum age for a continuous backup: twice the longest interval between two restore points.
-   */
+  /** A continuous backup's maximum age: twice the longest interval between restore points. */
   static final long SERVICE_LIMIT_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
   static final long BACKUP_LIMIT_MILLIS = TimeUnit.DAYS.toMillis(2);
 
-  /**
-   * The age after which a backup that has not been repeated is assumed to be a one-off, and is no
-   * longer overdue.
-   */
+  /** The age after which an unrepeated backup counts as a one-off, and is no longer overdue. */
   static final long ONE_OFF_MILLIS = TimeUnit.DAYS.toMillis(14);
 
   private static final long CLOCK_SKEW_MILLIS = 5_000;
@@ -78,7 +71,6 @@ record BackupAges(
             })
             .toList();
     evaluated.forEach(each -> all.addTargets(each.status));
-    // Gaps are missing ranges of the archived log. Spooled bytes wait on a local disk for upload.
     for (TargetRecord target : targets.values()) {
       all.setGaps(all.getGaps() + target.getProgress().getGaps())
           .setSpooledBytes(all.getSpooledBytes() + target.getProgress().getSpooledBytes());
@@ -95,10 +87,8 @@ record BackupAges(
   }
 
   /**
-   * Returns the status of one target.
-   *
-   * @param isNewest whether this target has the cluster's newest backup and there is no backup
-   *     service
+   * Returns the status of one target. {@code isNewest} means that it has the cluster's newest
+   * backup and there is no backup service.
    */
   private BackupTargetStatus evaluate(
       String name, TargetRecord target, boolean isNewest, boolean agesUnknown) {

@@ -32,17 +32,15 @@ import org.jspecify.annotations.Nullable;
  * core. Every request is answered (hazard H31 in docs/internals/hazards.md):
  *
  * <ul>
- *   <li>not proposed: NOT_APPLIED, or the result of {@link StateMachine#screen}, by which the state
- *       machine rejects a command before it is logged;
+ *   <li>not proposed: NOT_APPLIED, or the result of {@link StateMachine#screen};
  *   <li>proposed: APPLIED once the state machine has run the command, or UNKNOWN when the timeout
  *       passes, leadership is lost, or the replica stops;
  *   <li>queries: APPLIED with the result, or NOT_APPLIED, because they have no effect.
  * </ul>
  *
- * <p>Each entry and read gets a time from the group's replicated wall clock ({@link LeaderClock}),
- * which decides which keys have expired. A quorum must have seen a read's time, or a later leader
- * could use an earlier time, and an expired key would reappear. A {@code ROLL_CALL} (a request by
- * which a balancer validates its read cache) never reaches this class.
+ * <p>Each entry and read gets a time from the {@link LeaderClock}. A quorum must have seen a read's
+ * time, or a later leader could use an earlier time, and an expired key would reappear. A {@code
+ * ROLL_CALL} never reaches this class.
  */
 final class ClientRequests {
   private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -70,27 +68,19 @@ final class ClientRequests {
   private List<ClientCall> queries = new ArrayList<>();
   private List<ClientCall> leaseQueries = new ArrayList<>();
 
-  /**
-   * The commands that are delayed while a backup determines a consistent cut (one log position per
-   * group), or null if commands are not being delayed.
-   */
+  /** The commands that are delayed while a backup takes a cut, or null at other times. */
   private @Nullable List<ClientCall> delayed;
 
   /** The id of the next proposal or read, unique until the replica restarts. */
   private long nextId = 1;
 
-  // The leadership state, which is sent to clients with a refusal.
   private LeaderHint leader = LeaderHint.getDefaultInstance();
   private boolean leading;
   private long term;
 
-  /**
-   * The leader hint for replies to stale reads, which lets clients avoid a replica that has lost
-   * contact with its leader.
-   */
+  /** Sent with stale reads, so that clients can avoid a replica that has lost its leader. */
   private Reply staleReadHint = Reply.getDefaultInstance();
 
-  /** The latest time used by an answered read. */
   private long lastReadMillis;
 
   /** Whether the disk has space to apply committed entries. */
@@ -126,10 +116,9 @@ final class ClientRequests {
   }
 
   /**
-   * Returns whether the disk is too full for a command, in the log or in the state machine. A disk
-   * is full when only a configured reserve is left. Commands that free space may use that reserve
-   * down to a critical level, and commands that free space only later ({@code leadsToSpace}), such
-   * as setting a TTL, may use half of it.
+   * Returns whether the disk is too full for a command, in the log or in the state machine.
+   * Commands that free space may use the reserve down to a critical level, and commands that free
+   * space only later ({@code leadsToSpace}), such as setting a TTL, may use half of it.
    */
   boolean lacksSpaceFor(ByteString command) {
     if (!hasSpace) {
@@ -146,7 +135,6 @@ final class ClientRequests {
         && !(context.disk.hasHalfTheReserve(context.nowNanos) && stateMachine.leadsToSpace(bytes));
   }
 
-  /** Accepts, holds back or refuses a newly arrived request. */
   void add(ClientCall call) {
     call.onDequeued(context.nowNanos, context.syncedNanos);
     BackgroundKind kind =
@@ -205,9 +193,8 @@ final class ClientRequests {
       return;
     }
     if (term == 0 && call.minIndex() == 0) {
-      // This replica is waiting for a restore or a leader. Its empty state would report every key
-      // as absent. A read is safe if the client has set minIndex, because it then waits until that
-      // log index is applied.
+      // This replica waits for a restore or a leader, and its empty state would report every key as
+      // absent. A read with minIndex is safe, because it waits until that index is applied.
       refuse(call, ErrorCode.ERROR_CODE_UNAVAILABLE, "this replica has no data yet");
       return;
     }
@@ -257,7 +244,6 @@ final class ClientRequests {
     return true;
   }
 
-  /** Starts delaying commands. The node's limit on in-flight requests bounds their number. */
   void delayCommands() {
     delayed = new ArrayList<>();
   }
@@ -266,10 +252,7 @@ final class ClientRequests {
     return delayed != null;
   }
 
-  /**
-   * Stops delaying commands, and returns the delayed ones, which the caller must resubmit or
-   * refuse.
-   */
+  /** Stops delaying commands, and returns them for the caller to resubmit or refuse. */
   List<ClientCall> release() {
     List<ClientCall> waiting = delayed == null ? List.of() : delayed;
     delayed = null;
@@ -281,10 +264,8 @@ final class ClientRequests {
   }
 
   /**
-   * Passes the batched requests to the Raft core: one read for each kind of query, and log entries
-   * for the commands.
-   *
-   * @param step feeds one input to the core
+   * Passes the batched requests to the Raft core through {@code step}: one read for each kind of
+   * query, and log entries for the commands.
    */
   void submit(Consumer<Input> step) {
     if (!queries.isEmpty()) {
@@ -328,10 +309,7 @@ final class ClientRequests {
     return Math.max(lastReadMillis, leaderClock.millis() - maxAgeMillis);
   }
 
-  /**
-   * Returns the end of the range of commands that share the next log entry. An internal command
-   * (one from the control plane) always gets a separate entry.
-   */
+  /** Returns the end of the commands that share the next entry. Internal ones never share. */
   private int endOfEntry(List<ClientCall> calls, int from) {
     if (calls.get(from).isInternal()) {
       return from + 1;
@@ -380,10 +358,7 @@ final class ClientRequests {
     refuseAll(reads.take(readId).calls(), reason);
   }
 
-  /**
-   * Removes and returns the proposal of a committed entry, or returns null if another node proposed
-   * it.
-   */
+  /** Removes and returns a committed entry's proposal, or null if another node proposed it. */
   @Nullable Proposal takeCommitted(long index, long entryTerm) {
     Proposal proposal = proposals.takeAt(index, entryTerm);
     if (proposal != null) {

@@ -5,22 +5,18 @@ import dev.flotilla.raft.log.GroupLog;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides when to compact one group's log, and up to which entry. Every replica, whether leader or
- * follower, compacts once it has applied a configured number of bytes or entries, so that its disk
- * does not fill (hazards H52 and H53 in docs/internals/hazards.md).
+ * Decides when to compact one group's log, and up to which entry. Every replica compacts once it
+ * has applied a configured number of bytes or entries, so that its disk does not fill (hazards H52
+ * and H53 in docs/internals/hazards.md).
  *
  * <p>First the state machine is flushed. Then the log is compacted up to the flushed position,
- * minus a reserve for slow followers, but not past an entry that a backup agent (a process that
- * archives the log) still needs. If the write-ahead log that the node's groups share exceeds its
- * size limit, even those entries may be dropped; see {@link #dropRetention}.
+ * minus a reserve for slow followers, but not past an entry that a backup agent still needs. If the
+ * node's WAL exceeds its size limit, even those entries may be dropped ({@link #dropRetention}).
  */
 final class CompactionPolicy {
   private static final long RETRY_NANOS = 1_000_000_000L;
 
-  /**
-   * All snapshot transfers of a node share one rate limit, so a single transfer is assumed to get
-   * the limit divided by this number.
-   */
+  /** A transfer is assumed to get the node's shared snapshot rate limit divided by this. */
   private static final int RATE_LIMIT_DIVISOR = 8;
 
   private static final long SLOW_TRANSFER_BYTES_PER_SECOND = 8 << 20;
@@ -46,7 +42,6 @@ final class CompactionPolicy {
   /** The index up to which no entries are retained for backup agents. */
   private long retentionFloor;
 
-  /** The index up to which the last compaction was requested. */
   private long requestedIndex;
 
   CompactionPolicy(NodeOptions.Limits limits, GroupLog log, long nowNanos) {
@@ -59,10 +54,8 @@ final class CompactionPolicy {
   }
 
   /**
-   * Returns how long the transfer of a snapshot of this size may take, rounded down to whole
-   * seconds.
-   *
-   * @param rateLimit the limit in bytes per second, or 0 if there is none
+   * Returns how long the transfer of a snapshot may take, rounded down to whole seconds. The {@code
+   * rateLimit} is in bytes per second, or 0 if there is none.
    */
   static long transferNanos(long snapshotBytes, long rateLimit) {
     long bytesPerSecond =
@@ -85,7 +78,6 @@ final class CompactionPolicy {
     return !flushing && nowNanos - notBeforeNanos >= 0;
   }
 
-  /** Schedules a retry after the flush failed because the disk is full. */
   void onFlushFailed(long nowNanos) {
     flushing = false;
     forced = false;
@@ -94,11 +86,7 @@ final class CompactionPolicy {
     notBeforeNanos = nowNanos + RETRY_NANOS;
   }
 
-  /**
-   * Records the start of a flush.
-   *
-   * @param force whether to keep no reserve, because the node's shared log must shrink
-   */
+  /** Records the start of a flush. A forced one keeps no reserve, because the WAL must shrink. */
   void beginFlush(boolean force) {
     flushing = true;
     forced = force;
@@ -112,26 +100,19 @@ final class CompactionPolicy {
     return forced;
   }
 
-  /**
-   * Stops retaining the entries up to {@code index}, even if backup agents have not archived them.
-   */
+  /** Stops retaining the entries up to {@code index}, even if they are not archived. */
   void dropRetention(long index) {
     retentionFloor = index;
     // Makes a compaction due.
     bytes = Math.max(bytes, compactBytes);
   }
 
-  /**
-   * Returns the index after which entries are retained, given that the agents have archived
-   * everything up to {@code archived}.
-   */
+  /** Returns the index after which entries are retained, given the agents' archived index. */
   long retainedAfter(long archived) {
     return Math.max(archived, retentionFloor);
   }
 
-  /**
-   * Returns the index up to which to compact, once the state up to {@code flushedIndex} is durable.
-   */
+  /** Returns the index up to which to compact, once {@code flushedIndex} is durable. */
   long endFlush(long flushedIndex, GroupLog log, long archived) {
     flushing = false;
     requestedIndex = Math.min(indexBeforeReserve(flushedIndex, log), retainedAfter(archived));

@@ -63,7 +63,6 @@ public final class DiskSpaceMonitor {
     return usableBytes;
   }
 
-  /** Returns the sum of used and usable space, or 0 if it is unknown. */
   public long totalBytes() {
     try {
       return disk.totalBytes();
@@ -78,24 +77,17 @@ public final class DiskSpaceMonitor {
     return full;
   }
 
-  /**
-   * Returns whether leaders still accept commands that free space only later, such as setting a
-   * TTL.
-   */
+  /** Returns whether leaders accept commands that free space only later, like setting a TTL. */
   boolean hasHalfTheReserve(long nowNanos) {
     return usableBytes(nowNanos) >= reserveBytes / 2;
   }
 
-  /**
-   * Returns whether leaders refuse all commands, and followers ignore appends that contain
-   * commands.
-   */
+  /** Returns whether leaders refuse all commands, and followers ignore their appends. */
   boolean isCritical(long nowNanos) {
     measure(nowNanos);
     return critical;
   }
 
-  /** Returns whether less than {@link #LOW_FACTOR} times the reserve is free. */
   boolean isLow(long nowNanos) {
     measure(nowNanos);
     return low;
@@ -152,8 +144,7 @@ public final class DiskSpaceMonitor {
           usable < FAST_POLL_FACTOR * reserveBytes ? SHORT_INTERVAL_NANOS : INTERVAL_NANOS;
       metrics.diskFull.set(full);
     } catch (IOException e) {
-      // Keep the previous values. If the disk is broken, the next write to the Raft log detects
-      // that.
+      // Keep the previous values. The next write to the Raft log detects a broken disk.
       log.warn("{}: free space on disk unknown", node, e);
     }
   }

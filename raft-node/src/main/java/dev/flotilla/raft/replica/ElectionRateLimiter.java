@@ -25,10 +25,7 @@ final class ElectionRateLimiter {
     voteNanos = (voteNanos + Math.min(durationNanos, MAX_VOTE_NANOS)) / 2;
   }
 
-  /**
-   * Reserves and returns the time at which a replica may start an election. Times are assigned in
-   * call order.
-   */
+  /** Reserves and returns the time at which a replica may start an election, in call order. */
   long reserve(long nowNanos) {
     long startNanos = Math.max(nowNanos, nextStartNanos);
     nextStartNanos = startNanos + VOTES_BETWEEN_ELECTIONS * voteNanos;

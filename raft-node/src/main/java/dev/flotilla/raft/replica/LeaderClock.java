@@ -42,8 +42,7 @@ final class LeaderClock {
    * Creates the clock.
    *
    * @param lastMillis the group's time in the state machine, or 0 if it has none
-   * @param quorumMillis the latest time that the wall clocks of a quorum have reached; {@link
-   *     WallClocks#UNKNOWN} without contact to a quorum
+   * @param quorumMillis gives {@link WallClocks#UNKNOWN} without contact to a quorum
    */
   LeaderClock(Clock clock, long lastMillis, LongSupplier quorumMillis) {
     this.clock = clock;
@@ -63,14 +62,11 @@ final class LeaderClock {
     }
   }
 
-  /**
-   * Called when this replica becomes leader: the next reading compares with the wall clocks first.
-   */
+  /** Makes a new leader's next reading compare with the wall clocks first. */
   void onElected() {
     comparedNanos = clock.nanoTime() - COMPARE_EVERY_NANOS;
   }
 
-  /** Advances the clock, and returns the group's time in milliseconds since 1970. */
   long millis() {
     long now = clock.nanoTime();
     long elapsed = Math.max(0, now - lastReadNanos);

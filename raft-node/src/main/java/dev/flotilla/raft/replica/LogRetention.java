@@ -11,10 +11,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Tracks how far each backup agent (a process that archives the log) has read, so that compaction
- * retains the entries that it still needs. An agent's retention lease expires unless it is renewed.
- * This class also keeps the progress of each target (backup storage location) for the node's
- * status. Thread-safe.
+ * Tracks how far each backup agent has read, so that compaction retains the entries that it still
+ * needs. An agent's retention lease expires unless it is renewed. This class also keeps the
+ * progress of each target for the node's status. Thread-safe.
  */
 public final class LogRetention {
   /** The archived index if no agent needs any entry. */
@@ -26,10 +25,7 @@ public final class LogRetention {
 
   private SortedMap<String, TargetRecord> targets = new TreeMap<>();
 
-  /**
-   * The id of the group whose clock timestamps the backups. A group's clock advances with the
-   * timestamps that its leader puts on log entries.
-   */
+  /** The id of the group whose {@link LeaderClock} timestamps the backups. */
   private int clockGroup;
 
   public synchronized void setTargets(Map<String, TargetRecord> recorded, int newClockGroup) {
@@ -43,14 +39,11 @@ public final class LogRetention {
         .allMatch(target -> target.getProgress().getSerializedSize() == 0)) {
       return Optional.empty();
     }
-    // Read that group's clock from its local replica. The clock is exposed by replica.cuts, which
-    // handles cuts (the consistent log positions at which backups are taken).
     OptionalLong groupMillis =
         replicas.stream()
             .filter(replica -> replica.group == clockGroup && replica.leader() != 0)
             .mapToLong(replica -> replica.cuts.groupMillis())
             .findFirst();
-    // Computes how old each target's backups are, and whether they are overdue.
     return Optional.of(new BackupAges(targets, groupMillis, clock.wallMillis()).status());
   }
 

@@ -18,19 +18,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Carries out an operator's request to add, remove or replace a member of one group. This class
- * proposes the first step (a learner or a joint membership) to the Raft core, and then reports
- * progress until the target membership is settled, that is, committed and not joint. The core of
- * this leader or of the next one takes the later steps automatically.
+ * proposes the first step (a learner or a joint membership), and reports progress until the target
+ * membership is settled. The Raft core of this leader or of the next one takes the later steps.
  */
 final class MemberChange {
   private static final Logger log = LoggerFactory.getLogger(MemberChange.class);
   private static final long NANOS_PER_MILLI = 1_000_000L;
   private static final long DEFAULT_TIMEOUT_MILLIS = 300_000;
 
-  /**
-   * The maximum timeout of one day, which is needed because this change blocks the group's other
-   * membership changes.
-   */
+  /** One day. A limit is needed because this change blocks the group's other changes. */
   private static final long MAX_TIMEOUT_MILLIS = 86_400_000;
 
   /**
@@ -87,7 +83,6 @@ final class MemberChange {
     this.context = context;
     this.replica = replica;
     this.listener = listener;
-    // Absent fields default to 0 and "".
     AddMember added =
         request.hasReplace() ? request.getReplace().getReplacement() : request.getAdd();
     addedNode = added.getNode();
@@ -144,7 +139,6 @@ final class MemberChange {
     return null;
   }
 
-  /** Returns when the next call of {@link #advance} is due. */
   long nextDeadlineNanos() {
     return Math.min(deadlineNanos, reportNanos);
   }
@@ -229,8 +223,7 @@ final class MemberChange {
 
   /**
    * Returns the membership with the new node as a learner that is to be promoted, in place of any
-   * removed node, once it has caught up. The node keeps its recorded incarnation (the random id of
-   * its replica), if any.
+   * removed node, once it has caught up. The node keeps its recorded incarnation, if any.
    */
   private Membership withLearner(Membership membership) {
     TreeSet<Integer> learners = new TreeSet<>(membership.learners());
@@ -254,9 +247,7 @@ final class MemberChange {
     return new Membership(voters, Set.of(), learners, Set.of(), membership.members());
   }
 
-  /**
-   * Returns an error message if the target's voters lack a responsive majority, or null otherwise.
-   */
+  /** Returns an error message if the target's voters lack a responsive majority, or null. */
   private @Nullable String quorumError(Membership target, CoreStatus status) {
     if (target.voters().isEmpty()) {
       return "node " + removedNode + " is the group's last voter";
@@ -279,10 +270,7 @@ final class MemberChange {
             .formatted(removedNode, alive, target.voters().size(), String.join(", ", unresponsive));
   }
 
-  /**
-   * Passes a step to the core; returns whether it was accepted. A refused step is retried until its
-   * timeout.
-   */
+  /** Returns whether the core accepted the step. A refused one is retried until its timeout. */
   private boolean proposeStep(Membership target, CoreStatus status) {
     Refusal refusal = replica.changeMembership(target);
     if (refusal == null) {
@@ -407,7 +395,6 @@ final class MemberChange {
     }
   }
 
-  /** Ends a change that had no effect. */
   void refuse(String reason) {
     end(ChangeStage.CHANGE_STAGE_NOT_APPLIED, reason);
   }

@@ -10,10 +10,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/**
- * The membership changes that operators have requested from this node, at most one per group at a
- * time.
- */
+/** The membership changes that operators have requested here, at most one per group. */
 public final class MembershipChanges {
   private final ReplicaContext context;
   private final SortedMap<Integer, MemberChange> running = new TreeMap<>();
@@ -65,10 +62,7 @@ public final class MembershipChanges {
     running.put(group, change);
   }
 
-  /**
-   * Continues all changes. Called in every iteration of the node's event loop, before the log is
-   * written.
-   */
+  /** Continues all changes. Called in every pass of the event loop, before the log is written. */
   public void advance() {
     for (Iterator<MemberChange> all = running.values().iterator(); all.hasNext(); ) {
       MemberChange change = all.next();
@@ -80,10 +74,9 @@ public final class MembershipChanges {
   }
 
   /**
-   * Returns the nodes that are to be added to a group but have no connection to this node yet. The
-   * address in the operator's request is unverified, so the group's data must not be sent there. A
-   * leader therefore proposes a new member only after that node has dialed it, or has been reached
-   * at an address from the configuration or the cluster's metadata.
+   * Returns the nodes that are to be added to a group but have no connection to this node yet. A
+   * leader proposes a new member only once it is connected, because the address in the operator's
+   * request is unverified and the group's data must not be sent there.
    */
   public Set<Integer> awaitedNodes() {
     if (running.isEmpty()) {
@@ -103,7 +96,6 @@ public final class MembershipChanges {
     return deadline;
   }
 
-  /** Ends the change of a replica that is closed. */
   public void close(int group) {
     MemberChange change = running.remove(group);
     if (change != null) {

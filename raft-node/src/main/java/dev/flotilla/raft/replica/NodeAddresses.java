@@ -21,16 +21,11 @@ public final class NodeAddresses {
     registered = addresses;
   }
 
-  /**
-   * Returns a node's address.
-   *
-   * @param advertised the address in the membership, which may be empty
-   */
+  /** Returns a node's address. {@code advertised} is the membership's, and may be empty. */
   public String resolve(int node, String advertised) {
     return options.addressOf(node, registered.getOrDefault(node, advertised));
   }
 
-  /** Returns the addresses of all configured and registered nodes. */
   public Map<Integer, String> all() {
     Map<Integer, String> all = new TreeMap<>(registered);
     all.putAll(options.addresses());

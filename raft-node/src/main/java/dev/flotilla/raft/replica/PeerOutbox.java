@@ -17,10 +17,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Buffers the Raft messages of one event-loop iteration, in two queues: those that can be sent
  * immediately, and those that must wait until the log is durable. Messages of all groups to one
- * peer share a batch, up to the message size limit.
- *
- * <p>Pulses (small liveness messages for peers in other data centres) are batched separately, so
- * that log entries cannot delay them.
+ * peer share a batch, up to the message size limit. {@linkplain Message#isPulse Pulses} are batched
+ * separately, so that log entries cannot delay them.
  */
 public final class PeerOutbox {
   /**
@@ -46,12 +44,6 @@ public final class PeerOutbox {
     private long bytes;
   }
 
-  /**
-   * Creates an empty outbox.
-   *
-   * @param disk the source of the disk status that is sent to peers, because a node that is low on
-   *     space should not lead
-   */
   PeerOutbox(Transport transport, Clock clock, DiskSpaceMonitor disk, NodeBudget budget) {
     this.transport = transport;
     this.clock = clock;
@@ -85,12 +77,8 @@ public final class PeerOutbox {
   }
 
   /**
-   * Queues a message.
-   *
-   * @param incarnation the sending replica's random id, which tells it apart from a predecessor
-   *     that lost its data
-   * @param groupMillis for heartbeats and vote replies, the sending replica's reading of the clock
-   *     that timestamps the group's log entries; otherwise 0
+   * Queues a message. {@code groupMillis} is the sender's {@link LeaderClock} reading for
+   * heartbeats and vote replies, and otherwise 0.
    */
   void add(int group, Effect.Send send, long incarnation, long groupMillis) {
     Message message = send.message();
@@ -113,10 +101,7 @@ public final class PeerOutbox {
     return transport.acceptsPulses(node);
   }
 
-  /**
-   * Queues a pulse. A pulse may be a heartbeat reply, so like other Raft replies it is sent only
-   * once all earlier writes are durable.
-   */
+  /** Queues a pulse. It may be a heartbeat reply, so it waits until earlier writes are durable. */
   void addPulse(int group, Message pulse, long incarnation) {
     pulsesTo(pulse.to()).addMessages(MessageCodec.encode(group, pulse, incarnation, 0));
   }

@@ -7,8 +7,7 @@ import java.util.List;
  * The status of the sending node, which is piggybacked on every {@link MessageBatch}.
  *
  * @param wallMillis the sender's wall-clock time, or 0 if unknown
- * @param keepAlive whether the batch is a keep-alive: idle groups pause their Raft heartbeats, and
- *     rely on this one message per node to know that it is up
+ * @param keepAlive whether the batch is a keep-alive, which replaces idle groups' heartbeats
  * @param backgroundShare the share of the time that the sender has for background work
  * @param laggingGroups the groups in which the sender {@linkplain Backpressure lags}
  */

@@ -9,9 +9,6 @@ import dev.flotilla.raft.snapshot.SnapshotStore;
 /**
  * The components of a replica after recovery has opened them from disk and made them consistent
  * with each other.
- *
- * @param spec the replica's configuration, such as its group and initial membership
- * @param inflight the group's share of the node's limit on in-flight requests
  */
 public record RecoveredReplica(
     ReplicaSpec spec,

@@ -35,14 +35,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A replica of one group: feeds inputs to its {@link RaftCore} and carries out the effects.
- * Confined to the node's event loop, whose iterations are called passes. Transfers move leadership.
+ * Confined to the node's event loop.
  *
  * <p>An exception from the core stops only this replica (hazard H30 in docs/internals/hazards.md);
  * earlier effects stay valid, as after a crash. An exception from the log stops the node.
- *
- * <p>A wake is a command that the state machine has scheduled for itself. A cut is a consistent set
- * of log positions for a backup. A roll call is a client's own ReadIndex-style quorum check. An
- * incarnation is a replica's random id, and a pulse is an out-of-band heartbeat or its reply.
  */
 public final class Replica implements Effects {
   private static final Logger log = LoggerFactory.getLogger(Replica.class);
@@ -252,7 +248,6 @@ public final class Replica implements Effects {
     if (message instanceof Message.HeartbeatReply && !message.isPulse()) {
       metrics.heartbeatsAcked.incrementAndGet();
     }
-    // A follower whose disk is almost full drops appends of commands.
     if (context.disk.ignores(message, context.nowNanos)) {
       return;
     }
@@ -277,7 +272,6 @@ public final class Replica implements Effects {
     }
   }
 
-  /** Returns whether requests of this pass wait for {@link #submitBatched}. */
   public boolean hasBatchedRequests() {
     return requests.hasBatched();
   }
@@ -362,9 +356,8 @@ public final class Replica implements Effects {
 
   /** Returns whether this replica may now propose the state machine's scheduled command. */
   boolean mayProposeScheduled() {
-    // While a cut is taken, requests are delayed and the log must not grow. An earlier leader may
-    // already have proposed the command, so wait until its entries are applied, as they are once an
-    // entry of this term is.
+    // During a cut the log must not grow. An earlier leader may already have proposed the command,
+    // so wait until its entries are applied, as they are once an entry of this term is.
     return isLeader() && !draining && !requests.isDelaying() && applyQueue.applied().term() == term;
   }
 
@@ -554,7 +547,6 @@ public final class Replica implements Effects {
     return failure != null || (requests.isIdle() && applyQueue.isDone());
   }
 
-  /** Fails all pending requests because the replica is closed or the node stops. */
   public void close(ErrorCode error, String message) {
     failPending(error, message);
     transfers.onEnded(new Effect.TransferEnded(0, message));

@@ -8,8 +8,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Starts the compactions of one replica's log, as decided by its {@link CompactionPolicy} or forced
- * by the size of the write-ahead log that all groups of the node share. Entries that a backup has
- * not yet archived are retained if space allows.
+ * by the size of the node's WAL. Entries not yet archived are retained if space allows.
  */
 public final class ReplicaCompaction {
   private static final Logger log = LoggerFactory.getLogger(ReplicaCompaction.class);
@@ -41,11 +40,9 @@ public final class ReplicaCompaction {
 
   /**
    * Returns the compaction request for the Raft core, once the state is flushed up to {@code
-   * index}. The request includes a snapshot's estimated transfer time, by which the core extends
-   * its retention of entries for a follower that receives one.
-   *
-   * @param snapshotBytes the size of the last snapshot, which may exceed {@code stateSize()},
-   *     because that counts only the current keys and values
+   * index}. It includes a snapshot's estimated transfer time, by which the core extends its
+   * retention of entries for a follower that receives one. {@code snapshotBytes} is the last
+   * snapshot's size, which may exceed {@code stateSize()}, the size of current keys and values.
    */
   Input.Compact onFlushed(long index, long snapshotBytes) {
     long stateBytes = Math.max(replica.stateSize().bytes(), snapshotBytes);
@@ -97,8 +94,6 @@ public final class ReplicaCompaction {
         (wasOverLimit || !isOverLimit)
             && policy.isForcedCompactionPending(groupLog)
             && !context.disk.isLow(context.nowNanos);
-    // The entries after the index that retainedAfter returns are kept for backups. Compact only if
-    // the log still has earlier ones.
     if (!waitsForFollower && policy.retainedAfter(archivedIndex()) > groupLog.base().index()) {
       start(/* force= */ true, isOverLimit);
     }
@@ -110,17 +105,12 @@ public final class ReplicaCompaction {
    */
   public void startIfSnapshotIsStale() {
     long applied = applyQueue.applied().index();
-    // The exchange transfers snapshots between nodes. An unused one is not being sent or installed.
     if (context.snapshots.exchange().store(replica.group).hasUnusedBefore(applied)) {
       startNow(/* isOverLimit= */ false);
     }
   }
 
-  /**
-   * Stops retaining entries for backups if they keep the node's log above its limit.
-   *
-   * @param excessBytes by how much the log is too large
-   */
+  /** Stops retaining entries for backups if they keep the node's log above its limit. */
   public void dropBackupRetentionIfNeeded(long excessBytes) {
     long kept = Math.max(policy.retainedAfter(archivedIndex()), groupLog.base().index());
     if (kept < groupLog.lastIndex() && groupLog.blocksReclaim(kept + 1, excessBytes)) {
@@ -133,10 +123,7 @@ public final class ReplicaCompaction {
     }
   }
 
-  /**
-   * Asks the apply thread to flush the state machine to disk. The compaction continues in {@link
-   * #onFlushed}.
-   */
+  /** Asks the applier to flush the state machine, and continues in {@link #onFlushed}. */
   private void start(boolean force, boolean isOverLimit) {
     if (replica.failure() == null && policy.mayFlush(context.nowNanos)) {
       wasOverLimit = isOverLimit;

@@ -16,17 +16,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
 
-/**
- * The services and state that a node's event loop shares with all of its replicas. Confined to the
- * event loop's thread.
- */
+/** The services and state that a node's replicas share. Confined to the event loop's thread. */
 public final class ReplicaContext {
   private static final long SILENT_NANOS = 2_000_000_000L;
 
   public final NodeOptions options;
   public final NodeAddresses addresses;
 
-  /** The node's clock, disk, network and randomness. */
   public final NodeEnvironment env;
 
   public final Clock clock;
@@ -37,18 +33,14 @@ public final class ReplicaContext {
   public final DiskSpaceMonitor disk;
   public final NodeBudget budget;
 
-  /** The log of the node's recent events, such as elections. */
   public final NodeEvents events;
 
-  /** The latest wall-clock readings of this node and its peers. */
   final WallClocks wallClocks;
 
-  /** The replicas that have work in the current event-loop iteration. */
   public final ActiveReplicas activeReplicas = new ActiveReplicas();
 
   final ElectionRateLimiter electionLimiter = new ElectionRateLimiter();
 
-  /** Keeps log entries from being compacted until the backup processes have archived them. */
   public final LogRetention backupRetention = new LogRetention();
 
   public final ReplyOutbox replies = new ReplyOutbox();
@@ -62,10 +54,7 @@ public final class ReplicaContext {
   /** When each other node last reported a limit on its background work. */
   private final Map<Integer, Long> reportedNanos = new HashMap<>();
 
-  /**
-   * The monotonic time that is used for all inputs of one event-loop iteration. Updated again after
-   * each fsync.
-   */
+  /** The monotonic time for all inputs of one pass. Updated again after each fsync. */
   public long nowNanos;
 
   /**

@@ -45,10 +45,7 @@ public final class ReplicaCopies {
   private static final String DESCRIPTION = "/COPY";
   private static final int MAX_DESCRIPTION_BYTES = 16 << 20;
 
-  /**
-   * The maximum number of kept copies that are listed. A repeated recovery adds copies, and only
-   * the newest matter.
-   */
+  /** Limits the listing. A repeated recovery adds copies, and only the newest matter. */
   private static final int MAX_LISTED = 256;
 
   private static final Pattern DIRECTORY = Pattern.compile("(copies|kept)/g[0-9a-f-]{1,80}");
@@ -90,7 +87,6 @@ public final class ReplicaCopies {
     return copy.getTermEndsCount() == 0 ? copy.getState() : copy.getTermEndsList().getLast();
   }
 
-  /** Stores the next entries. */
   public void append(String directory, List<Entry> entries) throws IOException {
     CopiedEntries.Builder page = CopiedEntries.newBuilder();
     entries.forEach(entry -> page.addEntries(MessageCodec.encode(entry)));
@@ -124,8 +120,7 @@ public final class ReplicaCopies {
       String subdirectory = copy.getFolder() + "/" + prefix.replace("/", "");
       for (String name : disk.list(subdirectory)) {
         try (DiskFile file = disk.open(subdirectory + "/" + name, Disk.OpenMode.READ)) {
-          // The state machine may not have synced the file (hazard H39 in
-          // docs/internals/hazards.md).
+          // The state machine may not have synced the file (hazard H39).
           file.sync();
           copy.addFiles(CopyFile.newBuilder().setName(prefix + name).setSizeBytes(file.size()));
         }
@@ -204,7 +199,6 @@ public final class ReplicaCopies {
     }
   }
 
-  /** Deletes all copies but the kept ones. */
   public void dropAll() throws IOException {
     disk.deleteRecursively(TEMPORARY);
   }

@@ -62,10 +62,7 @@ public final class ReplicaCuts {
     this.leaderClock = leaderClock;
   }
 
-  /**
-   * Returns the group's time in milliseconds since 1970. This replicated clock follows the
-   * wall-clock readings that the voters send to the leader, but never goes back.
-   */
+  /** Returns the group's time ({@link LeaderClock}) in milliseconds since 1970. */
   public long groupMillis() {
     return leaderClock.millis();
   }
@@ -104,7 +101,6 @@ public final class ReplicaCuts {
         .build();
   }
 
-  /** Proposes the delayed commands. */
   public void release() {
     if (requests.isDelaying()) {
       requests.release().forEach(replica::addRequest);
@@ -112,10 +108,7 @@ public final class ReplicaCuts {
     }
   }
 
-  /**
-   * Confirms a position that {@link #hold} returned, using a ReadIndex round. Must be called before
-   * {@link #release}.
-   */
+  /** Confirms a held position by a ReadIndex round. Must be called before {@link #release}. */
   public CompletableFuture<Confirmation> confirm(LogEnd end) {
     if (!isLeaderInTermOf(end) || pending.size() >= MAX_PENDING) {
       return refusal(end, Verdict.VERDICT_NOT_LEADER);
@@ -127,7 +120,6 @@ public final class ReplicaCuts {
     // heartbeats carry the time to a quorum. No later leader's clock is then behind that timestamp.
     Confirmation.Builder confirmed =
         verdict(end, Verdict.VERDICT_CONFIRMED).setGroupMillis(groupMillis());
-    // The checksum of the state machine's contents, once the log is applied up to the position.
     var hash = applyQueue.stateHashAt(end.getIndex());
     PendingConfirmation round =
         new PendingConfirmation(end, requests.nextId(), context.nowNanos + CONFIRM_TIMEOUT_NANOS);
@@ -156,9 +148,7 @@ public final class ReplicaCuts {
     return Confirmation.newBuilder().setGroup(end.getGroup()).setVerdict(verdict);
   }
 
-  /**
-   * Records that a quorum has acknowledged a ReadIndex round, which may belong to a confirmation.
-   */
+  /** Records a quorum's acknowledgement of a ReadIndex round, which may be a confirmation's. */
   void onReadReady(long readId) {
     for (PendingConfirmation round : pending) {
       round.quorumAcked |= round.readId == readId;
@@ -193,7 +183,6 @@ public final class ReplicaCuts {
     return pending.isEmpty() ? next : Math.min(next, pending.getFirst().deadlineNanos);
   }
 
-  /** Fails the pending confirmations because the replica stops. */
   void close() {
     pending.forEach(round -> round.done.complete(false));
     pending.clear();

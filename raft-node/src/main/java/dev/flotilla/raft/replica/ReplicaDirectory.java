@@ -15,11 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory of one replica, {@code groups/g<id>}. The directory contains {@code replica-a} and
- * {@code replica-b} (two copies of identity, term and vote), {@code state/} and {@code snapshots/}.
- *
- * <p>An incarnation is a replica's random id, which changes when the replica loses its data. The
- * replica is then rejoining until its group has admitted the new incarnation.
+ * The directory of one replica, {@code groups/g<id>}. It contains {@code replica-a} and {@code
+ * replica-b} (two copies of identity, term and vote), {@code state/} and {@code snapshots/}. A
+ * replica with a new incarnation is <i>rejoining</i> until its group has admitted it.
  */
 public final class ReplicaDirectory implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ReplicaDirectory.class);
@@ -57,11 +55,9 @@ public final class ReplicaDirectory implements AutoCloseable {
   }
 
   /**
-   * Opens the directory of an existing replica, or empty if there is none.
+   * Opens the directory of an existing replica, or returns empty if there is none.
    *
    * @param name node and group, for log lines
-   * @param owner identifies the node and data directory to which the files must belong
-   * @param random generates new incarnations
    * @throws ReplicaDamagedException when term and vote are lost
    */
   public static Optional<ReplicaDirectory> open(
@@ -130,7 +126,6 @@ public final class ReplicaDirectory implements AutoCloseable {
     return justCreated && isRejoining();
   }
 
-  /** Stores term and vote durably. */
   public void saveHardState(HardState hardState) throws IOException {
     file.saveHardState(hardState);
   }
@@ -218,10 +213,7 @@ public final class ReplicaDirectory implements AutoCloseable {
     disk.syncDirectory(path);
   }
 
-  /**
-   * Replaces the damaged state by an empty directory. The last damaged state is kept for
-   * inspection.
-   */
+  /** Replaces the damaged state by an empty directory. The last one is kept for inspection. */
   public void quarantineState() throws IOException {
     if (disk.exists(statePath())) {
       disk.deleteRecursively(path + QUARANTINE);

@@ -21,15 +21,11 @@ final class ReplicaEvents {
   private final String node;
   private final int group;
 
-  /** The group's name. */
   private final String name;
 
   private final LogThrottle roleThrottle = new LogThrottle();
 
-  /**
-   * The last known leader since the process started, which may be this node, or 0 if there was
-   * none.
-   */
+  /** The last known leader since the process started, possibly this node, or 0 if none. */
   private int lastLeader;
 
   ReplicaEvents(NodeEvents events, String node, int group, String name) {
@@ -92,9 +88,7 @@ final class ReplicaEvents {
     }
   }
 
-  /**
-   * Reports a sender whose incarnation (random replica id) differs from the one in the membership.
-   */
+  /** Reports a sender whose incarnation differs from the one in the membership. */
   void unknownPeer(Effect.UnknownPeerSeen seen, long term) {
     String registered = Long.toHexString(seen.registered());
     String sender = Long.toHexString(seen.incarnation());
@@ -156,10 +150,7 @@ final class ReplicaEvents {
         name + " is made up of " + describe(changed.membership()));
   }
 
-  /**
-   * Lists all members and marks the learners. A joint membership lists the members of both
-   * configurations.
-   */
+  /** Lists all members, of both configurations if joint, and marks the learners. */
   private static String describe(Membership membership) {
     StringJoiner names = new StringJoiner(" ");
     for (int node : membership.all()) {

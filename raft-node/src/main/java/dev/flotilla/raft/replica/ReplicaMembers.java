@@ -21,7 +21,6 @@ public final class ReplicaMembers {
     this.core = core;
   }
 
-  /** Records that the membership at {@code index} has taken effect. */
   void onChanged(long index) {
     membersChanged = true;
     pendingIndex = index;

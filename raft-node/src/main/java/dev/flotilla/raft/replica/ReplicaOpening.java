@@ -8,16 +8,10 @@ import java.io.IOException;
  * throws has closed everything.
  */
 public interface ReplicaOpening {
-  /**
-   * Opens or creates the directory and the state machine. May run on any thread, because it does
-   * not use the log.
-   */
+  /** Opens or creates the directory and the state machine, but not the log, on any thread. */
   void prepare() throws IOException;
 
-  /**
-   * Opens or creates the group's log, which the next sync makes durable. Must run on the event
-   * loop.
-   */
+  /** Opens or creates the group's log, on the event loop. The next sync makes it durable. */
   RecoveredReplica finish() throws IOException;
 
   /** Closes what was prepared, because the node stops. */

@@ -8,8 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Puts one replica's messages into the node's outbox, tagged with its incarnation (random replica
- * id). Confined to the node's event loop thread.
+ * Puts one replica's messages into the node's outbox. Confined to the node's event loop thread.
  *
  * <p>Between data centres, a heartbeat can queue behind log entries for seconds, and so cause an
  * election: the link may have little bandwidth, and TCP's slow start needs eight round trips for
@@ -23,15 +22,11 @@ final class ReplicaSender {
   private final int group;
   private final long incarnation;
 
-  /** The group's replicated wall clock, whose time is sent with heartbeats and vote replies. */
   private final LeaderClock leaderClock;
 
   private final GroupMetrics metrics;
 
-  /**
-   * The last message to each follower, if that was a heartbeat announcing that the idle group
-   * pauses its heartbeats.
-   */
+  /** The last message to each follower, if that was a heartbeat that announced a pause. */
   private final Map<Integer, Message.Heartbeat> pauseAnnouncements = new TreeMap<>();
 
   /** The last round (numbered broadcast) of heartbeats that was also sent as pulses. */

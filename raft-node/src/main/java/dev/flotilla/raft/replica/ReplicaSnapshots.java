@@ -38,15 +38,11 @@ final class ReplicaSnapshots {
     if (pendingDirectory != null) {
       waiting.add(peer);
     } else {
-      // Sends a stored snapshot if one is new enough, and otherwise leads to startCheckpoint.
       context.snapshots.requestSnapshot(group, peer, term, minIndex);
     }
   }
 
-  /**
-   * Requests a checkpoint from the state machine because no stored snapshot is new enough, unless
-   * one is already being created.
-   */
+  /** Requests a checkpoint from the state machine, unless one is already being created. */
   void startCheckpoint(int peer, String staging) {
     waiting.add(peer);
     if (pendingDirectory != null) {

@@ -15,9 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts one replica's leadership transfers, chooses their targets, and calls their completion
- * callbacks. Each peer's report, which is piggybacked on its messages, gives its uptime and whether
- * its disk is low on space. Confined to the node's event loop thread.
+ * Starts one replica's leadership transfers, chooses their targets by each {@link PeerReport}, and
+ * calls their completion callbacks. Confined to the node's event loop thread.
  */
 public final class ReplicaTransfers {
   private static final Logger log = LoggerFactory.getLogger(ReplicaTransfers.class);
@@ -35,7 +34,6 @@ public final class ReplicaTransfers {
   private final Replica replica;
   private final List<Consumer<TransferEnded>> waiting = new ArrayList<>();
 
-  /** When a leader with a full disk looks for a successor next. */
   private long nextDiskCheckNanos;
 
   private OptionalLong requestedNanos = OptionalLong.empty();
@@ -46,9 +44,7 @@ public final class ReplicaTransfers {
     this.replica = replica;
   }
 
-  /**
-   * Starts a transfer, or waits for the one in progress. A target of 0 selects the best follower.
-   */
+  /** Starts a transfer, or waits for the one in progress. Target 0 selects the best follower. */
   public void start(int target, Consumer<TransferEnded> waiter) {
     CoreStatus status = replica.status();
     requestedNanos = OptionalLong.of(context.nowNanos);
@@ -58,10 +54,7 @@ public final class ReplicaTransfers {
     }
   }
 
-  /**
-   * Returns the time since a transfer was last requested, so that the automatic balancing of
-   * leaders across nodes does not undo it immediately.
-   */
+  /** Returns the time since a transfer was requested, which balancing must not undo at once. */
   public OptionalLong sinceRequestedNanos() {
     return since(requestedNanos);
   }
@@ -82,9 +75,7 @@ public final class ReplicaTransfers {
     }
   }
 
-  /**
-   * Calls every waiter once. A waiter that is added during the calls waits for the next transfer.
-   */
+  /** Calls every waiter once. One that is added during the calls waits for the next transfer. */
   void onEnded(TransferEnded ended) {
     List<Consumer<TransferEnded>> all = List.copyOf(waiting);
     waiting.clear();

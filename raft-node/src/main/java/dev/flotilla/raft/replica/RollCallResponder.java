@@ -22,31 +22,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Answers roll calls for one replica. A roll call is a ReadIndex-style quorum check that a client
- * performs itself: it queries the leader and a majority of the voters for their terms. If all
- * report the leader's term, no newer leader existed when the client began to ask. Voters are
- * identified by their incarnation, a random id that changes when a replica loses its data.
+ * performs itself: it queries the leader and a majority of the voters, identified by incarnation,
+ * for their terms. If all report the leader's term, no newer leader existed when it began to ask.
  *
- * <p>Roll calls are answered on the network threads, so they wait neither for the node's event loop
- * nor for its fsync. This is safe only if no other party learns of a term, commit index, membership
- * or reading of the group's clock before this class does. For example, a replica that has voted for
- * a new leader must not confirm the old one by still reporting the old term. So the event loop
- * {@linkplain #publish publishes} these values before it carries out each output of the Raft core,
- * such as sending a message.
+ * <p>Roll calls are answered on the network threads, so they wait neither for the event loop nor
+ * for its fsync. This is safe only if no other party learns of a term, commit index, membership or
+ * reading of the group's clock before this class does. For example, a replica that has voted for a
+ * new leader must not confirm the old one by still reporting the old term. So the event loop
+ * {@linkplain #publish publishes} these values before it carries out each output of the Raft core.
  */
 public final class RollCallResponder {
   /**
-   * The Raft state that is visible to the network threads.
-   *
-   * @param leadership null unless this replica is the leader and has committed an entry of its term
+   * The state for the network threads. {@code leadership} is null unless this replica leads and has
+   * committed an entry of its term.
    */
   private record PublishedState(long term, @Nullable Leadership leadership, long commitIndex) {}
 
   private final CoreView core;
   private final long incarnation;
 
-  /**
-   * The group's replicated wall clock, by which keys expire. The leader's replies carry its time.
-   */
   private final LeaderClock clock;
 
   private final StateMachineHandle stateMachine;
@@ -125,10 +119,7 @@ public final class RollCallResponder {
         .toList();
   }
 
-  /**
-   * Stops answering because the replica has failed or is closing. Must be called before the state
-   * machine is closed.
-   */
+  /** Stops answering. Must be called before the state machine is closed. */
   synchronized void stop() {
     stopped = true;
   }

@@ -9,9 +9,7 @@ import dev.flotilla.raft.request.CommandFrame;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Proposes the commands that a replica's state machine has scheduled, by a {@link WakeSchedule}.
- */
+/** Proposes the commands that a state machine has scheduled, by a {@link WakeSchedule}. */
 public final class ScheduledCommands {
   final WakeSchedule schedule = new WakeSchedule(this::reserve);
   private final ReplicaContext context;

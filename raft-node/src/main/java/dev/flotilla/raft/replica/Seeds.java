@@ -51,10 +51,7 @@ public final class Seeds {
   private static final String FILES = "/files";
   private static final int MAX_RECORD_BYTES = 8 << 20;
 
-  /**
-   * The maximum index and term of a seed, which leaves headroom for any realistic number of entries
-   * and elections.
-   */
+  /** The maximum index and term of a seed, which leaves headroom for entries and elections. */
   private static final long MAX_POSITION = 1L << 62;
 
   /** The free space that the log and the storage engine need in addition to the seed. */
@@ -140,10 +137,7 @@ public final class Seeds {
     rename(disk, group, INCOMING, SEALED);
   }
 
-  /**
-   * Deletes a sealed seed or the metadata of a finished bootstrap, but never a seed whose bootstrap
-   * is in progress.
-   */
+  /** Deletes a sealed seed or a finished bootstrap's metadata, but never a committed seed. */
   public void discard(SeedId id) throws IOException {
     for (String stage : new String[] {SEALED, BOOTSTRAPPED}) {
       if (read(disk, id.getGroup(), stage).filter(seed -> matches(seed, id)).isPresent()) {
@@ -152,10 +146,7 @@ public final class Seeds {
     }
   }
 
-  /**
-   * Lists the seeds as sealed or founded (bootstrapped). A seed whose bootstrap is in progress is
-   * listed as sealed.
-   */
+  /** Lists the seeds as sealed or founded. One whose bootstrap is in progress counts as sealed. */
   public SeedList list() throws IOException {
     SeedList.Builder list = SeedList.newBuilder();
     for (int group : groups(disk, "\\.[a-z]+")) {
@@ -208,10 +199,7 @@ public final class Seeds {
     return groups(disk, Pattern.quote(BOOTSTRAPPING));
   }
 
-  /**
-   * Returns the position after which the log begins, if the group's replica must be created from
-   * its seed.
-   */
+  /** Returns the position after which the log begins, if the group's seed is committed. */
   public static Optional<SnapshotMeta> committedBase(Disk disk, int group) throws IOException {
     if (!disk.exists(path(group, BOOTSTRAPPING))) {
       return Optional.empty();
@@ -226,7 +214,6 @@ public final class Seeds {
     return Optional.of(SnapshotMeta.ofNewLog(seed.getIndex(), seed.getTerm(), voters));
   }
 
-  /** Returns the path of a committed seed's checkpoint. */
   public static String checkpointPath(int group) {
     return path(group, BOOTSTRAPPING) + FILES;
   }
@@ -270,9 +257,7 @@ public final class Seeds {
     disk.syncDirectory(DIRECTORY);
   }
 
-  /**
-   * Deletes a seed, renaming it first so that a crash leaves no partial seed under a valid name.
-   */
+  /** Deletes a seed, renamed first so that a crash leaves no partial seed under a valid name. */
   private static void delete(Disk disk, int group, String stage) throws IOException {
     if (disk.exists(path(group, stage))) {
       disk.deleteRecursively(path(group, INCOMING));

@@ -6,23 +6,17 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Decides when a leader proposes a wake-up: a command that the state machine has scheduled for
- * itself ({@link Wake}), such as one that removes expired keys. Only one is in flight at a time;
- * the next follows after the state machine has applied the previous one and reported its next
- * wake-up.
+ * Decides when a leader proposes a {@link Wake}. Only one is in flight at a time; the next follows
+ * after the state machine has applied the previous one and reported its next wake-up.
  */
 final class WakeSchedule {
   /**
-   * The interval at which a far-off wake-up is rechecked, because wake-ups are scheduled in {@code
-   * groupMillis} (the time with which the leader stamps log entries), which may drift from the
-   * monotonic clock.
+   * How often a far-off wake-up is rechecked, because wake-ups are scheduled in the group's time,
+   * which may drift from the monotonic clock.
    */
   private static final long RECHECK_NANOS = 1_000_000_000L;
 
-  /**
-   * Pause before the same command is proposed again, so that a faulty state machine cannot fill the
-   * log.
-   */
+  /** The pause before a command is repeated, so that a faulty state machine cannot fill the log. */
   private static final long REPEAT_NANOS = 1_000_000_000L;
 
   /** The age of a backlog at which its debt is 1. */
@@ -54,7 +48,6 @@ final class WakeSchedule {
     this.pacer = pacer;
   }
 
-  /** Records the state machine's applied index and its next wake-up. */
   void update(Optional<Wake> wake, long appliedIndex, long nowNanos) {
     if (proposedIndex != 0 && appliedIndex >= proposedIndex) {
       proposedIndex = 0;
@@ -98,7 +91,6 @@ final class WakeSchedule {
     isReserved = false;
   }
 
-  /** Delays the next attempt after the proposal was refused. */
   void onRefused(long nowNanos) {
     notBeforeNanos = nowNanos + REPEAT_NANOS;
   }

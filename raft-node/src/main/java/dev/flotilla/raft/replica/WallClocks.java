@@ -32,7 +32,6 @@ final class WallClocks {
     readings.put(node, new Reading(wallMillis, nowNanos));
   }
 
-  /** Returns an estimate of a node's current wall-clock time, which lags by the network delay. */
   long millis(int node) {
     if (node == self) {
       return clock.wallMillis();

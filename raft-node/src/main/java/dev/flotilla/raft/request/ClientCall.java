@@ -15,11 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A client request inside the node. One thread at a time uses a call: first a transport thread,
- * then the node's event loop, then the state machine's thread.
- *
- * <p>{@link #answer} sends the first reply and drops later ones, so every request is answered
- * exactly once (hazard H31 in docs/internals/hazards.md). Code that applies, refuses or expires a
- * request needs no knowledge of the other paths.
+ * then the node's event loop, then the state machine's thread. {@link #answer} drops all replies
+ * but the first, so a request is answered exactly once (hazard H31 in docs/internals/hazards.md).
  */
 public final class ClientCall {
   /** The heap that a call takes besides its body. */
@@ -51,19 +48,11 @@ public final class ClientCall {
     LEASE_QUERY,
     /** A query answered from the state this replica has. */
     STALE_QUERY,
-    /**
-     * A query that a caching client sends to a majority of the voters itself, to confirm the leader
-     * as in ReadIndex and learn which cached keys have changed. Such a query bypasses the event
-     * loop.
-     */
+    /** A query for the {@code RollCallResponder}, which bypasses the event loop. */
     ROLL_CALL
   }
 
-  /**
-   * Creates a call.
-   *
-   * @param minIndex the index that must be applied before a stale query is answered
-   */
+  /** Creates a call. A stale query is answered only once {@code minIndex} is applied. */
   public ClientCall(
       ClientChannel channel,
       long id,
@@ -95,8 +84,7 @@ public final class ClientCall {
   }
 
   /**
-   * Marks this call as a request of the control plane, which may do what clients may not, such as
-   * assigning slots.
+   * Marks this call as the control plane's, which may do more than clients, like assigning slots.
    */
   public void markInternal() {
     internal = true;
@@ -120,11 +108,7 @@ public final class ClientCall {
     queuedAtNanos = nowNanos;
   }
 
-  /**
-   * Ends a wait, and returns the call's queueing delay so far.
-   *
-   * @param countedFromNanos earlier waiting does not count
-   */
+  /** Ends a wait, and returns the call's queueing delay since {@code countedFromNanos}. */
   public long onDequeued(long nowNanos, long countedFromNanos) {
     delayNanos += Math.max(0, nowNanos - Math.max(queuedAtNanos, countedFromNanos));
     return delayNanos;
@@ -132,9 +116,7 @@ public final class ClientCall {
 
   /**
    * Starts loading what this query will read, unless that was done before, and returns whether the
-   * query should wait for it.
-   *
-   * @param onLoaded runs on any thread when the wait is over
+   * query should wait for it. {@code onLoaded} runs on any thread when the wait is over.
    */
   public boolean awaitsPrefetch(StateMachine machine, Runnable onLoaded) {
     if (prefetch == null && machine.readsAreSlow()) {
@@ -154,7 +136,6 @@ public final class ClientCall {
     return minIndex;
   }
 
-  /** Returns when the request times out, on the monotonic clock. */
   public long deadlineNanos() {
     return deadlineNanos;
   }
@@ -165,9 +146,8 @@ public final class ClientCall {
   }
 
   /**
-   * Passes unanswered calls whose timeout has passed to {@code expired}.
-   *
-   * @return the first deadline of the remaining calls; {@link Long#MAX_VALUE} when there are none
+   * Passes unanswered calls whose timeout has passed to {@code expired}. Returns the first deadline
+   * of the remaining calls, or {@link Long#MAX_VALUE} if there are none.
    */
   public static long expire(List<ClientCall> calls, long nowNanos, Consumer<ClientCall> expired) {
     long nextNanos = Long.MAX_VALUE;
@@ -203,10 +183,7 @@ public final class ClientCall {
     return taken;
   }
 
-  /**
-   * Counts this request against its group's in-flight limit until it is answered. Returns false if
-   * the limit is reached.
-   */
+  /** Counts this request against the limit until it is answered, or returns false if it is full. */
   public boolean tryAcquire(InflightLimit.Share limit) {
     if (!limit.tryAdd(bytes, waits())) {
       return false;
@@ -233,22 +210,16 @@ public final class ClientCall {
     replyFields = fields;
   }
 
-  /**
-   * Runs this query on the state machine, which consumes the body, and returns the result.
-   *
-   * @param groupMillis the group's current time, against which the query checks expiry times
-   */
+  /** Runs this query on the state machine, which consumes the body, and returns the result. */
   public byte[] runQuery(StateMachine machine, long groupMillis) {
     byte[] query = takeBody().toByteArray();
     if (kind == Kind.ROLL_CALL) {
       if (replyFields != null && replyFields.getGroupMillis() < machine.clockMillis()) {
-        // A roll call's reply reports the group's time, which the timestamps of applied entries
-        // have advanced while this call waited.
+        // A roll call reports the group's time, which applied entries have advanced meanwhile.
         replyFields = replyFields.toBuilder().setGroupMillis(machine.clockMillis()).build();
       }
       return machine.rollCall(query);
     }
-    // queryOwn() serves the queries that come from a node instead of a client.
     return internal ? machine.queryOwn(query, groupMillis) : machine.query(query, groupMillis);
   }
 
@@ -258,8 +229,7 @@ public final class ClientCall {
 
   /**
    * Sends the reply unless one was sent before; returns whether it was sent. A query's result is
-   * replaced by an error if the channel declines it ({@code offer}) because too many replies are
-   * unread.
+   * replaced by an error if the channel declines it because too many replies are unread.
    */
   public boolean answer(Reply.Builder reply) {
     if (answered) {

@@ -68,11 +68,9 @@ public final class InflightLimit {
     private final Holder waitingReads = new Holder(Account.WAITING_READS);
 
     /**
-     * Admits a request if it fits. The request is counted before the check, so that concurrent
-     * callers cannot exceed the limit.
-     *
-     * @param waits whether the request waits for a later entry. Such requests leave room for the
-     *     writes that they wait for
+     * Admits a request if it fits. It is counted before the check, so that concurrent callers
+     * cannot exceed the limit. Requests that wait for a later entry ({@code waits}) leave room for
+     * the writes that they wait for.
      */
     boolean tryAdd(int size, boolean waits) {
       long cost = Math.max(size, minRequestBytes);
@@ -107,7 +105,6 @@ public final class InflightLimit {
     }
   }
 
-  /** Creates the share of one more group. */
   public Share newShare() {
     return new Share();
   }

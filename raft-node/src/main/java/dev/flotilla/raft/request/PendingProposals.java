@@ -22,9 +22,7 @@ public final class PendingProposals {
 
   private record Submitted(List<ClientCall> calls, long submittedNanos) {}
 
-  /**
-   * The proposals passed to the Raft core, by id. The core accepts or refuses each synchronously.
-   */
+  /** The proposals passed to the Raft core, which accepts or refuses each synchronously. */
   private final Map<Long, Submitted> submitted = new LinkedHashMap<>();
 
   private final ArrayDeque<Proposal> accepted = new ArrayDeque<>();
@@ -53,10 +51,7 @@ public final class PendingProposals {
     return proposal == null ? List.of() : proposal.calls();
   }
 
-  /**
-   * Removes and returns the proposal of a committed entry, or returns null if another node proposed
-   * it.
-   */
+  /** Removes and returns a committed entry's proposal, or null if another node proposed it. */
   public @Nullable Proposal takeAt(long index, long term) {
     Proposal head = accepted.peek();
     if (head == null || head.index() != index || head.term() != term) {

@@ -10,12 +10,7 @@ import java.util.function.Consumer;
 public final class PendingReads {
   private static final Batch NONE = new Batch(List.of(), 0);
 
-  /**
-   * Queries that are answered together.
-   *
-   * @param groupMillis the group's replicated wall-clock time, against which expiry times are
-   *     checked
-   */
+  /** Queries that are answered together, at one time of the group's clock. */
   public record Batch(List<ClientCall> calls, long groupMillis) {}
 
   private final Map<Long, Batch> waiting = new LinkedHashMap<>();
@@ -47,10 +42,7 @@ public final class PendingReads {
     return nextDeadlineNanos;
   }
 
-  /**
-   * Passes queries whose timeout has passed to {@code expired}, and removes batches without
-   * remaining queries.
-   */
+  /** Passes timed-out queries to {@code expired}, and removes batches that become empty. */
   public void expire(long nowNanos, Consumer<ClientCall> expired) {
     if (nowNanos < nextDeadlineNanos) {
       return;
@@ -59,7 +51,6 @@ public final class PendingReads {
     waiting
         .values()
         .removeIf(batch -> {
-          // The earliest deadline of the remaining calls, or MAX_VALUE if there are none.
           long nextNanos = ClientCall.expire(batch.calls(), nowNanos, expired);
           nextDeadlineNanos = Math.min(nextDeadlineNanos, nextNanos);
           return nextNanos == Long.MAX_VALUE;

@@ -16,10 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReplyOutbox {
   private final Set<ClientChannel> unflushed = new LinkedHashSet<>();
 
-  /**
-   * The channel of the previous reply, cached because consecutive replies often go to the same
-   * client.
-   */
+  /** The previous reply's channel, because consecutive replies often go to the same client. */
   private @Nullable ClientChannel last;
 
   /** Sends the reply, or returns false if the call has already been answered. */

@@ -8,10 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Computes and validates the names, sizes and checksums of the files in a state machine's
- * checkpoint.
- */
+/** Computes and validates the names, sizes and checksums of a checkpoint's files. */
 public final class CheckpointFiles {
   private CheckpointFiles() {}
 
@@ -39,10 +36,7 @@ public final class CheckpointFiles {
     return reader.describe(name);
   }
 
-  /**
-   * Returns the reason why a file list from another process is invalid, or empty if the files can
-   * safely be created.
-   */
+  /** Returns why a file list from another process is invalid, or empty if it is safe to create. */
   public static Optional<String> validationError(List<SnapshotFile> files) {
     return ManifestFile.fileListError(SnapshotManifest.newBuilder().addAllFiles(files).build());
   }

@@ -29,10 +29,7 @@ final class IncomingSnapshot implements AutoCloseable {
   private final int[] attempts;
   private final BitSet verified = new BitSet();
 
-  /**
-   * Files with bytes from an earlier attempt, which the {@link ChecksumReader} writes again as it
-   * reads them.
-   */
+  /** Files with bytes from an earlier attempt, which the {@link ChecksumReader} rewrites. */
   private final BitSet resumed = new BitSet();
 
   private int writeFileIndex = -1;
@@ -79,10 +76,7 @@ final class IncomingSnapshot implements AutoCloseable {
     return Arrays.stream(sizes).sum();
   }
 
-  /**
-   * Returns the position of the first missing byte. The position moves back when a file turns out
-   * to be damaged.
-   */
+  /** Returns the position of the first missing byte, which moves back if a file is damaged. */
   Position next() {
     for (int i = 0; i < sizes.length; i++) {
       if (sizes[i] < manifest.getFiles(i).getSizeBytes()) {

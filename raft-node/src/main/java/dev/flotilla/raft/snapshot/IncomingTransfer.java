@@ -16,11 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives one group's snapshot. The sender first offers the snapshot by sending its manifest. The
- * receiver then accepts only the next expected chunk, reports the next position (file and offset)
- * to the sender, verifies complete files, and finally renames the directory into place. When the
- * store has a snapshot at least as new, that one is verified instead and nothing is transferred. A
- * stored snapshot's base is the last log position that it covers.
+ * Receives one group's snapshot. After the sender's offer, the receiver accepts only the next
+ * expected chunk, reports the next {@link Position}, verifies complete files, and finally renames
+ * the directory into place. When the store has a snapshot at least as new, that one is verified
+ * instead and nothing is transferred.
  */
 final class IncomingTransfer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(IncomingTransfer.class);
@@ -86,10 +85,8 @@ final class IncomingTransfer implements AutoCloseable {
   }
 
   /**
-   * Starts receiving, unless the store already has a snapshot that is new enough. Called once,
-   * after the first offer.
-   *
-   * @param storedIsIntact whether the newest stored snapshot has already been verified
+   * Starts receiving, unless the store has a snapshot that is new enough. Called once, after the
+   * first offer. {@code storedIsIntact} means that the newest stored one is already verified.
    */
   void begin(boolean storedIsIntact) {
     Optional<StoredSnapshot> latest = store.latest();
@@ -195,8 +192,7 @@ final class IncomingTransfer implements AutoCloseable {
       } else if (!open.hasUnverified() && open.next().equals(Position.end(manifest))) {
         throw new IllegalStateException("group " + store.group() + ": nothing left to do");
       } else if (!reportDue && !open.hasUnverified()) {
-        // verify() discards a file that fails its checksum, which moves the next position back.
-        // Report that position, so that the sender resends the file.
+        // A file that fails its checksum moves the position back, and the sender must resend it.
         reportDue = reportSequence > 0 && !open.next().equals(lastReported);
       }
     }

@@ -24,10 +24,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends one snapshot to one peer, starting with an offer that contains the manifest. The receiver
- * reports the next position (file and offset) that it needs; the sender keeps a window of chunks in
- * flight from there. Lost messages, broken connections and restarts are handled alike: after a
- * timeout the snapshot is offered again under a new transfer id, and the reply says where to
- * continue. A snapshot's base is the last log position that it covers.
+ * reports the next {@link Position} that it needs; the sender keeps a window of chunks in flight
+ * from there. Lost messages, broken connections and restarts are handled alike: after a timeout the
+ * snapshot is offered again under a new transfer id, and the reply says where to continue.
  */
 final class OutgoingTransfer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OutgoingTransfer.class);
@@ -36,10 +35,7 @@ final class OutgoingTransfer implements AutoCloseable {
   private static final long MAX_RETRY_NANOS = 2_000_000_000L;
   private static final long AFTER_DISCONNECT_NANOS = 20_000_000L;
 
-  /**
-   * The retry interval while the buffer of the bulk stream (the separate connection for snapshots)
-   * is full.
-   */
+  /** The retry interval while the buffer of the bulk stream is full. */
   static final long STREAM_FULL_NANOS = 5_000_000L;
 
   /**
@@ -49,10 +45,7 @@ final class OutgoingTransfer implements AutoCloseable {
    */
   private static final long MIN_BYTES_PER_SECOND = 12 << 20;
 
-  /**
-   * The number of round trips that TCP may need to deliver a chunk on a connection that has been
-   * idle.
-   */
+  /** The round trips that TCP may need to deliver a chunk on a connection that has been idle. */
   private static final int ROUND_TRIPS_PER_ACK = 8;
 
   private enum State {
@@ -63,11 +56,7 @@ final class OutgoingTransfer implements AutoCloseable {
     DONE
   }
 
-  /**
-   * A chunk in flight.
-   *
-   * @param chunksInFlight the number of chunks in flight when this one was sent, including itself
-   */
+  /** A chunk in flight, with the number in flight when it was sent, including itself. */
   private record SentChunk(Position start, long atNanos, int chunksInFlight) {}
 
   private final TransferContext context;
@@ -137,10 +126,7 @@ final class OutgoingTransfer implements AutoCloseable {
     return success;
   }
 
-  /**
-   * Returns the index of the peer's newest snapshot after a successful transfer, which is this
-   * snapshot or a newer one.
-   */
+  /** Returns the index of the peer's newest snapshot after success: this one or a newer one. */
   long reachedIndex() {
     return reachedIndex;
   }
@@ -182,10 +168,8 @@ final class OutgoingTransfer implements AutoCloseable {
       return;
     }
     lastSequence = progress.getSequence();
-    // skipComplete() advances from the end of a file to the start of the next non-empty one.
     Position requested = reported.skipComplete(manifest);
-    // At the end the receiver verifies checksums, which may take long: any report then counts as
-    // progress.
+    // At the end the receiver verifies checksums, which may take long, so any report is progress.
     boolean verifying = requested.equals(Position.end(manifest));
     if (verifying || !requested.equals(acked)) {
       lastAdvanceNanos = nowNanos;
@@ -266,10 +250,7 @@ final class OutgoingTransfer implements AutoCloseable {
     retryNanos = Math.max(FIRST_RETRY_NANOS, Math.min(maxRetryNanos, retryNanos * 2));
   }
 
-  /**
-   * Returns the round-trip time to a peer in another data centre, or 0 if the peer is local or has
-   * not been measured.
-   */
+  /** Returns the round-trip time to a distant peer, or 0 if it is near or was not measured. */
   private long wanRttNanos() {
     return context.transport().wanRttNanos(peer);
   }
@@ -318,8 +299,6 @@ final class OutgoingTransfer implements AutoCloseable {
       lastSentNanos = nowNanos;
       context.rateLimiter().take(data.size());
       long maxDelayNanos = data.size() * 1_000_000_000L / MIN_BYTES_PER_SECOND;
-      // spend() charges the background budget with a duration of work (here 0) and the bytes sent,
-      // and returns how long the next chunk should wait.
       throttledUntilNanos =
           nowNanos + Math.min(context.backgroundBudget().spend(0, data.size()), maxDelayNanos);
       inFlight.addLast(new SentChunk(next, nowNanos, inFlight.size() + 1));

@@ -15,7 +15,6 @@ record Position(int file, long offset) implements Comparable<Position> {
     return new Position(manifest.getFilesCount(), 0);
   }
 
-  /** Returns whether this position exists in the snapshot. */
   boolean isWithin(SnapshotManifest manifest) {
     if (file < 0 || offset < 0 || file > manifest.getFilesCount()) {
       return false;

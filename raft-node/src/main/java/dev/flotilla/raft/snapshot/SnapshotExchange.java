@@ -29,17 +29,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs all snapshot transfers of one node, in both directions. A transfer starts with an offer that
- * contains the snapshot's manifest, and is windowed, resumable and rate-limited. A transfer without
- * progress is ended and reported.
- *
- * <p>All disk access happens in bounded steps in {@link #pass}, which one worker thread calls
- * repeatedly. The other methods only enqueue work.
+ * Runs all snapshot transfers of one node, in both directions. A transfer is windowed, resumable
+ * and rate-limited, and is ended and reported if it makes no progress. All disk access happens in
+ * bounded steps in {@link #pass}, on one worker thread. The other methods only enqueue work.
  */
 public final class SnapshotExchange {
   private static final Logger log = LoggerFactory.getLogger(SnapshotExchange.class);
 
-  /** The number of bytes to checksum in one step. */
   static final long CHECKSUM_STEP_BYTES = 4L << 20;
 
   private static final int MAX_INBOX_MESSAGES = 4_096;
@@ -75,18 +71,14 @@ public final class SnapshotExchange {
   /** Receives the results of transfers. Called from {@link #pass}; must not block. */
   public interface Listener {
     /**
-     * Reports that a complete, verified and durable snapshot is in the group's store. The snapshot
-     * may be newer than the offered one. The call is repeated when the sender missed the reply.
-     *
-     * @param base the last log position that the snapshot covers
+     * Reports that a complete, verified and durable snapshot is in the group's store. It may be
+     * newer than the offered one. The call is repeated when the sender missed the reply.
      */
     void onReceived(int group, int from, long term, SnapshotMeta base);
 
     /**
-     * Reports the end of an outgoing transfer.
-     *
-     * @param index after success, the index of the peer's newest snapshot: the one sent or a newer
-     *     one
+     * Reports the end of an outgoing transfer. After success, {@code index} is that of the peer's
+     * newest snapshot: the one sent or a newer one.
      */
     void onSent(int group, int peer, boolean success, long index);
   }
@@ -133,11 +125,6 @@ public final class SnapshotExchange {
    */
   private final Map<Integer, String> knownIntact = new HashMap<>();
 
-  /**
-   * Creates an instance.
-   *
-   * @param backgroundBudget paces the transfers
-   */
   public SnapshotExchange(
       int self,
       Disk disk,
@@ -198,10 +185,8 @@ public final class SnapshotExchange {
   }
 
   /**
-   * Accepts the group's snapshots only from this leader. Other senders could fill the disk or store
-   * a bogus snapshot that looks newer than the valid ones. Thread-safe.
-   *
-   * @param leader the leader's node id, or 0 to accept no snapshots
+   * Accepts the group's snapshots only from this leader, or none if it is 0. Other senders could
+   * fill the disk or store a bogus snapshot that looks newer than the valid ones. Thread-safe.
    */
   public void acceptOnlyFrom(int group, int leader) {
     leaders.put(group, leader);
@@ -224,10 +209,7 @@ public final class SnapshotExchange {
     wakeUp.run();
   }
 
-  /**
-   * Receives a message from the bulk stream (the separate connection for snapshots); drops it when
-   * the inbox is full. Thread-safe.
-   */
+  /** Receives a message from the bulk stream, or drops it if the inbox is full. Thread-safe. */
   public void onBulk(int from, BulkMessage message) {
     int size = message.getSerializedSize();
     synchronized (inbox) {
@@ -400,7 +382,6 @@ public final class SnapshotExchange {
 
   private void refuse(int to, BulkMessage offer, String reason) {
     log.warn("group {}: snapshot of node {} refused: {}", offer.getGroup(), to, reason);
-    // Send the refusal to the node that made the offer.
     context.report(
         offer.getGroup(),
         to,

@@ -39,15 +39,8 @@ public final class SnapshotStore {
           StoredSnapshot::base,
           Comparator.comparingLong(SnapshotMeta::index).thenComparingLong(SnapshotMeta::term));
 
-  /**
-   * A complete snapshot.
-   *
-   * @param base the snapshot's log position, with the membership and the log's chained checksum
-   *     ("chain") at that position
-   * @param directory the path relative to the node's data directory
-   */
+  /** A complete snapshot, whose {@code directory} is relative to the node's data directory. */
   public record StoredSnapshot(SnapshotManifest manifest, SnapshotMeta base, String directory) {
-    /** Returns the total size of the snapshot's files. */
     public long bytes() {
       return ManifestFile.totalBytes(manifest);
     }
@@ -83,10 +76,7 @@ public final class SnapshotStore {
   private final Map<String, Integer> pinCounts = new HashMap<>();
   private long stagingCount;
 
-  /**
-   * Opens the store and deletes the remains of crashes and transfers, except for one transfer that
-   * can be resumed.
-   */
+  /** Opens the store, and deletes all leftovers except for one transfer that can be resumed. */
   public SnapshotStore(Disk disk, String directory, int group) throws IOException {
     this.disk = disk;
     this.directory = directory;
@@ -134,9 +124,7 @@ public final class SnapshotStore {
     return toStoredSnapshot(manifest);
   }
 
-  /**
-   * Keeps at most one unfinished transfer, and only if its snapshot is newer than the stored ones.
-   */
+  /** Keeps at most one unfinished transfer, and only if it is newer than the stored snapshots. */
   private void sweepIncoming() throws IOException {
     long newest = latest().map(s -> s.base().index()).orElse(0L);
     String keep = "";
@@ -206,10 +194,7 @@ public final class SnapshotStore {
     return publish(new StagedCheckpoint(disk, stagingDirectory), base, timestampMillis);
   }
 
-  /**
-   * Publishes a state machine's checkpoint as a snapshot. {@code staged.finish()} syncs and
-   * checksums the files for which the caller has not done so yet.
-   */
+  /** Publishes a checkpoint as a snapshot, after syncing and checksumming any remaining files. */
   public StoredSnapshot publish(StagedCheckpoint staged, SnapshotMeta base, long timestampMillis)
       throws IOException {
     String stagingDirectory = staged.directory();
@@ -241,8 +226,7 @@ public final class SnapshotStore {
       return present.get();
     }
     disk.syncDirectory(finishedDirectory);
-    // An intact snapshot of this name would have been found above, so any such directory is
-    // damaged.
+    // An intact snapshot of this name would have been found above, so this one is damaged.
     deleteAtomically(snapshot.directory());
     disk.rename(finishedDirectory, snapshot.directory());
     disk.syncDirectory(directory);
@@ -290,10 +274,7 @@ public final class SnapshotStore {
     }
   }
 
-  /**
-   * Deletes the snapshots before {@code index}, which no restart needs. The newest snapshot and
-   * pinned snapshots are never deleted.
-   */
+  /** Deletes the snapshots before {@code index}, except for the newest and pinned ones. */
   public void pruneBefore(long index) throws IOException {
     deleteUnpinned(1, index);
   }
@@ -303,9 +284,7 @@ public final class SnapshotStore {
     deleteUnpinned(0, index);
   }
 
-  /**
-   * Returns whether there is a snapshot before {@code index}, and none is being sent or installed.
-   */
+  /** Returns whether there is a snapshot before the index, and none is being sent or installed. */
   public synchronized boolean hasUnusedBefore(long index) {
     return pinCounts.isEmpty()
         && !snapshots.isEmpty()
@@ -364,7 +343,6 @@ public final class SnapshotStore {
   /** Checks every file's size and checksum against the manifest. */
   public boolean verify(StoredSnapshot snapshot) throws IOException {
     try (SnapshotCheck check = new SnapshotCheck(disk, snapshot)) {
-      // Read all files in a single step, without a byte limit.
       return check.advance(Long.MAX_VALUE) == SnapshotCheck.Verdict.INTACT;
     }
   }

@@ -9,9 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Syncs and checksums the files of a state machine's checkpoint in bounded steps, before the
- * checkpoint is stored as a snapshot. The sync is needed because the files' writer may not have
- * done it (hazard H39 in docs/internals/hazards.md).
+ * Syncs and checksums a checkpoint's files in bounded steps, before it is stored as a snapshot.
+ * Their writer may not have synced them (hazard H39 in docs/internals/hazards.md).
  */
 public final class StagedCheckpoint implements AutoCloseable {
   private final Disk disk;

@@ -1,10 +1,8 @@
 package dev.flotilla.raft.snapshot;
 
 /**
- * A token bucket that limits bytes per second and allows short bursts. Tokens are bytes; they
- * accrue at the rate, up to the burst size. A caller may overdraw a positive balance, and the next
- * one waits until it is positive again. So a chunk larger than the burst still passes, at the right
- * rate.
+ * A token bucket that limits bytes per second. A caller may overdraw a positive balance, and the
+ * next one waits until it is positive again, so a chunk larger than the burst still passes.
  */
 final class TokenBucket {
   private static final double NANOS_PER_SECOND = 1e9;

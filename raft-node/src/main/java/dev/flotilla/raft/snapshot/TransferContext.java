@@ -9,11 +9,7 @@ import java.util.function.LongSupplier;
 
 /**
  * The resources that all snapshot transfers of a node share. Their messages are called bulk
- * messages, and travel separately from Raft's.
- *
- * @param rateLimiter the rate limit of all outgoing transfers
- * @param backgroundBudget the node's time budget for background work, which snapshots share with
- *     backups
+ * messages, and travel separately from Raft's. The background budget is shared with backups.
  */
 record TransferContext(
     int self,

@@ -37,10 +37,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * A node's gRPC admin service, which operators' tools and balancers use for status, leadership
  * transfers, membership changes, bootstrap and upgrades.
- *
- * <p>The status includes the data directory's format version, the feature level (the cluster-wide
- * version that enables new formats), the generation (the random id of the cluster's last restore),
- * and the clients that still run release 0.1.
  */
 final class AdminService extends AdminGrpc.AdminImplBase {
   private static final int MAX_DELETION_BYTES = 4 << 10;
@@ -52,10 +48,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   private final Supplier<List<String>> oldClients;
   private final HealthSource health;
 
-  /**
-   * Remembers the balancers that request this node's status. The supervisor of a local cluster (the
-   * {@code flotilla up} process) reports its failing tasks in such requests too.
-   */
+  /** The balancers that request the status. A supervisor reports its failing tasks that way too. */
   private final RecentBalancers balancers = new RecentBalancers(System::nanoTime);
 
   AdminService(
@@ -75,9 +68,8 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void status(StatusRequest request, StreamObserver<NodeStatus> reply) {
     balancers.onStatusRequest(MethodAccess.caller(), request);
-    // Deletions that clients report to recordDeletion() beyond a rate limit are logged later, as
-    // one summary. Balancers request the status every few seconds, so this call serves as the timer
-    // for that summary.
+    // Balancers request the status every few seconds, so this call serves as the timer for the
+    // summary of deletions that exceeded the log's rate limit.
     clientDeletions.flushIfDue();
     CompletableFuture<NodeStatus> status =
         node.status(request.getStateHash()).thenApply(this::addProcessInfo);
@@ -100,8 +92,6 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         .setHeapBytes(Runtime.getRuntime().maxMemory())
         .addAllOldClients(oldClients.get())
         .addAllBalancers(balancers.list())
-        // The failing background tasks of this process and of its supervisor (flotilla up), if it
-        // has one.
         .addAllFailingTasks(Tasks.PROCESS.failing())
         .addAllFailingTasks(balancers.failingTasksOfSupervisor())
         .build();
@@ -156,7 +146,6 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void transferLeadership(
       TransferLeadershipRequest request, StreamObserver<TransferLeadershipReply> reply) {
-    // AdminAudit runs a command on the node, and records its caller and outcome in the audit log.
     respond(AdminAudit.transfer(node, MethodAccess.caller(), request), reply);
   }
 
@@ -185,8 +174,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
                   caller,
                   "bootstrap its groups",
                   bootstrapped ? "bootstrapped" : "already bootstrapped");
-              // Despite its name, the field says whether groups were bootstrapped. Nothing
-              // restarts.
+              // Despite its name, the field says whether groups were bootstrapped.
               return BootstrapReply.newBuilder().setRestarts(bootstrapped).build();
             }),
         reply);

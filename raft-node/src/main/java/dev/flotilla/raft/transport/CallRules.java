@@ -15,8 +15,7 @@ public interface CallRules {
   /**
    * Returns the reason why a client may not make this request, or null if it may.
    *
-   * @param level the feature level (the cluster-wide version that enables new formats) that the
-   *     client has declared, or 0 if it declared none
+   * @param level the feature level that the client has declared, or 0 if it declared none
    * @param privileged whether the client's certificate is that of a node, a balancer or an
    *     operator; always true without TLS
    */
@@ -24,10 +23,7 @@ public interface CallRules {
     return null;
   }
 
-  /**
-   * Returns the reason why a request cannot be served yet and should be retried, or null if it can
-   * be served.
-   */
+  /** Returns why a request cannot be served yet and should be retried, or null if it can. */
   default @Nullable String retryReason(Request request) {
     return null;
   }

@@ -6,10 +6,7 @@ import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.raft.core.Member;
 import java.util.Optional;
 
-/**
- * Validates the ids and the address in a membership change request, before the request reaches a
- * group or is logged.
- */
+/** Validates a membership change's ids and address, before it reaches a group or is logged. */
 final class ChangeMembersCheck {
   private ChangeMembersCheck() {}
 

@@ -28,9 +28,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's gRPC service for clients. The service passes valid commands and queries from client
- * streams to the node, and refuses other requests. It also serves the cluster layout (the nodes,
- * groups and slots).
+ * A node's gRPC service for clients. It passes valid commands and queries from client streams to
+ * the node, refuses other requests, and serves the cluster layout.
  */
 final class ClientService extends ClientGrpc.ClientImplBase {
   private static final int MAX_OLD_CLIENTS = 100;
@@ -41,7 +40,6 @@ final class ClientService extends ClientGrpc.ClientImplBase {
   private final Network network;
   private final Map<ClientStream, RequestObserver> streams = new ConcurrentHashMap<>();
 
-  /** The embedding application's checks of requests, whose contents are opaque to Raft. */
   private final CallRules rules;
 
   private final HealthSource health;
@@ -65,10 +63,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     return open(replies, node::submit);
   }
 
-  /**
-   * Returns the equivalent service for the control plane, whose requests may be privileged. {@code
-   * submitOwn} marks them as coming from a node instead of a client.
-   */
+  /** Returns the equivalent service for the control plane, whose requests may be privileged. */
   BindableService controlService() {
     return new ControlGrpc.ControlImplBase() {
       @Override
@@ -82,8 +77,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
       StreamObserver<ReplyBatch> replies, BiConsumer<ClientChannel, RequestBatch> submit) {
     ServerCallStreamObserver<ReplyBatch> out = (ServerCallStreamObserver<ReplyBatch>) replies;
     Attributes call = CallAttributes.current();
-    // The stream gets an account in the memory budget for unread replies, which may disconnect a
-    // client that stops reading.
+    // The budget for unread replies may disconnect a client that stops reading.
     ClientStream stream =
         new ClientStream(
             out, network.currentLoop(), network.replies().open(() -> network.disconnect(call)));
@@ -103,10 +97,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     return requests;
   }
 
-  /**
-   * Returns the connected callers that have declared no feature level (the cluster-wide version
-   * that enables new formats), as is the case for release 0.1.
-   */
+  /** Returns the connected callers that have declared no feature level, like release 0.1. */
   List<String> clientsWithoutFeatureLevel() {
     return streams.values().stream()
         .filter(requests -> requests.level == 0)
@@ -119,8 +110,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
 
   @Override
   public void layout(LayoutRequest request, StreamObserver<ClusterLayout> response) {
-    // The status supplies the groups' current members. The hashes of the replicas' data are slow to
-    // compute, and not needed.
+    // Only the members are needed, not the state hashes, which are slow to compute.
     node.status(/* stateHash= */ false)
         .whenComplete((status, failure) -> {
           response.onNext(
@@ -139,9 +129,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     private final ClientStream stream;
     private final BiConsumer<ClientChannel, RequestBatch> submit;
 
-    /**
-     * Whether the caller may write to the metadata group, which holds the cluster's configuration.
-     */
+    /** Whether the caller may write to the metadata group. */
     private final boolean privileged;
 
     private final String caller;
@@ -149,10 +137,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     /** The feature level that the client has declared, or -1 until its first batch is accepted. */
     private volatile int level = -1;
 
-    /**
-     * Whether the client is an application rather than a balancer or a node. Its requests are also
-     * passed to {@code health}, which gathers statistics for this node's health reports.
-     */
+    /** Whether the client is an application, whose requests are also passed to {@code health}. */
     private boolean bypassesBalancer;
 
     RequestObserver(
@@ -223,10 +208,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
       return valid.build();
     }
 
-    /**
-     * Returns the refusal of a request that is invalid or cannot be served yet ({@code
-     * retryReason}), or null to accept it.
-     */
+    /** Returns the refusal of a request that is invalid or cannot be served yet, or null. */
     private Reply.@Nullable Builder refusal(Request request) {
       String reason = refusalReason(request);
       ErrorCode code =

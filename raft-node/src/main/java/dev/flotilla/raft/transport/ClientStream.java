@@ -13,11 +13,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Sends replies to one client. Any thread may reply; the stream's event loop batches the replies
- * and sends them as fast as the client reads (hazard H54 in docs/internals/hazards.md).
- *
- * <p>A reply counts against the {@link ReplyBudget} (the process's memory limit for unread replies)
- * until the operating system has taken it. gRPC gets one batch at a time and signals readiness once
- * that batch is fully written.
+ * and sends them as fast as the client reads (hazard H54 in docs/internals/hazards.md). A reply
+ * counts against the {@link ReplyBudget} until the operating system has taken it. gRPC gets one
+ * batch at a time and signals readiness once that batch is fully written.
  */
 final class ClientStream implements ClientChannel {
   private static final int MAX_BATCH_REPLIES = 1_024;
@@ -36,11 +34,7 @@ final class ClientStream implements ClientChannel {
   /** Size of the batch passed to gRPC. Used by the event loop only. */
   private long sendingBytes;
 
-  /**
-   * Creates the stream.
-   *
-   * @param out the gRPC stream, whose ready threshold must be one byte
-   */
+  /** Creates the stream. The ready threshold of {@code out} must be one byte. */
   ClientStream(CallStreamObserver<ReplyBatch> out, EventLoop loop, ReplyBudget.Account account) {
     this.out = out;
     this.loop = loop;
@@ -139,7 +133,6 @@ final class ClientStream implements ClientChannel {
     });
   }
 
-  /** Completes the stream once the client has read its replies. */
   void finish() {
     finishing = true;
     flush();

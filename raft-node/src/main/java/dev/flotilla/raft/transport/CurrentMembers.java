@@ -9,16 +9,11 @@ import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.client.v1.Members;
 
-/**
- * Converts the group memberships that a node's replicas know into the form that is sent to clients.
- */
+/** Converts the memberships that a node's replicas know into the form that clients get. */
 public final class CurrentMembers {
   private CurrentMembers() {}
 
-  /**
-   * Returns the configured cluster layout (nodes, groups and slots), updated with the members that
-   * the node's replicas know.
-   */
+  /** Returns the configured layout, updated with the members that the node's replicas know. */
   static ClusterLayout addTo(ClusterLayout layout, NodeStatus status) {
     ClusterLayout.Builder current = layout.toBuilder();
     for (GroupLayout.Builder group : current.getGroupsBuilderList()) {

@@ -29,13 +29,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A {@link Transport} over gRPC. Each pair of nodes has two streams, for Raft messages and for
- * snapshots, each with its own connection. Nodes in different data centres have a third for pulses,
- * which are small liveness messages that log entries must not delay.
+ * snapshots, each with its own connection. Distant nodes have a third for pulses.
  *
  * <p>This node dials the peers given to {@link #connect}. A peer that is no longer among them stays
  * connected for a while, so that it can still learn of its removal. Other nodes may dial this one,
- * up to a limit: a node that joins a group, or has not learned of its removal, needs such a
- * connection.
+ * up to a limit, because they join a group or have not learned of their removal.
  *
  * <p>The {@code Receiver} passed to {@link #start} is notified of a peer's connection before the
  * first message, and of its end after the last, for the Raft stream only.
@@ -51,11 +49,8 @@ public final class GrpcTransport implements Transport {
   static final int MAX_UNKNOWN_PEERS = 64;
 
   /**
-   * The transport's settings.
-   *
-   * @param messageBufferBytes the size of each peer's queue for Raft messages
-   * @param bulkBufferBytes the size of each peer's queue for snapshots
-   * @param lingerNanos how long a peer stays connected after it is no longer needed
+   * The sizes of each peer's queues for Raft messages and for snapshots, and how long a peer stays
+   * connected after it is no longer needed.
    */
   public record Options(long messageBufferBytes, long bulkBufferBytes, long lingerNanos) {
     public static final Options DEFAULT =
@@ -84,9 +79,7 @@ public final class GrpcTransport implements Transport {
   // Guarded by this.
   private final Map<Integer, NodeAddress> dialTargets = new TreeMap<>();
 
-  /**
-   * The receiver and other objects that all peers' streams share, or null before {@link #start}.
-   */
+  /** What all peers' streams share, or null before {@link #start}. */
   private PeerLink.@Nullable Shared linkContext;
 
   private boolean closed;
@@ -96,10 +89,8 @@ public final class GrpcTransport implements Transport {
   }
 
   /**
-   * Creates a transport with the default options.
-   *
-   * @param level the node's feature level (the cluster-wide version that enables new formats),
-   *     which decides which peers are accepted, and which a peer's handshake can raise
+   * Creates a transport with the default options. The {@code level} decides which peers are
+   * accepted, and a peer's handshake can raise it.
    */
   public GrpcTransport(
       int self,
@@ -116,12 +107,7 @@ public final class GrpcTransport implements Transport {
         memory);
   }
 
-  /**
-   * Creates a transport.
-   *
-   * @param incarnation the random id of this node's data directory, which is sent to peers in the
-   *     handshake
-   */
+  /** Creates a transport. The {@code incarnation} is that of this node's data directory. */
   public GrpcTransport(
       int self,
       long incarnation,
@@ -150,16 +136,13 @@ public final class GrpcTransport implements Transport {
     this.random = random;
   }
 
-  /** Returns the gRPC service for connections from peers. */
   public BindableService service() {
     return new PeerService(this, network);
   }
 
   /**
-   * Refuses new streams with the nodes that the cluster has removed.
-   *
-   * @param incarnations the ids of the removed nodes' data directories, by node id; a node may
-   *     return with a new directory
+   * Refuses new streams with the nodes that the cluster has removed. They are named by incarnation,
+   * because a node may return with a new data directory.
    */
   public void refuseRemovedNodes(Map<Integer, Long> incarnations) {
     handshake.removed().putAll(incarnations);
@@ -263,10 +246,7 @@ public final class GrpcTransport implements Transport {
     }
   }
 
-  /**
-   * Registers a stream that a peer has opened and identified itself on. Returns null if the stream
-   * is refused.
-   */
+  /** Registers a stream that a peer has opened and identified, or returns null to refuse it. */
   synchronized <M extends MessageLite> PeerLink<M>.@Nullable Incoming accept(
       int node, Function<Peer, PeerLink<M>> type, EventLoop loop) {
     PeerLink.Shared running = linkContext;

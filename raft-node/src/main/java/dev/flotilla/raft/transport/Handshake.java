@@ -14,18 +14,12 @@ import java.util.regex.Pattern;
  * the other's cluster, protocol version and node ids. A node that has lost its disk passes these
  * checks; detecting that is left to the Raft groups (hazard H50 in docs/internals/hazards.md).
  *
- * <p>The protocol version is the feature level (the cluster-wide version that enables new formats).
- * Two nodes connect if each supports (up to {@code newestVersion}) the version that the other
- * requires ({@code protocolVersion}). A node that receives a higher version learns that the cluster
- * has reached it, and records that before it receives any entry. A node without data adopts the
- * generation (the random id of the cluster's last restore) in the same way.
+ * <p>The protocol version is the feature level. Two nodes connect if each supports (up to {@code
+ * newestVersion}) the version that the other requires ({@code protocolVersion}). A node that
+ * receives a higher version learns that the cluster has reached it, and records that before it
+ * receives any entry. A node without data adopts the generation in the same way.
  *
- * @param self this node's id
- * @param incarnation the random id of this node's data directory
- * @param level this node's durable record of the feature level and the generation, which is 0
- *     without a restore
- * @param removed a thread-safe map with the incarnations of the nodes that the cluster has removed,
- *     by node id
+ * @param removed a thread-safe map with the incarnations of the removed nodes, by node id
  */
 record Handshake(
     int self, long incarnation, String clusterId, NodeLevel level, Map<Integer, Long> removed) {
@@ -57,11 +51,7 @@ record Handshake(
     return CLUSTER_NAME.matcher(name).matches() ? "cluster '" + name + "'" : "no cluster";
   }
 
-  /**
-   * Returns the reason why a hello is refused, or empty if it is accepted.
-   *
-   * @param expected the node that must be at the other end
-   */
+  /** Returns why a hello from the {@code expected} node is refused, or empty if it is not. */
   Optional<String> validationError(Hello hello, int expected) {
     if (!hello.getClusterId().equals(clusterId)) {
       return Optional.of(
@@ -103,10 +93,7 @@ record Handshake(
         .formatted(hello.getNode(), hello.getGeneration(), self, level.generation());
   }
 
-  /**
-   * Validates a hello and records its feature level. Returns the reason for refusing it, or empty
-   * if it is accepted.
-   */
+  /** Validates a hello and records its feature level. Returns why it is refused, or empty. */
   Optional<String> accept(Hello hello, int expected) {
     Optional<String> error = validationError(hello, expected);
     if (error.isEmpty()) {

@@ -17,16 +17,9 @@ public interface HealthSource {
     return Optional.empty();
   }
 
-  /**
-   * Handles a balancer's heartbeat.
-   *
-   * @param streamId an id that is the same for all heartbeats of one gRPC stream
-   */
+  /** Handles a balancer's heartbeat. All heartbeats of one gRPC stream have the same id. */
   default void onBalancerHeartbeat(long streamId, BalancerReport report) {}
 
-  /**
-   * Observes requests from a client that connects to the node directly instead of through a
-   * balancer.
-   */
+  /** Observes requests from a client that bypasses the balancers. */
   default void onDirectRequests(RequestBatch batch) {}
 }

@@ -48,8 +48,6 @@ final class HeartbeatService extends HeartbeatsGrpc.HeartbeatsImplBase {
     @Override
     public synchronized void onNext(LinkHeartbeat heartbeat) {
       if (heartbeat.hasBalancer()) {
-        // A balancer's heartbeat lists the nodes that it cannot reach. This node includes the list
-        // in its status.
         health.onBalancerHeartbeat(streamId, heartbeat.getBalancer());
       }
       // Replies to a caller that does not read would pile up.

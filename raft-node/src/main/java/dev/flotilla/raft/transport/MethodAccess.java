@@ -50,51 +50,38 @@ final class MethodAccess implements ServerInterceptor {
   static final Map<String, Set<Role>> ROLES =
       Map.ofEntries(
           allow(PeerGrpc.getMessagesMethod(), NODE),
-          // Bulk carries Raft snapshots.
           allow(PeerGrpc.getBulkMethod(), NODE),
-          // Pulses are out-of-band heartbeats between data centres.
           allow(PeerGrpc.getPulsesMethod(), NODE),
-          // Exchange is a stream of requests and replies. Nodes are clients too: leaders record
-          // their groups' members in the metadata group.
+          // Nodes are clients too: leaders record their groups' members in the metadata group.
           allow(ClientGrpc.getExchangeMethod(), NODE, BALANCER, ADMIN, CLIENT),
           // Control accepts privileged commands, such as the steps of a slot migration.
           allow(ControlGrpc.getExchangeMethod(), NODE),
           allow(HeartbeatsGrpc.getExchangeMethod(), NODE, BALANCER),
-          // LoadBoards is the service that aggregates the balancers' load reports.
           allow(LoadBoardsGrpc.getPostMethod(), BALANCER),
           allow(LoadBoardsGrpc.getReadMethod(), BALANCER, ADMIN),
           allow(ClientGrpc.getLayoutMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
-          // The driver (the control loop on the metadata group's leader) runs on a node, and needs
-          // to read the status and change members.
+          // The driver runs on a node, and needs to read the status and change members.
           allow(AdminGrpc.getStatusMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
-          // RecordDeletion adds a mass deletion, such as FLUSHDB, to the node's audit log.
           allow(AdminGrpc.getRecordDeletionMethod(), NODE, BALANCER, ADMIN, CLIENT),
           allow(AdminGrpc.getTransferLeadershipMethod(), BALANCER, ADMIN),
           allow(AdminGrpc.getChangeMembersMethod(), NODE, BALANCER, ADMIN),
-          // RaiseFormat raises the format version of the node's data directory during an upgrade.
           allow(AdminGrpc.getRaiseFormatMethod(), BALANCER, ADMIN),
-          // A restore uploads a group's initial state (a seed). Seal completes the upload, and
-          // Found bootstraps the replica from it.
           allow(RestoreGrpc.getBeginMethod(), BALANCER, ADMIN),
           allow(RestoreGrpc.getWriteMethod(), BALANCER, ADMIN),
           allow(RestoreGrpc.getSealMethod(), BALANCER, ADMIN),
           allow(RestoreGrpc.getFoundMethod(), BALANCER, ADMIN),
           allow(RestoreGrpc.getDiscardMethod(), BALANCER, ADMIN),
           allow(RestoreGrpc.getListSeedsMethod(), BALANCER, ADMIN),
-          // Recovery rebuilds a group that has lost its quorum from a copy of a surviving replica.
           allow(RecoveryGrpc.getInspectMethod(), BALANCER, ADMIN),
           allow(RecoveryGrpc.getReadSlotsMethod(), BALANCER, ADMIN),
           allow(RecoveryGrpc.getCopyReplicaMethod(), BALANCER, ADMIN),
           allow(RecoveryGrpc.getReadCopyMethod(), BALANCER, ADMIN),
           allow(RecoveryGrpc.getDropCopyMethod(), BALANCER, ADMIN),
           allow(RecoveryGrpc.getStopReplicaMethod(), BALANCER, ADMIN),
-          // A cut is a backup's consistent set of log positions, taken while writes are held back.
           allow(CutsGrpc.getHoldMethod(), NODE),
           allow(CutsGrpc.getReleaseMethod(), NODE),
           allow(BackupSourceGrpc.getTakeCutMethod(), BACKUP, ADMIN),
           allow(BackupSourceGrpc.getReadLogMethod(), BACKUP, ADMIN),
-          // These methods access the metadata group's record of how far backups have got, and of
-          // which process may write them.
           allow(BackupSourceGrpc.getReadRecordMethod(), BACKUP, ADMIN),
           allow(BackupSourceGrpc.getUpdateRecordMethod(), BACKUP, ADMIN),
           // A balancer streams a checkpoint for etcd's snapshot call.
@@ -103,8 +90,7 @@ final class MethodAccess implements ServerInterceptor {
           allow(BackupSourceGrpc.getReadCheckpointMethod(), BACKUP, ADMIN, BALANCER),
           allow(BackupSourceGrpc.getKeepCheckpointMethod(), BACKUP, ADMIN, BALANCER),
           allow(BackupSourceGrpc.getCloseCheckpointMethod(), BACKUP, ADMIN, BALANCER),
-          // Bootstrap creates the groups of a new cluster. On Kubernetes, operators call it from a
-          // balancer's pod, with that balancer's certificate.
+          // On Kubernetes, operators call Bootstrap from a balancer's pod, with its certificate.
           allow(AdminGrpc.getBootstrapMethod(), BALANCER, ADMIN));
 
   /**
@@ -135,11 +121,8 @@ final class MethodAccess implements ServerInterceptor {
   private final CallRules rules;
 
   /**
-   * Creates the interceptor.
-   *
-   * @param adminFromAnywhere whether callers without a certificate may change the node and its
-   *     groups from other machines
-   * @param rules identifies the membership changes that the control plane has planned
+   * Creates the interceptor. With {@code adminFromAnywhere}, callers without a certificate may
+   * change the node and its groups from other machines.
    */
   MethodAccess(String cluster, boolean adminFromAnywhere, CallRules rules) {
     this.rules = rules;

@@ -20,10 +20,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * A node's gRPC server, with one port for Raft peers, clients, the control plane, operators and
- * heartbeats (health probes of the network links, unrelated to Raft's).
- */
+/** A node's gRPC server, with one port for peers, clients, control plane and operators. */
 public final class NodeServer implements AutoCloseable {
   private static final long DRAIN_MILLIS = 300;
 
@@ -74,9 +71,6 @@ public final class NodeServer implements AutoCloseable {
   /**
    * Starts a server that checks each request against {@code rules}, and also serves the given extra
    * services.
-   *
-   * @param health supplies the health report in the node's status, and receives balancers'
-   *     heartbeats
    */
   public static NodeServer start(
       NodeAddress listen,
@@ -101,16 +95,12 @@ public final class NodeServer implements AutoCloseable {
             .serverBuilder(address)
             .addStreamTracerFactory(refused)
             .addService(transport.service())
-            // The interceptors authorize each call, and expose its connection's attributes to the
-            // services.
             .intercept(new MethodAccess(layout.get().getClusterId(), adminFromAnywhere, rules))
             .intercept(new CallAttributes())
             .addService(clients)
             .addService(clients.controlService())
             .addServices(Stream.of(extraServices).map(BindableService::bindService).toList())
             .addService(
-                // The feature level is the cluster-wide version that enables new formats. Clients
-                // of release 0.1 do not declare which level they support.
                 new AdminService(
                     layout.get().getClusterId(),
                     node,
@@ -129,8 +119,7 @@ public final class NodeServer implements AutoCloseable {
   private static String reason(IOException failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       String message = String.valueOf(cause.getMessage());
-      // Netty's native transport has its own exception for a failed bind, with the same system
-      // message.
+      // Netty's native transport has its own exception, with the same system message.
       if (SystemError.ADDRESS_IN_USE.isIn(message)) {
         return "the port is in use";
       }
@@ -150,7 +139,6 @@ public final class NodeServer implements AutoCloseable {
     return port;
   }
 
-  /** Returns the full names of all methods that this server answers. */
   Set<String> methods() {
     return server.getServices().stream()
         .flatMap(service -> service.getMethods().stream())

@@ -11,10 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections to one other node. There is a link for Raft messages, one for snapshots (bulk),
- * and one for pulses, which are small liveness messages that log entries must not delay. While this
- * node needs the peer, each link has a dialer that keeps it connected. Only the links are
- * thread-safe.
+ * The connections to one other node: links for Raft messages, snapshots (bulk) and pulses. While
+ * this node needs the peer, each link has a dialer. Only the links are thread-safe.
  */
 final class Peer {
   private static final Logger log = LoggerFactory.getLogger(Peer.class);
@@ -30,10 +28,8 @@ final class Peer {
   /** The link for pulses, which is dialed only if the peer is in another data centre. */
   private final PeerLink<MessageBatch> pulses;
 
-  /** Measures the round-trip time, to detect a peer in another data centre. */
   private final PeerDistance distance;
 
-  /** This node's handler of incoming messages and connection events. */
   private final Receiver receiver;
 
   /** The dialers of the links, or an empty list while this node does not dial the peer. */
@@ -189,10 +185,7 @@ final class Peer {
     dialers.forEach(dialer -> dialer.onLinkNeeded(pulses));
   }
 
-  /**
-   * Redials the snapshot link. The receiver is not notified, because snapshot transfers resume
-   * automatically.
-   */
+  /** Redials the snapshot link. The receiver is not notified, because transfers resume anyway. */
   private void onBulkDown() {
     dialers.forEach(dialer -> dialer.onLinkNeeded(bulk));
   }

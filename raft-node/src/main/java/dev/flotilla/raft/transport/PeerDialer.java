@@ -36,9 +36,6 @@ final class PeerDialer<M extends MessageLite> {
 
   private static final long MAX_YIELD_NANOS = 1_000_000_000L;
 
-  /**
-   * Holds the established stream to the peer, whichever node dialed it, and runs the handshakes.
-   */
   private final PeerLink<M> link;
 
   private final BooleanSupplier isNeeded;
@@ -86,10 +83,7 @@ final class PeerDialer<M extends MessageLite> {
     address = newAddress;
   }
 
-  /**
-   * Called when a stream to the peer has ended, whichever node dialed it, or when the link has
-   * become necessary.
-   */
+  /** Called when any stream to the peer has ended, or when the link has become necessary. */
   void onLinkNeeded(PeerLink<?> ended) {
     if (ended == link) {
       execute(this::dialIfIdle);

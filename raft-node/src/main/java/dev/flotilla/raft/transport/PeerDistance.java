@@ -14,10 +14,7 @@ import java.util.function.Consumer;
  * look distant. A peer whose release does not answer pings counts as near. Thread-safe.
  */
 final class PeerDistance {
-  /**
-   * The number of consecutive slow replies that make a peer distant. The first replies of a cold
-   * JVM are always slow.
-   */
+  /** The consecutive slow replies that make a peer distant. A cold JVM's first ones are slow. */
   private static final int REQUIRED_SLOW_REPLIES = 8;
 
   private static final long PING_INTERVAL_MILLIS = 1_000;
@@ -40,17 +37,12 @@ final class PeerDistance {
     this.sender = sender;
   }
 
-  /**
-   * Returns the round-trip time to a distant peer, even an unresponsive one, or 0 for a near peer.
-   */
+  /** Returns the round-trip time to a distant peer, even a silent one, or 0 for a near peer. */
   long rttNanos() {
     return rttNanos;
   }
 
-  /**
-   * Returns whether to send the peer pulses (out-of-band heartbeats), which requires that it is
-   * distant and has not failed to answer pings on the current connection.
-   */
+  /** Returns whether the peer is distant and has not ignored the pings on this connection. */
   boolean acceptsPulses() {
     return rttNanos > 0 && !isUnresponsive;
   }

@@ -17,14 +17,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds at most one established stream of one type to one peer. A stream is established by a
- * handshake in which each side sends a {@link Hello}. A newer stream replaces an older one, because
- * a restarted peer may be back before the old connection's failure is noticed. But a stream dialed
- * by the node with the higher id does not replace one dialed by the other, so that both keep the
- * same stream when they dial at the same time.
+ * Holds at most one established stream of one type to one peer. A stream is established by a {@link
+ * Handshake}. A newer stream replaces an older one, because a restarted peer may be back before the
+ * old connection's failure is noticed. But a stream dialed by the node with the higher id does not
+ * replace one dialed by the other, so that both keep the same stream when they dial at the same
+ * time.
  *
- * <p>Thread-safe. Streams run on different event loops; the lock orders the notifications to the
- * receiver (this node's handler of incoming messages and connection events).
+ * <p>Thread-safe. Streams run on different event loops; the lock orders the receiver's calls.
  */
 final class PeerLink<M extends MessageLite> {
   private static final Logger log = LoggerFactory.getLogger(PeerLink.class);
@@ -33,10 +32,8 @@ final class PeerLink<M extends MessageLite> {
   private static final long HANDSHAKE_TIMEOUT_MILLIS = 2_000;
 
   /**
-   * Shared by the links of one transport.
-   *
-   * @param streamEnded receives the peer's id after each stream's end; never called under a link's
-   *     lock
+   * Shared by the links of one transport. {@code streamEnded} receives the peer's id after each
+   * stream's end, and is never called under a link's lock.
    */
   record Shared(
       Handshake handshake,
@@ -47,10 +44,6 @@ final class PeerLink<M extends MessageLite> {
 
   private final int peer;
 
-  /**
-   * The kind of traffic, such as Raft messages or snapshots. Its {@code count} is the number of
-   * items that a message carries for the receiver.
-   */
   private final StreamType<M> type;
 
   private final long bufferBytes;
@@ -60,10 +53,7 @@ final class PeerLink<M extends MessageLite> {
   private final Runnable onUp;
   private final Runnable onDown;
 
-  /**
-   * Handles messages that carry nothing for the receiver, such as pings. Never called under the
-   * lock.
-   */
+  /** Handles messages that are not for the receiver, like pings. Never called under the lock. */
   private final Consumer<M> onControlMessage;
 
   private volatile @Nullable PeerStream<M> current;
@@ -117,8 +107,7 @@ final class PeerLink<M extends MessageLite> {
 
   /**
    * Creates a stream whose handshake has not started. The caller must attach the outgoing half.
-   *
-   * @param dialed whether this node dialed it
+   * {@code dialed} means that this node dialed it.
    */
   synchronized Incoming newStream(EventLoop loop, boolean dialed) {
     openStreams++;
@@ -159,9 +148,7 @@ final class PeerLink<M extends MessageLite> {
     return true;
   }
 
-  /**
-   * Checks and answers the peer's hello under one lock, so that no dial by this node can intervene.
-   */
+  /** Checks and answers the peer's hello under one lock, so that no dial can intervene. */
   private synchronized Optional<Status> establish(Incoming incoming) {
     Optional<Status> error = rejectionReason(incoming);
     if (error.isPresent()) {
@@ -217,9 +204,8 @@ final class PeerLink<M extends MessageLite> {
   }
 
   /**
-   * Completes the established stream, if this node dialed it. Dials that are still under way are
-   * refused too, because their streams would otherwise be established after this call and stay
-   * open.
+   * Completes the established stream, if this node dialed it. Dials under way are refused too,
+   * because their streams would otherwise be established after this call and stay open.
    */
   synchronized void endDialed() {
     dialsEnded = true;
@@ -275,9 +261,8 @@ final class PeerLink<M extends MessageLite> {
     }
 
     /**
-     * Attaches the outgoing half and starts the handshake timeout.
-     *
-     * @param end called once when the stream has ended
+     * Attaches the outgoing half and starts the handshake timeout. {@code end} is called once, when
+     * the stream has ended.
      */
     void begin(CallStreamObserver<M> outgoing, Runnable end) {
       onEnd = end;
@@ -328,7 +313,6 @@ final class PeerLink<M extends MessageLite> {
         // The cluster's feature level (its format version) has risen since the handshake.
         refuse("node %d runs a release below the cluster's level".formatted(peer));
       } else if (shared.handshake.hasOtherGeneration(peerHello)) {
-        // The generation identifies the cluster's last restore from a backup.
         refuse(shared.handshake.generationError(peerHello));
       } else if (current == stream && type.count(message) > 0) {
         type.deliver(shared.receiver, peer, message);

@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The gRPC service that accepts streams from peers that dial this node: for Raft messages,
- * snapshots (bulk) and pulses (out-of-band heartbeats between data centres). The first message of a
- * stream identifies the peer.
+ * snapshots (bulk) and pulses. The first message of a stream identifies the peer.
  */
 final class PeerService extends PeerGrpc.PeerImplBase {
   private static final int READY_THRESHOLD_BYTES = 256 << 10;
@@ -45,10 +44,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     return new UnidentifiedStream<>(new StreamType.Bulk(), Peer::bulk, outgoing);
   }
 
-  /**
-   * Passes a stream's messages to the peer's link (this node's connection state for that peer and
-   * stream type), once the first message has named the peer.
-   */
+  /** Passes a stream's messages to the {@link PeerLink} that the first message names. */
   private final class UnidentifiedStream<M extends MessageLite> implements StreamObserver<M> {
     private final StreamType<M> type;
     private final Function<Peer, PeerLink<M>> link;
@@ -63,8 +59,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       this.link = link;
       this.outgoing = (ServerCallStreamObserver<M>) outgoing;
       this.outgoing.setOnReadyThreshold(READY_THRESHOLD_BYTES);
-      // gRPC requires both handlers before this call returns. They do nothing until a link accepts
-      // the stream.
+      // gRPC requires both handlers now. They do nothing until a link accepts the stream.
       this.outgoing.setOnReadyHandler(this::onReady);
       this.outgoing.setOnCancelHandler(this::onCancel);
     }

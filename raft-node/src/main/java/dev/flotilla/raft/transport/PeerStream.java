@@ -18,9 +18,6 @@ import org.jspecify.annotations.Nullable;
  * that (hazard H54 in docs/internals/hazards.md). Any thread may offer; one event loop sends.
  */
 final class PeerStream<M extends MessageLite> {
-  /**
-   * The kind of stream, which counts the items (such as Raft messages) batched in one gRPC message.
-   */
   private final StreamType<M> type;
 
   private final EventLoop loop;

@@ -12,10 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Discovers a cluster's balancers from their status requests, which each balancer sends to every
- * node at least every five seconds. This class also keeps the failing background tasks that
- * balancers and a local cluster's supervisor ({@code flotilla up}) report in such requests.
- * Thread-safe.
+ * Discovers a cluster's balancers from their status requests, which each sends to every node at
+ * least every five seconds. This class also keeps the failing background tasks that balancers and a
+ * local cluster's supervisor ({@code flotilla up}) report in such requests. Thread-safe.
  */
 public final class RecentBalancers {
   /** A balancer that has stopped is listed for this long. */
@@ -37,10 +36,7 @@ public final class RecentBalancers {
     this.nanoTime = nanoTime;
   }
 
-  /**
-   * Records a request's sender and failing tasks. {@code sanitize} truncates the reported failures
-   * for display.
-   */
+  /** Records a request's sender and failing tasks. */
   synchronized void onStatusRequest(String address, StatusRequest request) {
     if (!request.getCaller().getBalancer() && request.getFailingTasksCount() > 0) {
       supervisorFailures = Tasks.sanitize(request.getFailingTasksList());
@@ -61,7 +57,6 @@ public final class RecentBalancers {
     balancer
         .getProgramBuilder()
         .setVersion(version.substring(0, Math.min(version.length(), MAX_VERSION_CHARS)))
-        // The highest feature level (cluster-wide format version) that the balancer supports.
         .setNewestLevel(caller.getNewestLevel())
         .setBalancer(true);
     seen.putLast(address, new LastSeen(balancer.build(), nanoTime.getAsLong()));

@@ -39,10 +39,7 @@ final class RefusedCalls extends ServerStreamTracer.Factory {
     return tracer;
   }
 
-  /**
-   * Returns the counts by gRPC status code. Every code that can be counted is present from the
-   * start.
-   */
+  /** Returns the counts by status code. Every countable code is present from the start. */
   Map<Status.Code, AtomicLong> counts() {
     return Collections.unmodifiableMap(counts);
   }

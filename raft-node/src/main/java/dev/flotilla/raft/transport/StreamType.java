@@ -11,10 +11,9 @@ import io.grpc.stub.StreamObserver;
 import java.util.Optional;
 
 /**
- * A kind of gRPC stream between two nodes: Raft messages, snapshots (bulk), or pulses (small
- * liveness messages between data centres). Each kind has a separate connection, so that a snapshot
- * never delays a heartbeat, and entries never delay a pulse (hazard H26 in
- * docs/internals/hazards.md).
+ * A kind of gRPC stream between two nodes: Raft messages, snapshots (bulk), or pulses. Each has a
+ * separate connection, so that a snapshot never delays a heartbeat, and entries never delay a pulse
+ * (hazard H26 in docs/internals/hazards.md).
  */
 sealed interface StreamType<M extends MessageLite> {
 
@@ -25,11 +24,7 @@ sealed interface StreamType<M extends MessageLite> {
   /** Returns the handshake's {@link Hello}, if the message contains one. */
   Optional<Hello> extractHello(M message);
 
-  /**
-   * Returns the number of items that the message delivers to this node's {@link Receiver}. Idle
-   * groups pause their heartbeats, and their node sends a single keep-alive instead, which counts
-   * as one item.
-   */
+  /** Returns the number of items for the {@link Receiver}. A keep-alive counts as one. */
   int count(M message);
 
   StreamObserver<M> open(Channel channel, StreamObserver<M> inbound);

@@ -30,10 +30,7 @@ public final class TransportStats {
     return sentBytes.sum();
   }
 
-  /**
-   * Returns the number of messages dropped because there was no connection, the queue was full, or
-   * they were too large.
-   */
+  /** Returns the number of messages dropped for their size, a full queue or no connection. */
   public long droppedMessages() {
     return droppedMessages.sum();
   }

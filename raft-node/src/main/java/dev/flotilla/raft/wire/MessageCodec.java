@@ -13,12 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Converts Raft messages and entries to and from their protobuf wire format. Encoding wraps
- * payloads instead of copying them.
- *
- * <p>Some fields extend textbook Raft. {@code prevChecksum} is the chained checksum of the log up
- * to the previous entry, and {@code LogDiffers} reports a mismatch of it. {@code removedAt} is the
- * index of the membership that removed the requesting node. A heartbeat's round numbers the
- * broadcast for ReadIndex, and {@code quiesce} announces that an idle group pauses its heartbeats.
+ * payloads instead of copying them. {@link Message} describes the fields that extend textbook Raft.
  * An entry's stamp is its timestamp.
  */
 public final class MessageCodec {
@@ -27,9 +22,8 @@ public final class MessageCodec {
   /**
    * Encodes a message.
    *
-   * @param incarnation the sending replica's random id, by which the receiver detects a replica
-   *     that lost its data (hazard H50 in docs/internals/hazards.md)
-   * @param groupMillis the group's replicated wall-clock time at the sender, or 0 if unknown
+   * @param incarnation the sending replica's (hazard H50 in docs/internals/hazards.md)
+   * @param groupMillis the group's time at the sender, or 0 if unknown
    */
   public static RaftMessage encode(int group, Message message, long incarnation, long groupMillis) {
     RaftMessage.Builder wire =
@@ -128,10 +122,7 @@ public final class MessageCodec {
     return message.getFrom() == from && message.getTo() == to ? decode(message) : Optional.empty();
   }
 
-  /**
-   * Decodes a message, or returns empty if its body is unknown or malformed. The receiving node
-   * counts such a message and treats it as lost.
-   */
+  /** Decodes a message, or returns empty if it is unknown or malformed, and so counts as lost. */
   public static Optional<Message> decode(RaftMessage message) {
     int from = message.getFrom();
     int to = message.getTo();

@@ -35,10 +35,7 @@ public final class Arguments {
     return true;
   }
 
-  /**
-   * Returns the argument in upper case for use in a {@code switch}, or an empty string if it is too
-   * long to be a keyword.
-   */
+  /** Returns the argument in upper case, or an empty string if it is too long for a keyword. */
   public static String keyword(ByteString argument) {
     if (argument.size() > MAX_KEYWORD_LENGTH) {
       return "";
@@ -91,7 +88,6 @@ public final class Arguments {
     return integer(argument, 0, Long.MAX_VALUE, "ERR value is out of range, must be positive");
   }
 
-  /** Parses a database index. */
   public static int database(ByteString argument) {
     long number = integer(argument, Integer.MIN_VALUE, Integer.MAX_VALUE);
     if (number < 0 || number >= CommandContext.DATABASES) {

@@ -5,14 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/**
- * Builds the replies with which COMMAND INFO, COMMAND DOCS and HELP describe a Redis command.
- *
- * <p>{@link KeyPositions} says which arguments are keys. {@code Numkeys} means keys after a count,
- * as in EVAL. {@code FirstAndNumkeys} adds a key before the count, as in ZUNIONSTORE. {@code
- * FirstAndStoreOption} is a key and an optional destination, as in SORT. {@code ShardedChannels}
- * are the channels of commands such as SPUBLISH.
- */
+/** Builds the replies with which COMMAND INFO, COMMAND DOCS and HELP describe a command. */
 final class CommandDescriptions {
   private CommandDescriptions() {}
 
@@ -72,10 +65,7 @@ final class CommandDescriptions {
     return categories;
   }
 
-  /**
-   * Returns the key flags. Every key gets the strongest access that the command needs to any of its
-   * keys.
-   */
+  /** Returns the key flags. Every key gets the strongest access that any of them needs. */
   static Reply keyFlags(CommandSpec command) {
     return simpleStringSet(
         command.has(CommandFlag.READONLY)

@@ -12,10 +12,7 @@ public enum CommandFlag implements CommandTrait {
   PUBSUB,
   /** The command may not be called from a script. */
   NOSCRIPT,
-  /**
-   * The command may block. This flag is set if the command declares a key type that it {@linkplain
-   * CommandTrait.WaitsFor waits for}.
-   */
+  /** The command may block. This flag is implied by {@link CommandTrait.WaitsFor}. */
   BLOCKING,
   /** Redis allows the command while it is loading its data. */
   LOADING,
@@ -35,46 +32,28 @@ public enum CommandFlag implements CommandTrait {
    * loop.
    */
   RUNS_SCRIPT,
-  /**
-   * The command needs the libraries of FUNCTION LOAD. They are stored in one key, which the
-   * balancer prefetches from the cluster with the command's keys.
-   */
+  /** The command needs the libraries of FUNCTION LOAD, whose key is prefetched with its own. */
   CALLS_FUNCTION,
-  /**
-   * The command may change the cluster's data although it lacks {@link #WRITE}, as PUBLISH does.
-   */
+  /** The command may change stored data although it lacks {@link #WRITE}, as PUBLISH does. */
   MAY_WRITE,
   /** The command flushes a database, which a user's role can forbid. */
   MASS_DELETION,
   /** The command overwrites its keys without reading them. */
   BLIND_WRITE,
-  /**
-   * The command returns the string value of its only key, so the balancer can reply from its cache
-   * without running the handler.
-   */
+  /** The command returns its only key's string, so the cache can reply without the handler. */
   PLAIN_GET,
-  /**
-   * The command needs the values of its string keys, so the balancer prefetches even large values,
-   * which it otherwise omits.
-   */
+  /** The command needs the values of its string keys, so even large ones are prefetched. */
   READS_STRINGS,
-  /**
-   * The command writes, but is allowed on a full disk. Every write command without {@link #DENYOOM}
-   * has this flag.
-   */
+  /** The command writes, but is allowed on a full disk, like all without {@link #DENYOOM}. */
   ALLOWED_ON_FULL_DISK,
   /**
    * The command waits for the connection's earlier commands, and later commands wait for it. Either
-   * it needs their results, or it may be slow and must not delay their lane (a queue of commands
-   * that share keys and run as one batch).
+   * it needs their results, or it may be slow and must not delay their lane.
    */
   BARRIER,
   /** The command runs immediately inside MULTI, instead of being queued. */
   NOT_QUEUED_IN_MULTI,
-  /**
-   * The command's reply is followed by unsolicited messages, so the command is not allowed inside
-   * MULTI.
-   */
+  /** The reply is followed by unsolicited messages, so the command is not allowed in MULTI. */
   FEEDS_CONNECTION,
 
   /** The command is allowed on a subscribed RESP2 connection. */

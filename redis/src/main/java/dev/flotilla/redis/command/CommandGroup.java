@@ -31,10 +31,7 @@ public enum CommandGroup {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  /**
-   * Returns the ACL category of the group's commands, or an empty string if their flags alone
-   * determine their categories.
-   */
+  /** Returns the ACL category of the group's commands, or "" if only their flags decide. */
   String category() {
     return category;
   }

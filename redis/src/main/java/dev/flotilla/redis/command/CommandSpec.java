@@ -15,20 +15,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the name in lower case, such as {@code get} or {@code client|list}
  * @param syntax the syntax that follows the name, such as {@code key [NX | XX]}
- * @param group the command's family in Redis's documentation, such as bitmap or scripting
- * @param arity the number of arguments including the name, or the negated minimum if the number
- *     varies
+ * @param arity the number of arguments including the name, or the negated minimum if it varies
  * @param summary a one-sentence description for the manual
- * @param handler the implementation, or null if the code that manages the client's connection runs
- *     the command
- * @param sessionHandling any special handling by the connection's session, which keeps state such
- *     as MULTI, SELECT and subscriptions
+ * @param handler the implementation, or null if the client's connection runs the command
  * @param awaitedType the key type that a blocking command waits for
- * @param plainSet the argument layout of a SET variant that can be written without reading the key,
- *     or null for other commands
+ * @param plainSet the argument layout of a {@link PlainSet}, or null for other commands
  * @param notifies the command's keyspace notification, or null if it declares none
- * @param level the required feature level (the cluster-wide version that enables new formats), or 0
- *     if the command does not use the cluster
+ * @param level the required feature level, or 0 if the command does not use the cluster
  */
 public record CommandSpec(
     String name,
@@ -70,7 +63,6 @@ public record CommandSpec(
         case CommandTrait.WaitsFor awaited -> {
           awaitedType = awaited.type();
           flags.add(CommandFlag.BLOCKING);
-          // A barrier runs only after the connection's earlier commands, and delays later ones.
           flags.add(CommandFlag.BARRIER);
         }
       }
@@ -102,18 +94,14 @@ public record CommandSpec(
     return level > 0;
   }
 
-  /**
-   * Returns whether the command may change any data that the cluster stores. {@code MAY_WRITE}
-   * marks those that Redis does not class as writes, such as PUBLISH.
-   */
+  /** Returns whether the command may change any data that the cluster stores. */
   public boolean mayWrite() {
     return has(CommandFlag.WRITE) || has(CommandFlag.MAY_WRITE);
   }
 
   /**
-   * Returns whether the balancer can serve the command from its cache of keys. Such a command only
-   * reads the keys in its arguments, and neither waits nor changes the connection's state. A {@code
-   * PLAIN_GET} command just returns one key's string value.
+   * Returns whether the balancer can serve the command from its cache. Such a command only reads
+   * the keys in its arguments, and neither waits nor changes the connection's state.
    */
   public boolean isCacheable() {
     return has(CommandFlag.READONLY)
@@ -125,10 +113,7 @@ public record CommandSpec(
         && (has(CommandFlag.PLAIN_GET) || !keyPositions.equals(KeyPositions.NONE));
   }
 
-  /**
-   * Returns whether the names include this command or its parent command (CLIENT for CLIENT LIST),
-   * ignoring case.
-   */
+  /** Returns whether the names include this command or its parent command, ignoring case. */
   public boolean matchesAnyName(List<ByteString> names) {
     String container = name.split("\\|", 2)[0];
     return names.stream()
@@ -144,10 +129,7 @@ public record CommandSpec(
     return arity < 0 ? argumentCount >= -arity : argumentCount == arity;
   }
 
-  /**
-   * Returns the keys among the arguments. This method does not throw, even if the arguments are
-   * invalid.
-   */
+  /** Returns the keys among the arguments, and does not throw even if those are invalid. */
   public List<ByteString> keys(List<ByteString> arguments) {
     return keyPositions.keys(arguments);
   }

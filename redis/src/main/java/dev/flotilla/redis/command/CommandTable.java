@@ -11,9 +11,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An immutable registry of all Redis commands and subcommands, looked up by case-insensitive name.
- */
+/** An immutable registry of all Redis commands and subcommands, by case-insensitive name. */
 public final class CommandTable {
   private static final int BUCKETS = 1024;
 
@@ -30,10 +28,7 @@ public final class CommandTable {
     return new Builder();
   }
 
-  /**
-   * Returns the command or subcommand that the arguments invoke, or null if there is none. The
-   * arity is not checked.
-   */
+  /** Returns the invoked command or subcommand, or null if there is none. Ignores the arity. */
   public @Nullable CommandSpec find(List<ByteString> arguments) {
     Row row = rows[findBucket(arguments.getFirst())];
     if (row == null) {
@@ -50,10 +45,7 @@ public final class CommandTable {
     return null;
   }
 
-  /**
-   * Returns Redis's error reply for an invalid call: an unknown command, an unknown subcommand, or
-   * a wrong number of arguments.
-   */
+  /** Returns Redis's error for an unknown command or subcommand, or for a wrong arity. */
   public Reply invalidCallError(List<ByteString> arguments) {
     CommandSpec command = find(arguments);
     if (command != null) {
@@ -90,10 +82,7 @@ public final class CommandTable {
     return command.name().substring(command.name().indexOf('|') + 1);
   }
 
-  /**
-   * Returns the index of the bucket that contains the name, or of the empty bucket where the name
-   * would be inserted.
-   */
+  /** Returns the index of the name's bucket, or of the empty one where it would be inserted. */
   private int findBucket(ByteString name) {
     int hash = 0;
     for (int i = Math.min(name.size(), 32) - 1; i >= 0; i--) {
@@ -106,7 +95,6 @@ public final class CommandTable {
     return bucket;
   }
 
-  /** Collects command definitions and builds the table. */
   public static final class Builder {
     private final NavigableMap<String, CommandSpec> added = new TreeMap<>();
     private CommandGroup group = CommandGroup.SERVER;
@@ -115,22 +103,16 @@ public final class CommandTable {
 
     private Builder() {}
 
-    /**
-     * Sets the documentation group, such as string or list, of the commands that are added next.
-     */
+    /** Sets the documentation group of the commands that are added next. */
     public Builder group(CommandGroup group) {
       this.group = group;
       return this;
     }
 
     /**
-     * Adds a command or a subcommand. A subcommand's parent must also be added before the table is
-     * built.
+     * Adds a command or a subcommand, whose parent must also be added before the table is built.
      *
-     * @param usage the name and the syntax, such as {@code SET key value [NX | XX]} or {@code
-     *     CLIENT|SETNAME name}
-     * @param traits the command's flags and other declared properties
-     * @see CommandSpec
+     * @param usage the name and the syntax, such as {@code CLIENT|SETNAME name}
      */
     public Builder add(
         String usage,
@@ -152,18 +134,12 @@ public final class CommandTable {
       return Objects.requireNonNull(last);
     }
 
-    /**
-     * Adds a command such as CLIENT, which does nothing without a subcommand. The balancer
-     * therefore answers it locally, without contacting the cluster.
-     */
+    /** Adds a command such as CLIENT, which does nothing without a subcommand, and runs locally. */
     public Builder container(String name, String summary) {
       return add(name, -2, KeyPositions.NONE, summary, null, CommandTrait.RUNS_LOCALLY);
     }
 
-    /**
-     * Adds COMMAND and the HELP subcommands, and builds the table. This method may be called only
-     * once.
-     */
+    /** Adds COMMAND and the HELP subcommands, and builds the table. May be called only once. */
     public CommandTable build() {
       CommandTable table = new CommandTable();
       Introspection introspection = new Introspection(table);

@@ -33,11 +33,7 @@ public final class Errors {
     return new CommandError("ERR invalid expire time in '" + command + "' command");
   }
 
-  /**
-   * Returns the error for a wrong number of arguments.
-   *
-   * @param command the command name in lower case, such as {@code mset} or {@code client|list}
-   */
+  /** Returns the arity error for a lower-case name like {@code mset} or {@code client|list}. */
   public static CommandError arity(String command) {
     return new CommandError("ERR wrong number of arguments for '" + command + "' command");
   }

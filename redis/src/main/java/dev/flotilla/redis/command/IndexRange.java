@@ -1,24 +1,15 @@
 package dev.flotilla.redis.command;
 
-/**
- * A half-open range of positions in a list or a sorted set: {@code from} is inclusive and {@code
- * to} is exclusive.
- */
+/** A half-open range {@code [from, to)} of positions in a list or a sorted set. */
 public record IndexRange(long from, long to) {
   public static final IndexRange EMPTY = new IndexRange(0, 0);
 
-  /**
-   * Returns the range between two bounds, or the empty range if {@code from} is not less than
-   * {@code to}.
-   */
+  /** Returns the range between two bounds, which is empty unless {@code from < to}. */
   public static IndexRange between(long from, long to) {
     return from < to ? new IndexRange(from, to) : EMPTY;
   }
 
-  /**
-   * Converts Redis's start and stop indexes, which are both inclusive and count from the end if
-   * negative.
-   */
+  /** Converts Redis's start and stop, which are inclusive and count from the end if negative. */
   public static IndexRange of(long start, long stop, long size) {
     long from = start < 0 ? Math.max(0, size + start) : start;
     long last = stop < 0 ? size + stop : Math.min(stop, size - 1);
@@ -29,10 +20,7 @@ public record IndexRange(long from, long to) {
     return to - from;
   }
 
-  /**
-   * Returns the first {@code count} positions, or the last ones if {@code backwards} is set. A
-   * shorter range is returned whole.
-   */
+  /** Returns up to {@code count} of the first positions, or of the last if {@code backwards}. */
   public IndexRange take(long count, boolean backwards) {
     long taken = Math.min(count, length());
     return backwards ? between(to - taken, to) : between(from, from + taken);

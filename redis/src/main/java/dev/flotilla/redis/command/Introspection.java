@@ -15,26 +15,16 @@ import org.jspecify.annotations.Nullable;
 
 /** Implements COMMAND, and the HELP subcommand of every command that has subcommands. */
 final class Introspection {
-  /**
-   * The maximum number of command names per request. Without a limit, a small request could produce
-   * a huge reply.
-   */
+  /** The maximum number of names, so that a small request cannot produce a huge reply. */
   private static final int MAX_NAMES = 1024;
 
   private final CommandTable table;
 
-  /**
-   * Creates the handlers for a table. The table may still be empty, because these commands are
-   * themselves added to it.
-   */
+  /** Creates the handlers for a table, which may still be empty, because they are added to it. */
   Introspection(CommandTable table) {
     this.table = table;
   }
 
-  /**
-   * Registers the commands. {@code RUNS_LOCALLY} means that the balancer replies without the
-   * cluster.
-   */
   void register(CommandTable.Builder builder) {
     KeyPositions none = KeyPositions.NONE;
     builder

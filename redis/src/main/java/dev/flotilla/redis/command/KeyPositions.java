@@ -31,18 +31,12 @@ public sealed interface KeyPositions {
   /** Returns the keys among the arguments, or an empty list if the arguments are malformed. */
   List<ByteString> keys(List<ByteString> arguments);
 
-  /**
-   * Returns the positions for a command such as EVAL, whose keys follow a key count at the given
-   * index.
-   */
+  /** Returns the positions of keys that follow a key count at the given index, as in EVAL. */
   static KeyPositions numkeys(int index) {
     return new Numkeys(index, 1);
   }
 
-  /**
-   * Returns the positions for a command such as ZUNIONSTORE, which takes a destination key, a key
-   * count and the source keys.
-   */
+  /** Returns the positions of a destination, a key count and sources, as in ZUNIONSTORE. */
   static KeyPositions firstAndNumkeys(int index) {
     return new FirstAndNumkeys(new Numkeys(index, 1));
   }
@@ -72,10 +66,7 @@ public sealed interface KeyPositions {
     }
   }
 
-  /**
-   * Keys that follow a key count at {@code index}. The step is 2 if a value follows each key, as in
-   * MSETEX.
-   */
+  /** Keys after a count at {@code index}. The step is 2 if a value follows each, as in MSETEX. */
   record Numkeys(int index, int step) implements KeyPositions {
     @Override
     public List<ByteString> keys(List<ByteString> arguments) {
@@ -107,7 +98,6 @@ public sealed interface KeyPositions {
    * A source key and an optional destination key among the options, as in SORT with STORE. If
    * several destinations are given, the last one is used.
    *
-   * @param firstOption the index of the first option
    * @param storeOptions the options that are followed by a destination key
    * @param valueCount returns the number of values that follow any other option
    */
@@ -133,11 +123,7 @@ public sealed interface KeyPositions {
     }
   }
 
-  /**
-   * Keys that make up the first half of the arguments after the STREAMS keyword.
-   *
-   * @param minKeywordIndex the lowest index at which the keyword can appear
-   */
+  /** Keys that make up the first half of the arguments after the STREAMS keyword. */
   record Streams(int minKeywordIndex) implements KeyPositions {
     @Override
     public List<ByteString> keys(List<ByteString> arguments) {
@@ -152,10 +138,7 @@ public sealed interface KeyPositions {
     }
   }
 
-  /**
-   * The positions of sharded Pub/Sub channels. Redis reports them as key positions, although
-   * channels are not keys.
-   */
+  /** The positions of sharded Pub/Sub channels, which Redis reports as key positions. */
   record ShardedChannels(Range channels) implements KeyPositions {
     @Override
     public List<ByteString> keys(List<ByteString> arguments) {

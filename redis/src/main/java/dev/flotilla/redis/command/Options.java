@@ -25,7 +25,6 @@ public final class Options {
   private final List<ByteString> arguments;
   private int position;
 
-  /** Creates a cursor that starts at the argument with index {@code first}. */
   public Options(List<ByteString> arguments, int first) {
     this.arguments = arguments;
     this.position = first;
@@ -44,10 +43,7 @@ public final class Options {
     return arguments.get(position++);
   }
 
-  /**
-   * Consumes and returns the next {@code count} arguments, such as the keys that follow a key
-   * count.
-   */
+  /** Consumes and returns the next {@code count} arguments. */
   public List<ByteString> next(long count) {
     require(count);
     int from = position;
@@ -60,28 +56,19 @@ public final class Options {
     return next(remaining());
   }
 
-  /**
-   * Consumes the next argument if it equals the keyword, ignoring case, and returns whether it
-   * matched.
-   */
+  /** Consumes the next argument and returns true if it equals the keyword, ignoring case. */
   public boolean take(String keyword) {
     return take(keyword, 0);
   }
 
-  /**
-   * Consumes the next argument if it equals the keyword and at least {@code values} arguments
-   * follow, and returns whether it matched.
-   */
+  /** Like {@link #take(String)}, but only if at least {@code values} arguments follow. */
   public boolean take(String keyword, int values) {
     boolean found = remaining() > values && Arguments.is(arguments.get(position), keyword);
     position += found ? 1 : 0;
     return found;
   }
 
-  /**
-   * Consumes the next argument if it names one of the constants. Returns that constant, or null if
-   * none matches.
-   */
+  /** Consumes the next argument if it names a constant, and returns that constant, or null. */
   public <E extends Enum<E>> @Nullable E takeOneOf(List<E> choices) {
     for (E choice : choices) {
       if (take(choice.name())) {
@@ -108,10 +95,7 @@ public final class Options {
     return Arguments.integer(next());
   }
 
-  /**
-   * Consumes an integer between {@code min} and {@code max}, inclusive. A malformed or out-of-range
-   * value fails with the given error text.
-   */
+  /** Consumes an integer between the inclusive bounds, or fails with the given error text. */
   public long integer(long min, long max, String error) {
     return Arguments.integer(next(), min, max, error);
   }

@@ -7,15 +7,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A SET, SETEX or PSETEX that can be sent as a blind write, without reading the key or the clock.
- * The key's Raft group measures the TTL from the commit.
- *
- * @param ttlMillis the TTL, or 0 if the key does not expire
+ * The key's group measures the TTL from the commit; 0 means that the key does not expire.
  */
 public record PlainSet(ByteString value, long ttlMillis) {
-  /**
-   * A bound far below any overflow. Larger TTLs take the command's regular handler, which reports
-   * overflow errors.
-   */
+  /** A bound far below any overflow. Larger TTLs take the regular handler, which reports one. */
   private static final long MAX_TTL_MILLIS = 1L << 40;
 
   /** The positions of the value and the TTL in a command's arguments. */
@@ -27,10 +22,7 @@ public record PlainSet(ByteString value, long ttlMillis) {
     MILLISECONDS_FIRST
   }
 
-  /**
-   * Parses a call as a plain SET. Returns null for any other call, including one that the regular
-   * handler would reject.
-   */
+  /** Parses a plain SET. Returns null for any other call, including an invalid one. */
   public static @Nullable PlainSet parse(
       CommandSpec spec, List<ByteString> arguments, int maxValueBytes) {
     Form form = spec.plainSet();

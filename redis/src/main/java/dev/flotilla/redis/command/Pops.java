@@ -18,18 +18,11 @@ public final class Pops {
 
   private Pops() {}
 
-  /**
-   * The parsed arguments of LMPOP, ZMPOP and their blocking variants.
-   *
-   * @param fromEnd whether the direction is RIGHT or MAX
-   */
+  /** The arguments of LMPOP, ZMPOP and their variants. {@code fromEnd} means RIGHT or MAX. */
   public record MultiPop(List<ByteString> keys, boolean fromEnd, long count) {
     /**
-     * Parses the keys, the direction and the optional COUNT.
-     *
-     * @param index the index of the {@code numkeys} argument
-     * @param start the keyword for the start of the collection, such as LEFT
-     * @param end the keyword for the end of the collection, such as RIGHT
+     * Parses the keys from {@code numkeys} at {@code index}, the direction and the optional COUNT.
+     * {@code start} and {@code end} are the direction's keywords, such as LEFT and RIGHT.
      */
     public static MultiPop parse(List<ByteString> arguments, int index, String start, String end) {
       Options options = new Options(arguments, index);
@@ -45,10 +38,7 @@ public final class Pops {
     }
   }
 
-  /**
-   * Returns true if the argument is the {@code second} keyword, and false if it is the {@code
-   * first} keyword. Anything else is a syntax error.
-   */
+  /** Returns whether the argument is {@code second}. Throws unless it is one of the keywords. */
   public static boolean isSecondKeyword(ByteString argument, String first, String second) {
     if (Arguments.is(argument, first)) {
       return false;
@@ -79,13 +69,10 @@ public final class Pops {
     return item != null && item.type() == type;
   }
 
-  /**
-   * Parses a timeout in seconds, and returns it in milliseconds, rounded up. Zero means no timeout.
-   */
+  /** Parses a timeout in seconds into milliseconds, rounded up. Zero means no timeout. */
   public static long parseTimeoutSeconds(ByteString argument) {
     String error = "ERR timeout is not a float or out of range";
-    // Validate strictly first, because parseBound, which is meant for sorted set score ranges, is
-    // lenient.
+    // Validate strictly first, because parseBound is lenient.
     Arguments.longDouble(argument, error);
     double millis = Math.ceil(Floats.parseBound(argument).orElseThrow() * 1000);
     if (millis >= 0x1p63) {

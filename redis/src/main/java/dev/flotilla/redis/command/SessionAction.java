@@ -21,10 +21,7 @@ public enum SessionAction implements CommandTrait {
    * but not yet confirmed, so that the message cannot overtake them.
    */
   PUBLISH,
-  /**
-   * Waits until the other balancers' subscriber counts have been fetched, so that the reply covers
-   * the whole cluster.
-   */
+  /** Waits for the other balancers' subscriber counts, so that the reply covers the cluster. */
   COUNT_SUBSCRIBERS,
   /** Replies in the format of a Pub/Sub message if the connection is a RESP2 subscriber. */
   PING,

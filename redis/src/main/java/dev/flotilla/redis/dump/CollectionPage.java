@@ -31,11 +31,9 @@ public record CollectionPage(KeyType type, long size, List<Element> elements) {
       };
 
   /**
-   * Reads up to {@code count} elements, starting at rank {@code from}.
-   *
-   * @param answer the response to the initial read of the key, {@link CollectionReader#request}
-   * @return the elements, or empty if the key does not exist
-   * @throws DumpException if the key cannot be read
+   * Reads up to {@code count} elements from rank {@code from}, or returns empty if the key does not
+   * exist. {@code answer} is the response to {@link CollectionReader#request}. Throws a {@link
+   * DumpException} if the key cannot be read.
    */
   public static Optional<CollectionPage> read(
       Function<KvRequest, KvAnswer> cluster,
@@ -47,8 +45,7 @@ public record CollectionPage(KeyType type, long size, List<Element> elements) {
     if (item == null) {
       return Optional.empty();
     }
-    // The view fetches the key's B+tree pages on demand. Its last argument generates version IDs
-    // for written pages, so a reader never calls it.
+    // The last argument generates stamps for written pages, so a reader never calls it.
     RemoteKey view =
         new RemoteKey(
             cluster,
@@ -57,8 +54,6 @@ public record CollectionPage(KeyType type, long size, List<Element> elements) {
             () -> {
               throw new IllegalStateException("a reader writes no page");
             });
-    // The transfer decodes the stored pages into elements. run() repeats the read until no page is
-    // missing.
     view.limits = NO_LARGE_VALUES;
     ElementTransfer transfer = ElementTransfer.of(item.type(), view, key);
     return Optional.of(view.run(() -> transfer.page(from, from + count)));

@@ -25,10 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class CollectionReader {
   private final ByteString key;
 
-  /**
-   * The key's type, expiry time and value when the reader was opened. A collection's value is the
-   * root of its B+tree.
-   */
+  /** The key's item when the reader was opened. */
   private final Item initialItem;
 
   private final long revision;
@@ -47,9 +44,7 @@ public final class CollectionReader {
     this.key = key;
     this.initialItem = initialItem;
     this.revision = revision;
-    // The view fetches the pages of the collection's B+tree on demand: run() repeats an operation
-    // until no page is missing. The view also counts the changes of the root. The last argument is
-    // needed only for writing.
+    // The last argument is needed only for writing.
     this.view =
         new RemoteKey(
             cluster,
@@ -58,25 +53,18 @@ public final class CollectionReader {
             () -> {
               throw new IllegalStateException("a reader writes no page");
             });
-    // The transfer decodes the stored value into elements, one step at a time.
     ElementTransfer transfer = ElementTransfer.of(initialItem.type(), view, key);
     this.header = view.run(transfer::header);
     this.groups = view.run(transfer::groups);
     this.nextStep = view.run(transfer::begin);
   }
 
-  /**
-   * Returns the initial read request for a key. The requests of many keys may be in flight
-   * concurrently.
-   */
+  /** Returns the initial read request for a key. Many may be in flight concurrently. */
   public static KvRequest request(ByteString key) {
     return RemoteKey.read(key, List.of());
   }
 
-  /**
-   * Returns one request that combines the initial reads of several keys. The response has one
-   * result per key.
-   */
+  /** Returns one request for the initial reads of several keys, with one result per key. */
   public static KvRequest request(List<ByteString> keys) {
     return new KvRequest.Txn(
         keys.stream().map(key -> RemoteKey.readOperation(key, List.of())).toList());
@@ -108,9 +96,7 @@ public final class CollectionReader {
     return initialItem.expiresAtMillis();
   }
 
-  /**
-   * Returns the collection's metadata, such as a stream's last ID, or null if the type has none.
-   */
+  /** Returns the collection's metadata, or null if the type has none. */
   public @Nullable CollectionHeader header() {
     return header;
   }
@@ -120,34 +106,22 @@ public final class CollectionReader {
     return groups;
   }
 
-  /**
-   * Returns whether the key is a list that changed between two chunks, so that elements may be
-   * missing or repeated.
-   */
+  /** Returns whether a list changed between chunks, so elements may be missing or repeated. */
   public boolean hasShifted() {
     return shifted;
   }
 
-  /**
-   * Returns whether the collection changed during the read, so that the chunks may not form a
-   * consistent snapshot.
-   */
+  /** Returns whether the collection changed, so that the chunks may not form a snapshot. */
   public boolean hasChanged() {
     return view.rootChanges() > 0;
   }
 
-  /**
-   * Returns whether the key was deleted or recreated during the read, so that elements may be
-   * missing or repeated.
-   */
+  /** Returns whether the key was deleted or recreated, so elements may be missing or repeated. */
   public boolean wasReplaced() {
     return replaced;
   }
 
-  /**
-   * Returns the next chunk, or an empty list after the last one. A string is returned as a single
-   * chunk that contains its value.
-   */
+  /** Returns the next chunk, or an empty list after the last one. A string is a single chunk. */
   public List<Element> next() {
     // Reads until the buffered elements no longer fit into one chunk.
     while (nextStep != null && Element.firstChunkSize(buffered) == buffered.size()) {
@@ -171,9 +145,8 @@ public final class CollectionReader {
   }
 
   /**
-   * Returns whether the key still holds the original collection. A hash, set or sorted set orders
-   * its elements by a hash function with its own random seed, so a different seed reveals a
-   * recreated key.
+   * Returns whether the key still holds the original collection. A hash, set or sorted set has its
+   * own random hash seed, so a different seed reveals a recreated key.
    */
   private boolean isSameCollection() {
     Item current = view.get(key);

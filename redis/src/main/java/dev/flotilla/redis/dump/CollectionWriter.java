@@ -16,14 +16,11 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Stores a collection that is too large for one request, so that it becomes visible atomically. A
- * collection is a B+tree whose root is the key's value and whose other pages are parts (sub-records
- * of the key).
- *
- * <p>Each request adds pages while the key's value is {@link StoredCollection#IMPORT_PLACEHOLDER},
- * and the last request sets the real root. Each request is conditional on the revision that the
- * previous one produced. If the writer is killed, the placeholder expires together with its pages,
- * or the next writer replaces it.
+ * Stores a collection that is too large for one request, so that it becomes visible atomically.
+ * Each request adds pages while the key's value is {@link StoredCollection#IMPORT_PLACEHOLDER}, and
+ * the last sets the real root. Each is conditional on the revision that the previous one produced.
+ * If the writer is killed, the placeholder expires together with its pages, or the next writer
+ * replaces it.
  */
 public final class CollectionWriter {
   private static final long PLACEHOLDER_TTL_MILLIS = 120_000;
@@ -48,12 +45,10 @@ public final class CollectionWriter {
             .setValue(StoredCollection.IMPORT_PLACEHOLDER)
             .setTtlMillis(PLACEHOLDER_TTL_MILLIS);
     KvAnswer answer = send(cluster, step.setCondition(firstCondition(cluster, root)));
-    // cause() unwraps the failure of the transaction's only operation.
     if (DumpException.cause(answer) instanceof KvAnswer.ConditionFailed) {
       return false;
     }
-    // The first request has dropped the key's old pages. Later requests keep the pages written so
-    // far.
+    // The first request has dropped the key's old pages. Later ones keep what was written.
     step.setKeepParts(true).setCondition(nextCondition(answer));
     try {
       for (long bytes = 0; parts.hasNext(); ) {
@@ -76,10 +71,7 @@ public final class CollectionWriter {
     }
   }
 
-  /**
-   * Returns the condition for the first request. A placeholder left by an earlier import counts as
-   * an absent key.
-   */
+  /** Returns the first request's condition. An earlier import's placeholder counts as absent. */
   private static Condition firstCondition(Function<KvRequest, KvAnswer> cluster, Put root) {
     if (root.getCondition().hasAbsent()
         && cluster.apply(CollectionReader.request(root.getKey()))
@@ -97,10 +89,7 @@ public final class CollectionWriter {
     return cluster.apply(new KvRequest.Txn(List.of(Command.newBuilder().setPut(put).build())));
   }
 
-  /**
-   * Returns the condition for the next request, given the response to the previous one. Throws if
-   * the previous request failed.
-   */
+  /** Returns the next request's condition, or throws if the previous request failed. */
   private static Condition nextCondition(KvAnswer answer) {
     if (answer instanceof KvAnswer.Committed done) {
       return Conditions.revisionIs(done.results().getFirst().getRevision());

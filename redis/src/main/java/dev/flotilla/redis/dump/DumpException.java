@@ -25,18 +25,12 @@ public final class DumpException extends RuntimeException {
     this.isClusterFailure = !isTooLarge(answer);
   }
 
-  /**
-   * Returns whether the failure is unrelated to this key's content, so that other keys would fail
-   * too.
-   */
+  /** Returns whether the failure is unrelated to this key, so that others would fail too. */
   public boolean isClusterFailure() {
     return isClusterFailure;
   }
 
-  /**
-   * Returns the failure of the operation that aborted a transaction. Any other response is returned
-   * unchanged.
-   */
+  /** Returns the failure of the operation that aborted a transaction, or else the argument. */
   public static KvAnswer cause(KvAnswer answer) {
     return answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer;
   }

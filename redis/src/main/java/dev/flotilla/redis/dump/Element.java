@@ -51,10 +51,8 @@ public sealed interface Element {
   }
 
   /**
-   * A field of a hash or of a stream entry.
-   *
-   * @param expiresAtMillis the expiry time, or 0 if the field does not expire. Valkey allows later
-   *     times than Redis, and those are clamped to Redis's maximum.
+   * A field of a hash or of a stream entry. Its expiry time is 0 if it does not expire. Valkey
+   * allows later times than Redis, and those are clamped to Redis's maximum.
    */
   record Field(ByteString name, ByteString value, long expiresAtMillis) implements Element {
     public Field {
@@ -79,7 +77,6 @@ public sealed interface Element {
     }
   }
 
-  /** A member of a sorted set with its score. */
   record Scored(ByteString member, double score) implements Element {
     @Override
     public long bytes() {
@@ -87,7 +84,6 @@ public sealed interface Element {
     }
   }
 
-  /** An entry of a stream. */
   record Entry(Id id, List<Field> fields) implements Element {
     @Override
     public long bytes() {
@@ -101,15 +97,10 @@ public sealed interface Element {
    * entries, and a group precedes its consumers and pending entries.
    */
   sealed interface GroupElement extends Element {
-    /** Returns the name of the consumer group. */
     ByteString group();
   }
 
-  /**
-   * A consumer group and its position in the stream.
-   *
-   * @param entriesRead the number of entries that the group has read, or -1 if unknown
-   */
+  /** A consumer group and its position in the stream. {@code entriesRead} is -1 if unknown. */
   record Group(ByteString group, Id lastId, long entriesRead) implements GroupElement {
     @Override
     public long bytes() {
@@ -118,11 +109,8 @@ public sealed interface Element {
   }
 
   /**
-   * A consumer of a group.
-   *
-   * @param seenAtMillis the time of the consumer's last attempt to read or claim entries
-   * @param activeAtMillis the time of the consumer's last successful read or claim, or -1 if there
-   *     was none
+   * A consumer of a group, with the times of its last attempt to read or claim entries (seen) and
+   * of its last successful one (active, or -1 if there was none).
    */
   record Consumer(ByteString group, ByteString name, long seenAtMillis, long activeAtMillis)
       implements GroupElement {
@@ -132,10 +120,7 @@ public sealed interface Element {
     }
   }
 
-  /**
-   * An entry that was delivered to a consumer but not acknowledged. The entry may since have been
-   * deleted from the stream.
-   */
+  /** An entry that was delivered but not acknowledged, and may since have been deleted. */
   record Pending(
       ByteString group, Id id, ByteString consumer, long deliveredAtMillis, long deliveries)
       implements GroupElement {

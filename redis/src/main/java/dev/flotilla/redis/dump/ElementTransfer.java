@@ -23,20 +23,13 @@ import org.jspecify.annotations.Nullable;
  * {@link RemoteKey#run} runs it again after fetching missing B+tree pages.
  */
 interface ElementTransfer {
-  /**
-   * The result of one read step.
-   *
-   * @param next the step that reads the following elements, or null if there are none
-   */
+  /** The result of one read step. {@code next} reads the following elements, or is null. */
   record Step(List<? extends Element> elements, @Nullable Supplier<Step> next) {}
 
   /** Returns the first step of reading all elements. */
   Supplier<Step> begin();
 
-  /**
-   * Returns the metadata besides the elements, such as a stream's last ID, or null if there is
-   * none.
-   */
+  /** Returns the metadata besides the elements, or null if there is none. */
   default @Nullable CollectionHeader header() {
     return null;
   }
@@ -50,18 +43,14 @@ interface ElementTransfer {
   CollectionPage page(long from, long to);
 
   /**
-   * Adds elements to the key.
-   *
-   * @param header the collection's metadata after the addition, or null to derive it from the
-   *     elements
+   * Adds elements to the key. {@code header} is the collection's metadata after the addition, or
+   * null to derive it from the elements.
    */
   void add(List<Element> elements, @Nullable CollectionHeader header);
 
   /**
-   * Returns the implementation for a key type.
-   *
-   * @param view the transactional view through which the key is read and written
-   * @throws DumpException if the type was introduced by a later release
+   * Returns the implementation for a key type, or throws a {@link DumpException} if the type was
+   * introduced by a later release.
    */
   static ElementTransfer of(KeyType type, KeyView view, ByteString key) {
     return switch (type) {
@@ -92,7 +81,6 @@ interface ElementTransfer {
 
   private static <T> void addAll(
       StoredCollection<T> collection, List<Element> elements, Function<Element, T> toStored) {
-    // restore() adds one element, at the end if the collection is a list.
     elements.forEach(element -> collection.restore(toStored.apply(element)));
     collection.save();
   }

@@ -16,20 +16,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts between a stream's consumer groups and {@link Element}s, the format-independent records
- * that exports and imports transfer. A group's last delivered ID is read before its pending
- * entries. An entry that a consumer receives between the two reads therefore counts as undelivered
- * in the copy, and is delivered again. In the opposite order, the entry would count as delivered
- * but not as pending, and could be lost.
- *
- * @param initialHeader the stream's header at the start of the read
+ * Converts between a stream's consumer groups and {@link Element}s. A group's last delivered ID is
+ * read before its pending entries. An entry that a consumer receives between the two reads
+ * therefore counts as undelivered in the copy, and is delivered again. In the opposite order, the
+ * entry would count as delivered but not as pending, and could be lost.
  */
 record GroupTransfer(KeyView view, ByteString key, StreamHeader initialHeader) {
   /**
-   * Reads the next consumer group. A {@code Step} holds the elements read and a continuation, which
-   * here reads that group's consumers and pending entries, and then the remaining groups.
-   *
-   * @param after the name of the previous group, or null to start with the first
+   * Reads the consumer group after the named one, or the first if that is null. The next steps read
+   * its consumers and pending entries, and then the remaining groups.
    */
   Step readNextGroup(@Nullable ByteString after) {
     TreeStream stream = TreeStream.open(view, key);
@@ -46,10 +41,7 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader initialHeader) {
     return new Step(List.of(element), () -> readConsumers(group, null, end));
   }
 
-  /**
-   * Returns whether the ID was added after the read started, and is therefore missing from the
-   * copy.
-   */
+  /** Returns whether the ID was added after the read started, and so is not in the copy. */
   private boolean isNewer(Id id, TreeStream stream) {
     return id.compareTo(initialHeader.lastId()) > 0
         && id.compareTo(StreamHeader.decode(stream.header()).lastId()) <= 0;
@@ -98,19 +90,15 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader initialHeader) {
             : () -> readNextGroup(group.name()));
   }
 
-  /**
-   * Returns whether the group still exists with the same internal number, and so was not recreated
-   * under its name.
-   */
+  /** Returns whether the group still has the same internal number, and so was not recreated. */
   private static boolean stillExists(StreamGroups groups, Group group) {
     Group current = groups.find(group.name());
     return current != null && current.number() == group.number();
   }
 
   /**
-   * Adds a group, a consumer or a pending entry to the stream. A call that needs an unloaded page
-   * of the stream's B+trees skips validation and continues, to discover the other missing pages.
-   * The import then fetches them from the cluster and repeats the call.
+   * Adds a group, a consumer or a pending entry to the stream. A call that misses a page skips
+   * validation and continues, to discover the other missing pages, and is then repeated.
    */
   static void add(TreeStream stream, Element.GroupElement element) {
     StreamGroups groups = stream.groups();

@@ -18,10 +18,7 @@ import org.jspecify.annotations.Nullable;
  * in memory, and the rest spill to a temporary file.
  */
 final class PageFile implements AutoCloseable {
-  /**
-   * The minimum file space allocated per page, so that a growing page can usually be rewritten in
-   * place.
-   */
+  /** The minimum file space per page, so that a growing page can usually be rewritten in place. */
   private static final int MIN_ALLOCATION_BYTES = 2_100;
 
   private final Supplier<SeekableByteChannel> tempFileFactory;

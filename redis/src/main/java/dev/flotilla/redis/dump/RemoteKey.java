@@ -30,13 +30,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Gives the B+tree code access to one Redis collection in the cluster, and fetches pages on demand.
- * The tree's root is the key's value (held in an {@link Item}), and the other pages are parts
- * (numbered sub-records of the key). A parent refers to a page by its number and its stamp, a
- * random ID of the page's version.
- *
- * <p>This object keeps its root as long as the pages it needs are unchanged, so that the positions
- * of elements remain stable. When a page has changed, this object adopts the new root, and rereads
- * all pages of the current step (one operation on the tree) together with that root.
+ * This object keeps its root as long as the pages it needs are unchanged, so that the positions of
+ * elements remain stable. When a page has changed, it adopts the new root, and rereads all pages of
+ * the current step (one operation on the tree) together with that root.
  */
 final class RemoteKey extends TreeView {
   private static final long CACHE_BYTES = 48 << 20;
@@ -53,8 +49,7 @@ final class RemoteKey extends TreeView {
 
   JobLimits limits = JobLimits.ORDINARY;
 
-  // The pages fetched for the current step. They are kept here because the cache may evict a page
-  // or reject a large one.
+  // The current step's pages, because the cache may evict a page or reject a large one.
   private final Map<Long, ByteString> fetched = new HashMap<>();
 
   // The following fields describe the current run of the step. Pages are identified by part number.
@@ -78,10 +73,7 @@ final class RemoteKey extends TreeView {
     return new KvRequest.Txn(List.of(readOperation(key, parts)));
   }
 
-  /**
-   * Builds a read of the root and the given pages. Without {@code anyType}, only strings can be
-   * read.
-   */
+  /** Builds a read of the root and the given pages. */
   static Command readOperation(ByteString key, List<Long> parts) {
     return Command.newBuilder()
         .setRead(Read.newBuilder().setKey(key).setAnyType(true).addAllParts(parts))
@@ -109,10 +101,7 @@ final class RemoteKey extends TreeView {
     return rootChanges;
   }
 
-  /**
-   * Runs a step (an operation on the tree) repeatedly, fetching the missing pages after each run,
-   * until no page is missing.
-   */
+  /** Runs a step repeatedly, fetching the missing pages after each run, until none is missing. */
   <T extends @Nullable Object> T run(Supplier<T> step) {
     fetched.clear();
     partsPerRead = MAX_PARTS_PER_READ;
@@ -122,7 +111,6 @@ final class RemoteKey extends TreeView {
       usedParts.clear();
       toPrefetch.clear();
 
-      // Without keepParts, a put drops the key's existing pages.
       write = Put.newBuilder().setKey(key).setKeepParts(item != null);
       T result;
       try {

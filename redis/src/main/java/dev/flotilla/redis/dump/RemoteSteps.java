@@ -18,23 +18,17 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
- * Atomically runs a step (a function written against the {@link KeyView} through which Redis
- * commands access keys) on one collection in the cluster, without a Redis connection. The step may
- * run several times, because the pages of the collection's B+tree are fetched on demand and its
- * write uses optimistic concurrency control. All failures, including a step's {@link CommandError},
- * are thrown as {@link DumpException}.
+ * Atomically runs a step (a function on a {@link KeyView}) on one collection in the cluster,
+ * without a Redis connection. The step may run several times, because pages are fetched on demand
+ * and its write is optimistic. All failures, including a step's {@link CommandError}, are thrown as
+ * {@link DumpException}.
  */
 public final class RemoteSteps {
   private static final int MAX_ATTEMPTS = 10;
 
   private RemoteSteps() {}
 
-  /**
-   * Runs the step and commits its changes, if any.
-   *
-   * @param random generates the version IDs of the B+tree pages that the step writes
-   * @return the result of the step's final, successful run
-   */
+  /** Runs the step, commits its changes, if any, and returns the result of its final run. */
   public static <T> T run(
       Function<KvRequest, KvAnswer> cluster,
       RandomGenerator random,
@@ -43,11 +37,8 @@ public final class RemoteSteps {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       CommandResult read = RemoteKey.resultOf(cluster.apply(CollectionReader.request(key)));
       Item item = RemoteKey.itemOf(read);
-      // The item is the tree's root, or null if the key is absent. The view fetches the other
-      // pages, and buffers the step's changes as one Put, whose value stays empty if nothing is
-      // written.
+      // The view buffers the step's changes as one Put, whose value stays empty without a write.
       RemoteKey view = new RemoteKey(cluster, key, item, random);
-      // Reruns the step, fetching the missing pages after each run, until none is missing.
       Optional<T> result = view.run(() -> attempt(step, view));
       if (view.pendingWrite().getValue().isEmpty()) {
         return result.orElseThrow();

@@ -15,12 +15,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts between a Redis stream, which is stored in B+trees, and {@link Element}s, for export and
- * import. Each read step returns a chunk of elements and the next step: first the entries, then the
- * consumer groups. Reading stops at the ID that was last when the read started, so that concurrent
- * writers cannot prolong it indefinitely.
- *
- * @param view the key-value storage that holds the stream
+ * Converts between a Redis stream and {@link Element}s. The read steps return first the entries,
+ * then the consumer groups. Reading stops at the ID that was last when the read started, so that
+ * concurrent writers cannot prolong it indefinitely.
  */
 record StreamTransfer(KeyView view, ByteString key) implements ElementTransfer {
   @Override

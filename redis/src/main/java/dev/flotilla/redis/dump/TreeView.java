@@ -5,11 +5,9 @@ import dev.flotilla.redis.view.KeyView;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A base class for a {@link KeyView}, the interface through which Redis commands access keys, that
- * gives access to one collection's B+trees outside a command. The trees store their pages as parts
- * (numbered sub-records of the key), and always read a page by the number and version ID that its
- * parent page stores. The methods that the trees never call, such as reads by number alone, throw
- * {@link UnsupportedOperationException}.
+ * A base class for a {@link KeyView} that gives access to one collection's B+trees outside a
+ * command. The trees always read a page by its number and stamp. The methods that they never call,
+ * such as reads by number alone, throw {@link UnsupportedOperationException}.
  */
 abstract class TreeView implements KeyView {
   @Override

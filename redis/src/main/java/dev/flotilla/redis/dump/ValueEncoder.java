@@ -21,10 +21,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the stored form of one Redis value locally: the root of a B+tree, and its other pages as
- * parts (sub-records of the key). An import then sends each finished page to the cluster once,
- * instead of rewriting the page whenever another of its elements arrives. Memory is bounded by
- * spilling pages to a temporary file, so methods may throw {@link UncheckedIOException}.
+ * Builds the stored form of one Redis value locally, so that an import sends each page once instead
+ * of rewriting it whenever another of its elements arrives. Memory is bounded by spilling pages to
+ * a temporary file, so methods may throw {@link UncheckedIOException}.
  */
 public final class ValueEncoder implements AutoCloseable {
   private static final long DEFAULT_MEMORY_BYTES = 24 << 20;
@@ -46,20 +45,15 @@ public final class ValueEncoder implements AutoCloseable {
   private ValueSizes valueSizes = ValueSizes.INLINE;
 
   /**
-   * Creates an encoder with the default memory limit.
-   *
-   * @param stamps generates the stamps (random version IDs) of the pages
-   * @param tempFileFactory opens an empty temporary file that is deleted when it is closed
+   * Creates an encoder with the default memory limit. {@code tempFileFactory} opens an empty
+   * temporary file that is deleted when it is closed.
    */
   public ValueEncoder(
       KeyType type, RandomGenerator stamps, Supplier<SeekableByteChannel> tempFileFactory) {
     this(type, stamps, tempFileFactory, DEFAULT_MEMORY_BYTES);
   }
 
-  /**
-   * Creates an encoder whose buffered elements and in-memory pages are each limited to {@code
-   * memoryBytes}.
-   */
+  /** Creates an encoder that limits buffered elements and pages to {@code memoryBytes} each. */
   ValueEncoder(
       KeyType type,
       RandomGenerator stamps,
@@ -187,10 +181,6 @@ public final class ValueEncoder implements AutoCloseable {
     pages.close();
   }
 
-  /**
-   * The storage to which {@link ElementTransfer}, which inserts elements into the tree, writes the
-   * root and the pages.
-   */
   private final class LocalView extends TreeView {
     @Override
     public @Nullable Item get(ByteString key) {

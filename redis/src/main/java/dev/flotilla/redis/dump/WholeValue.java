@@ -14,18 +14,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The complete value of a Redis key in memory, as a single command such as DUMP or RESTORE reads or
- * writes it. An {@link ElementTransfer} converts between the elements and the key's stored form.
- *
- * @param header the metadata beside the elements, such as a stream's last ID, or null if there is
- *     none
+ * The complete value of a Redis key in memory, as DUMP or RESTORE reads or writes it. The {@code
+ * header} is null if there is no metadata beside the elements.
  */
 public record WholeValue(KeyType type, List<Element> elements, @Nullable CollectionHeader header) {
   /**
    * Reads all elements of a key.
    *
-   * @param view the command's view of the database, which fetches data from the cluster on demand
-   * @param item the key's type, stored value and expiry
    * @throws NotReadYet if the view has not yet loaded all pages of the collection's B+tree
    * @throws LimitExceeded if the value exceeds the size limit of a reply
    */
@@ -51,8 +46,7 @@ public record WholeValue(KeyType type, List<Element> elements, @Nullable Collect
   public void write(KeyView view, ByteString key) {
     ElementTransfer transfer = ElementTransfer.of(type, view, key);
     transfer.add(elements, header);
-    // page(0, 0) is an empty range of elements, whose size() is still the element count of the
-    // whole key.
+    // The size() of the empty page(0, 0) is still the element count of the whole key.
     if (header == null && !type.isString() && transfer.page(0, 0).size() != elements.size()) {
       throw new DumpException("an element comes twice");
     }

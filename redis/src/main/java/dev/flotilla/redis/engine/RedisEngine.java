@@ -35,38 +35,28 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates and owns the components that all Redis sessions of a balancer share, such as the lanes
- * (queues of commands that share keys and run as one batch), the blocked clients and the Pub/Sub
- * broker. The engine is confined to one event loop, the engine loop. The event loops that own
- * client connections communicate with it by messages.
+ * Creates and owns the components that all Redis sessions of a balancer share, such as the lanes,
+ * the blocked clients and the Pub/Sub broker. Confined to the engine loop.
  */
 public final class RedisEngine {
   private final CommandTable table;
   private final EngineEnvironment environment;
 
-  /** The limits on the size and the number of keys of one job (a command, MULTI or script). */
   private final InputLimits inputLimits;
 
   private final EngineEvents events;
 
-  /** Lists a database's keys for commands such as SCAN and KEYS. */
   private final DatabaseListing listing;
 
   private final Waiters blockedClients;
   private final Broker broker;
 
-  /** The keys for which CLIENT TRACKING sends invalidations. */
   private final TrackedKeys trackedKeys;
 
-  /** The services and caches that all lanes share. */
   private final LaneContext laneContext;
 
   private final LaneScheduler lanes;
 
-  /**
-   * Lets a command such as BRPOP block without first reading its keys, if a command with the same
-   * keys and options has already found them empty and is still blocked.
-   */
   private final IdlePops idlePops;
 
   private final FieldReclaimer fieldReclaimer;
@@ -74,16 +64,9 @@ public final class RedisEngine {
   /**
    * Creates the engine.
    *
-   * @param router sends each request to its group's leader
-   * @param cache the engine loop's read cache, named after its roll calls: ReadIndex-style quorum
-   *     checks, whose replies list the changed keys
-   * @param environment the runtime services, whose {@code router()} holds the clock, timer and
-   *     random generator
+   * @param cache the engine loop's read cache
    * @param maxValueBytes supplies the cluster's value size limit, which may increase; called from
    *     any thread
-   * @param largeJobs the limits for commands, MULTIs and scripts that are too large to run
-   *     optimistically, and lock their keys instead
-   * @param events the metrics listener
    */
   public RedisEngine(
       KvService router,
@@ -147,12 +130,7 @@ public final class RedisEngine {
     return new SplittableRandom(environment.router().random().nextLong());
   }
 
-  /**
-   * Connects an event loop that owns client connections to the engine. Call this method before
-   * either is in use.
-   *
-   * @param cache the read cache of that loop
-   */
+  /** Connects a connection loop, with its read cache, to the engine before either is in use. */
   public SessionContext attach(IoLoop loop, RollCalls cache) {
     LoopLink link = new LoopLink(loop, environment.loop());
     return new SessionContext(
@@ -163,7 +141,6 @@ public final class RedisEngine {
         environment,
         link,
         new ReadPath(cache, laneContext, events, newRandom()),
-        // The fast path for SETs that need no read, which bypasses the lanes.
         new DirectSets(laneContext, lanes, link),
         lanes,
         listing,

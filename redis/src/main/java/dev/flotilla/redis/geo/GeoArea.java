@@ -4,19 +4,14 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * The search area of a GEO query: a circle or a box around a center point.
- *
- * @param halfWidth half of the width in meters; for a circle, both this and {@code halfHeight} are
- *     the radius
+ * The search area of a GEO query: a circle or a box around a center point. Sizes are in meters, and
+ * for a circle, both {@code halfWidth} and {@code halfHeight} are the radius.
  */
 record GeoArea(GeoPoint center, boolean isBox, double halfWidth, double halfHeight) {
   /** Half the length of the equator in the Mercator projection. */
   private static final double MERCATOR_MAX_METERS = 20037726.37;
 
-  /**
-   * The east and north offsets of a geohash cell and its eight neighbours, in the order in which
-   * Redis returns their members.
-   */
+  /** The east and north offsets of a cell and its neighbours, in Redis's order of results. */
   private static final int[][] NEIGHBOURS = {
     {0, 0}, {0, 1}, {0, -1}, {1, 0}, {-1, 0}, {1, 1}, {-1, 1}, {1, -1}, {-1, -1}
   };
@@ -30,10 +25,7 @@ record GeoArea(GeoPoint center, boolean isBox, double halfWidth, double halfHeig
     return isBox ? Math.hypot(halfWidth, halfHeight) : halfWidth;
   }
 
-  /**
-   * Returns the distance in meters from the center to the point, or a negative number if the point
-   * is outside the area.
-   */
+  /** Returns the point's distance from the center in meters, or a negative number if outside. */
   double distanceIfInside(GeoPoint point) {
     if (!isBox) {
       double distance = center.metersTo(point);
@@ -45,10 +37,7 @@ record GeoArea(GeoPoint center, boolean isBox, double halfWidth, double halfHeig
     return outside ? -1 : center.metersTo(point);
   }
 
-  /**
-   * Returns the geohash cell that contains the center, and the neighbouring cells that the area may
-   * overlap.
-   */
+  /** Returns the center's geohash cell, and the neighbouring cells that the area may overlap. */
   Set<GeoCell> cells() {
     double height = Math.toDegrees(halfHeight / GeoPoint.EARTH_RADIUS_METERS);
     // The area spans the most degrees of longitude at the edge nearest to the pole.

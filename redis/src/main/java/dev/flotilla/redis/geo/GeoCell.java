@@ -1,12 +1,9 @@
 package dev.flotilla.redis.geo;
 
 /**
- * A cell of the geohash grid. A geohash interleaves the bits of the column and the row, so the
- * points in a cell have a contiguous range of sorted-set scores.
- *
- * @param column the column, counted from the west
- * @param row the row, counted from the south
- * @param precision the number of bits per axis
+ * A cell of the geohash grid. A geohash interleaves the bits of the column (from the west) and the
+ * row (from the south), so the points in a cell have a contiguous range of sorted-set scores. The
+ * precision is the number of bits per axis.
  */
 record GeoCell(long column, long row, int precision) {
   /** The highest precision. The resulting 52-bit geohash is exactly representable as a score. */
@@ -62,10 +59,7 @@ record GeoCell(long column, long row, int precision) {
     return (hash() + 1) << (2 * (MAX_PRECISION - precision));
   }
 
-  /**
-   * Returns the cell at the given offset to the east and the north, wrapping around at the edges of
-   * the map.
-   */
+  /** Returns the cell at the given offset, wrapping around at the edges of the map. */
   GeoCell neighbour(int east, int north) {
     long mask = (1L << precision) - 1;
     return new GeoCell(

@@ -24,10 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/**
- * Registers the Redis GEO commands, and implements GEOADD, GEOPOS, GEOHASH and GEODIST. The area
- * queries are in {@link GeoSearch}.
- */
+/** Registers the GEO commands, and implements those that are not in {@link GeoSearch}. */
 public final class GeoCommands {
   private static final String UNIT = " (M | KM | FT | MI)";
   private static final String ORDER = " [ASC | DESC] [COUNT count [ANY]]";
@@ -43,10 +40,6 @@ public final class GeoCommands {
 
   private GeoCommands() {}
 
-  /**
-   * Registers each command with its syntax, arity, key positions, summary, handler and flags.
-   * {@code notifies} names the keyspace notification for a changed key.
-   */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.GEO)
@@ -134,9 +127,7 @@ public final class GeoCommands {
         firstOption, List.of("STORE", "STOREDIST"), option -> option.equals("COUNT") ? 1 : 0);
   }
 
-  /**
-   * Implements GEOADD as a ZADD in which each pair of coordinates is replaced by its geohash score.
-   */
+  /** Implements GEOADD as a ZADD whose scores are the geohashes of the coordinates. */
   private static Reply add(CommandContext context, List<ByteString> arguments) {
     Options options = new Options(arguments, 2);
     boolean onlyNew = false;
@@ -159,7 +150,6 @@ public final class GeoCommands {
       zadd.add(Integers.format(GeoPoint.read(options).score()));
       zadd.add(options.next());
     }
-    // Runs ZADD.
     return ScoreUpdate.run(context, zadd, /* increments= */ false);
   }
 

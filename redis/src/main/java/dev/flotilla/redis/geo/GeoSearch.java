@@ -44,10 +44,7 @@ final class GeoSearch {
     DESC
   }
 
-  /**
-   * The CPU cost of formatting one pair of coordinates, as an equivalent number of bytes processed.
-   * Commands report such work so that expensive ones are moved to separate threads.
-   */
+  /** The CPU cost of formatting one pair of coordinates, as an equivalent number of bytes. */
   private static final int COORDINATES_COST = 256;
 
   private final CommandContext context;
@@ -120,10 +117,7 @@ final class GeoSearch {
     }
   }
 
-  /**
-   * Validates and returns an option of GEOSEARCH that may be repeated, but not combined with its
-   * alternative.
-   */
+  /** Checks and returns an option that may be repeated, but not combined with its alternative. */
   private <E extends Enum<E>> E checkExclusive(@Nullable E earlier, E choice) {
     if (form != Form.AREA_IN_OPTIONS || (earlier != null && !earlier.equals(choice))) {
       throw Errors.syntax();

@@ -11,19 +11,13 @@ import java.util.List;
 
 /**
  * Finds the members of a sorted set that are located in an area, by scanning the score ranges of
- * the geohash cells that cover the area. The set is a B+tree whose pages are loaded on demand. The
- * methods throw {@link NotReadYet} if pages must first be loaded, after which the command runs
- * again.
+ * the geohash cells that cover it. The methods throw {@link NotReadYet} if pages are missing.
  */
 final class PlaceFinder {
   /** The number of members that is small enough to read in one step instead of incrementally. */
   private static final int SMALL_SCAN_SIZE = 1024;
 
-  /**
-   * The CPU cost of computing one distance, as an equivalent number of bytes processed. The
-   * balancer sums a command's costs, and moves an expensive command off the threads that short
-   * commands share.
-   */
+  /** The CPU cost of computing one distance, as an equivalent number of bytes processed. */
   private static final int DISTANCE_COST = 32;
 
   /** A member, and its distance from the center in meters. */
@@ -45,10 +39,7 @@ final class PlaceFinder {
     return scanCells(area);
   }
 
-  /**
-   * Returns the first {@code count} matches that the scan finds. The read-ahead grows as the scan
-   * proceeds.
-   */
+  /** Returns the first {@code count} matches of a scan, whose read-ahead grows as it proceeds. */
   List<Place> any(long count) {
     List<Place> found = new ArrayList<>();
     long step = Math.min(count, SMALL_SCAN_SIZE);
@@ -69,8 +60,7 @@ final class PlaceFinder {
    * does not examine them all.
    */
   List<Place> nearest(long count) {
-    // The count is capped at the default limit on the elements that a job (a command, MULTI or
-    // script) may return.
+    // The count is capped at the default limit on the elements that a job may return.
     long maxCandidates = SMALL_SCAN_SIZE + 8 * Math.min(count, JobLimits.ORDINARY_ELEMENTS);
     if (size(rankRanges(area)) <= maxCandidates) {
       return all();

@@ -29,15 +29,11 @@ public final class FieldExpiryCommands {
   private static final String EXPIRY_OPTIONS =
       "EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds";
 
-  /**
-   * Requires the feature level (the cluster-wide format version) at which fields can have
-   * deadlines.
-   */
+  /** Requires the feature level at which fields can have deadlines. */
   private static final CommandTrait STORES_DEADLINES = new CommandTrait.RequiredLevel(Levels.V0_6);
 
   private FieldExpiryCommands() {}
 
-  /** Adds each command with its syntax, Redis arity and key position ({@code FIRST} argument). */
   public static void register(CommandTable.Builder table) {
     table.group(CommandGroup.HASH);
     addWrite(table, "HEXPIRE key seconds", "after a number of seconds", TimeScale.SECONDS);
@@ -133,7 +129,6 @@ public final class FieldExpiryCommands {
   private static Reply readDeadlines(
       CommandContext context, List<ByteString> arguments, TimeScale scale) {
     ByteString key = arguments.get(1);
-    // Opens the hash's B+tree, and first expires any requested fields whose deadline has passed.
     TreeHash hash =
         LazyFieldExpiry.openHashToRead(context, key, arguments.subList(4, arguments.size()));
     List<Reply> replies = new ArrayList<>();
@@ -142,7 +137,6 @@ public final class FieldExpiryCommands {
       if (field == null || field.expiresAtMillis() == 0) {
         replies.add(field == null ? FieldWrites.NO_FIELD : FieldWrites.NO_DEADLINE);
       } else {
-        // The origin is the current time for a TTL, and 0 for a Unix time.
         long millis =
             field.expiresAtMillis() - scale.origin(() -> LazyFieldExpiry.now(context, key, hash));
         replies.add(Reply.integer(Math.ceilDiv(millis, scale.unitMillis)));

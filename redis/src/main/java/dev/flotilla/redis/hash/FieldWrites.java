@@ -20,10 +20,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/**
- * Executes one call of a hash command that changes the deadlines (expiry times) of fields, or reads
- * and deletes fields: the HEXPIRE variants, HPERSIST, HGETEX, HSETEX and HGETDEL.
- */
+/** Executes one call of a HEXPIRE variant, HPERSIST, HGETEX, HSETEX or HGETDEL. */
 final class FieldWrites {
   static final Reply NO_FIELD = Reply.integer(-2);
   static final Reply NO_DEADLINE = Reply.integer(-1);
@@ -40,7 +37,6 @@ final class FieldWrites {
     this.context = context;
     this.arguments = arguments;
     this.key = arguments.get(1);
-    // Opening the hash first expires the fields whose deadlines have passed.
     this.hash = LazyFieldExpiry.openHash(context, key);
   }
 

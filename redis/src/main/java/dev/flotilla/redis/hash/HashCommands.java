@@ -32,16 +32,10 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Registers and implements the Redis hash commands, except for those that manage field expiration.
- */
+/** Registers and implements the Redis hash commands, except for those of field expiration. */
 public final class HashCommands {
   private HashCommands() {}
 
-  /**
-   * Registers each command with its syntax, Redis arity, key position ({@code FIRST}: the first
-   * argument), flags and the keyspace notification that it sends.
-   */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.HASH)
@@ -162,18 +156,14 @@ public final class HashCommands {
             READONLY);
   }
 
-  /**
-   * Opens the hash, which is stored as a B+tree, after expiring the fields whose deadline (expiry
-   * time) has passed.
-   */
+  /** Opens the hash, after expiring the fields whose deadline has passed. */
   private static TreeHash open(CommandContext context, List<ByteString> arguments) {
     return LazyFieldExpiry.openHash(context, arguments.get(1));
   }
 
   /**
-   * Opens the hash for a read command whose arguments after the key are all field names. Unlike
-   * {@link #open}, expires fields (which costs a write) only if one of the named fields is past its
-   * deadline.
+   * Opens the hash for a read whose arguments after the key are all field names. Unlike {@link
+   * #open}, expires fields (which costs a write) only if a named one is past its deadline.
    */
   private static TreeHash openToRead(CommandContext context, List<ByteString> arguments) {
     return LazyFieldExpiry.openHashToRead(
@@ -203,9 +193,7 @@ public final class HashCommands {
     return added;
   }
 
-  /**
-   * Sets a field and returns whether it is new. Throws if the name or value is too large to store.
-   */
+  /** Sets a field and returns whether it is new. Throws if its name or value is too large. */
   private static boolean put(
       CommandContext context, TreeHash hash, ByteString field, ByteString value) {
     return hash.put(
@@ -285,10 +273,7 @@ public final class HashCommands {
     return values(context, arguments.subList(2, arguments.size()), hash::get);
   }
 
-  /**
-   * Returns an array reply with the value of each field, and enforces the command's limits on reply
-   * size.
-   */
+  /** Returns an array reply with each field's value, and enforces the limits on reply size. */
   static Reply values(
       CommandContext context,
       List<ByteString> fields,

@@ -14,10 +14,7 @@ final class HyperLogLog {
   static final int REGISTERS = 1 << INDEX_BITS;
   private static final int RUN_BITS = Long.SIZE - INDEX_BITS;
 
-  /**
-   * The hash seed that Redis uses. With any other seed, an imported sketch would count known
-   * elements again.
-   */
+  /** Redis's seed. With any other, an imported sketch would count known elements again. */
   private static final long SEED = 0xadc83b19L;
 
   private static final long MULTIPLIER = 0xc6a4a7935bd1e995L;
@@ -62,10 +59,7 @@ final class HyperLogLog {
     return Math.round(ALPHA * size * size / (sum + size * sigma(counts[0] / size)));
   }
 
-  /**
-   * Returns Ertl's correction term for empty registers, given the fraction of registers that are
-   * empty.
-   */
+  /** Returns Ertl's correction term for empty registers, given the fraction that are empty. */
   private static double sigma(double fraction) {
     if (fraction == 1) {
       return Double.POSITIVE_INFINITY;
@@ -79,10 +73,7 @@ final class HyperLogLog {
     return sum;
   }
 
-  /**
-   * Returns Ertl's correction term for saturated registers, given the fraction of registers that
-   * are not saturated.
-   */
+  /** Returns Ertl's correction term for saturated registers, given the fraction that are not. */
   private static double tau(double fraction) {
     if (fraction == 0) {
       return 0;

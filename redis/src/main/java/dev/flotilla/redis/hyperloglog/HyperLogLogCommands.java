@@ -33,19 +33,11 @@ import org.jspecify.annotations.Nullable;
  * the cardinality in the value, so it remains a pure read.
  */
 public final class HyperLogLogCommands {
-  /**
-   * The CPU cost of processing all registers, however short the stored string is, as an equivalent
-   * number of bytes processed. The balancer sums a command's costs, and moves an expensive command
-   * off the threads that short commands share.
-   */
+  /** The CPU cost of processing all registers, however short the string, in equivalent bytes. */
   private static final int REGISTERS_COST = 4096;
 
   private HyperLogLogCommands() {}
 
-  /**
-   * Registers the commands. Before a handler runs, the balancer prefetches the command's keys, but
-   * omits large values unless the command has {@code READS_STRINGS}.
-   */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.HYPERLOGLOG)
@@ -135,10 +127,7 @@ public final class HyperLogLogCommands {
     return Reply.OK;
   }
 
-  /**
-   * Merges all keys of the command into {@code union}, and returns whether they all use the sparse
-   * encoding.
-   */
+  /** Merges the command's keys into {@code union}, and returns whether all are sparse. */
   private static boolean addKeys(
       CommandContext context, List<ByteString> arguments, HyperLogLog union) {
     boolean allSparse = true;

@@ -41,11 +41,7 @@ record HyperLogLogString(ByteString bytes) {
     void visit(int start, int length, int value);
   }
 
-  /**
-   * Validates the header.
-   *
-   * @throws CommandError if the bytes are not a HyperLogLog string
-   */
+  /** Throws a {@link CommandError} if the header is not that of a HyperLogLog string. */
   HyperLogLogString {
     int encoding = bytes.size() < HEADER_BYTES ? -1 : bytes.byteAt(ENCODING_OFFSET);
     if (!bytes.startsWith(MAGIC)
@@ -58,10 +54,7 @@ record HyperLogLogString(ByteString bytes) {
     return bytes.byteAt(ENCODING_OFFSET) == 1;
   }
 
-  /**
-   * Returns the cardinality that Redis cached in the header, or estimates it from the registers if
-   * the cached value is stale.
-   */
+  /** Returns the cardinality that Redis cached in the header, or an estimate if that is stale. */
   long count() {
     ByteBuffer header = ByteBuffer.wrap(bytes.substring(0, HEADER_BYTES).toByteArray());
     long cachedCount = header.order(ByteOrder.LITTLE_ENDIAN).getLong(COUNT_OFFSET);
@@ -88,9 +81,8 @@ record HyperLogLogString(ByteString bytes) {
   }
 
   /**
-   * Passes each run of the sparse encoding to the visitor.
-   *
-   * @throws CommandError if the runs do not cover exactly all registers
+   * Passes each run of the sparse encoding to the visitor. Throws a {@link CommandError} if the
+   * runs do not cover exactly all registers.
    */
   void visitRuns(RunVisitor visitor) {
     ByteBuffer runs = bytes.substring(HEADER_BYTES).asReadOnlyByteBuffer();

@@ -26,11 +26,7 @@ import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.NotReadYet;
 import java.util.List;
 
-/**
- * Registers and implements the Redis commands that inspect, delete, rename and copy keys of any
- * type. The context's {@code get} returns a key's type, value and expiry, whereas {@code peek}
- * omits the value, which may be large.
- */
+/** Implements the Redis commands that inspect, delete, rename and copy keys of any type. */
 public final class GenericCommands {
   private static final Reply NONE = Reply.status("none");
   private static final String SAME_KEY = "ERR source and destination objects are the same";
@@ -144,14 +140,10 @@ public final class GenericCommands {
 
   private static Reply type(CommandContext context, List<ByteString> arguments) {
     ItemSummary item = context.peek(arguments.get(1));
-    // Fails for a type that only a later release knows.
     return item == null ? NONE : Reply.status(item.type().requireKnown().redisName());
   }
 
-  /**
-   * Implements MEMORY USAGE. SAMPLES is ignored, because the root of a collection's B+tree records
-   * the total size.
-   */
+  /** Implements MEMORY USAGE. SAMPLES is ignored, because a tree's root has the total size. */
   private static Reply memoryUsage(CommandContext context, List<ByteString> arguments) {
     Options options = new Options(arguments, 3);
     while (options.hasNext()) {

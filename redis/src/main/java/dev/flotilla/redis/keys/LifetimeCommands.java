@@ -24,11 +24,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/**
- * Registers and implements the Redis commands that set, read and remove a key's expiry, such as
- * EXPIRE, TTL and PERSIST. They only {@code peek} at a key, which reads its metadata without the
- * value.
- */
+/** Implements the commands that set, read and remove a key's expiry, like EXPIRE and TTL. */
 public final class LifetimeCommands {
   private static final String CONDITIONS = " [NX | XX | GT | LT]";
   private static final Reply ABSENT = Reply.integer(-2);
@@ -124,7 +120,6 @@ public final class LifetimeCommands {
       Set<ExpiryCondition> conditions = parseConditions(arguments);
       long amount = Arguments.integer(arguments.get(2));
       ItemSummary item = context.peek(arguments.get(1));
-      // The current time for a relative expiry, or 0 for a Unix time.
       long origin = scale.origin(context::now);
       if (amount > (Long.MAX_VALUE - origin) / scale.unitMillis
           || amount < Long.MIN_VALUE / scale.unitMillis) {

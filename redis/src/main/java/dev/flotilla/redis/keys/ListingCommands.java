@@ -46,11 +46,6 @@ public final class ListingCommands {
 
   private ListingCommands() {}
 
-  /**
-   * Registers the commands. The {@code BARRIER} flag makes a command wait for its connection's
-   * earlier commands, and later commands wait for it. {@code MASS_DELETION} lets a user's role
-   * forbid the command.
-   */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.GENERIC)
@@ -77,8 +72,6 @@ public final class ListingCommands {
             "Returns a random key of the database.",
             (context, _) ->
                 Reply.bulk(
-                    // Groups cannot seek to the nth key, so RandomKey extends a prefix at random
-                    // until few keys match. first() lists the first keys with a given prefix.
                     new RandomKey(context.keyspace(context.database())::first, context.random())
                         .pick()),
             READONLY,

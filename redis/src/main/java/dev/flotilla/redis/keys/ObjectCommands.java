@@ -36,10 +36,7 @@ public final class ObjectCommands {
   private static final int MAX_FIELDS = 512;
   private static final int MAX_INTEGERS = 512;
 
-  /**
-   * A collection above this size must have too many or too long elements for a compact encoding, so
-   * its elements need not be read.
-   */
+  /** A collection above this size cannot have a compact encoding, so it need not be read. */
   private static final int MAX_COMPACT_BYTES = 128 << 10;
 
   private static final String LISTPACK = "listpack";
@@ -85,7 +82,6 @@ public final class ObjectCommands {
   }
 
   private static CommandHandler ifPresent(Reply reply) {
-    // Unlike get, peek reads only a key's metadata.
     return (context, arguments) -> context.peek(arguments.get(2)) == null ? Reply.NULL : reply;
   }
 
@@ -105,7 +101,6 @@ public final class ObjectCommands {
           case LIST ->
               TreeList.open(context, key).bytes() <= MAX_LIST_BYTES ? LISTPACK : "quicklist";
           case SET -> setEncoding(TreeMembers.open(context, key));
-          // Opening the hash this way first expires the fields whose TTL has passed.
           case HASH -> hashEncoding(LazyFieldExpiry.openHash(context, key));
           case ZSET ->
               isSmall(TreeZSet.open(context, key), MAX_MEMBERS, scored -> isShort(scored.member()))

@@ -20,16 +20,10 @@ final class RandomKey {
   private static final int MAX_KEYS_PER_SCAN = 256;
   private static final int MAX_SCANS = 128;
 
-  /**
-   * A key that is itself the prefix of many other keys is picked with a probability of one in this
-   * number.
-   */
+  /** A key that is the prefix of many others is picked with a chance of one in this number. */
   private static final int PREFIX_KEY_ODDS = 64;
 
-  /**
-   * Lists the first keys with a prefix in byte order, starting at {@code from}. See {@link
-   * DatabaseKeys#first}.
-   */
+  /** Lists the first keys with a prefix, like {@link DatabaseKeys#first}. */
   @FunctionalInterface
   interface Lister {
     List<ByteString> first(ByteString prefix, ByteString from, int limit);

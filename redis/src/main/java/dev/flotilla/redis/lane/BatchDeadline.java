@@ -7,15 +7,9 @@ import dev.flotilla.redis.runtime.ClusterTimeouts;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/**
- * Tracks the retry deadline and the backoff of a batch (Redis commands from one queue, called a
- * lane, that commit together), and records what the batch spends its time waiting for.
- */
+/** Tracks a {@link LaneBatch}'s retry deadline and backoff, and what it spends time on. */
 final class BatchDeadline {
-  /**
-   * The minimum timeout of a read, and of a sub-batch (some of a batch's commands, which are split
-   * off to be retried separately).
-   */
+  /** The minimum timeout of a read, and of a sub-batch. */
   private static final long MIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
@@ -38,9 +32,6 @@ final class BatchDeadline {
 
   final PhaseTimer timer;
 
-  /**
-   * The service that sends each request to its group's leader, used here only to derive timeouts.
-   */
   private final KvService router;
 
   private long deadlineNanos;

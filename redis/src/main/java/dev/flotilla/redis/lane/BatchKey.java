@@ -8,14 +8,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one key in an optimistically executed batch of jobs (Redis commands or MULTI
- * blocks): what was read from the cluster, and what the current run has written. The batch comes
- * from a lane, a queue of jobs that share keys or connections. A run is one execution of the jobs,
- * which is repeated if they need data that has not been read yet.
- *
- * <p>An {@link Item} is a key's type, value and expiry time. A key may also have parts, which are
- * numbered sub-records such as the pages of a collection's B+tree. A large job is too big to commit
- * in one step, and locks its keys instead of validating them at commit.
+ * The state of one key in a {@link LaneBatch}: what was read from the cluster, and what the current
+ * {@linkplain LaneRun run} has written.
  */
 final class BatchKey {
   /**
@@ -28,8 +22,7 @@ final class BatchKey {
    * @param partsDropped whether the stored parts are discarded
    * @param edits the edits by part number; later versions share this map until the parts are
    *     dropped
-   * @param copyOf the key whose stored parts the edits apply to if a large job has copied that key,
-   *     or null
+   * @param copyOf the key that a large job has copied, to whose parts the edits apply, or null
    * @param job the number of the job that wrote this version
    */
   record Version(
@@ -42,19 +35,14 @@ final class BatchKey {
       int job) {}
 
   /**
-   * An uncommitted change to one part.
-   *
-   * @param before the stored content, or empty if the part is new or its content is unknown
-   * @param after the new content, or empty if the part is deleted
+   * An uncommitted change to one part. {@code before} is empty if the part is new or its content is
+   * unknown, and {@code after} is empty if the part is deleted.
    */
   record Edit(ByteString before, ByteString after, int job) {}
 
   final ByteString name;
 
-  /**
-   * Which of the batch's read requests fetched the key, counted from 1, or 0 if the key has not
-   * been read.
-   */
+  /** The number, from 1, of the batch's read request that fetched the key, or 0 if none has. */
   int requestNumber;
 
   /** The stored item, or null if absent. Its value is empty if the read omitted it. */
@@ -69,16 +57,10 @@ final class BatchKey {
   /** The revision of the last change to the key's value or expiry, or 0 if the key is absent. */
   long changeRevision;
 
-  /**
-   * The clock of the key's Raft group, against which expiry times are compared, as first reported
-   * by a read, or 0 if unknown.
-   */
+  /** The clock of the key's group, as first reported by a read, or 0 if unknown. */
   long clockMillis;
 
-  /**
-   * An estimate of {@link #clockMillis} for a record that came from a cache. The estimate errs on
-   * the late side.
-   */
+  /** An estimate of {@link #clockMillis} for a cached record, which errs on the late side. */
   long estimatedMillis;
 
   /** Whether a large job has requested the lock on the key. */
@@ -87,10 +69,7 @@ final class BatchKey {
   /** The change revision after the commit, or 0 if unknown. */
   long committedRevision;
 
-  /**
-   * Whether the record came from a possibly stale cache, so that the commit must validate it if it
-   * is used.
-   */
+  /** Whether the record came from a possibly stale cache, so a commit must validate its use. */
   boolean speculative;
 
   /** False only if the stored key certainly has no parts. */
@@ -122,10 +101,7 @@ final class BatchKey {
    */
   boolean trackedAfterWrite;
 
-  /**
-   * Whether a job has written the key without tracing, that is, without recording which Redis
-   * keyspace notifications the write causes.
-   */
+  /** Whether a job has written the key without a {@link JobTrace}. */
   boolean hasUntracedWrite;
 
   /** The number of jobs that have accessed the key. */
@@ -149,9 +125,7 @@ final class BatchKey {
     clockMillis = clockMillis == 0 ? groupMillis : clockMillis;
   }
 
-  /**
-   * Returns {@link #clockMillis} if it is known, otherwise the estimate, or 0 if there is neither.
-   */
+  /** Returns {@link #clockMillis} if known, otherwise the estimate, or 0 if there is neither. */
   long approximateClockMillis() {
     return clockMillis != 0 ? clockMillis : estimatedMillis;
   }
@@ -175,10 +149,7 @@ final class BatchKey {
             || (version.edits != null && !version.edits.isEmpty());
   }
 
-  /**
-   * Returns the key whose stored parts underlie this key's edits: this key, the source of a copy,
-   * or null if there is none.
-   */
+  /** Returns the key whose stored parts underlie the edits: this, a copy's source, or null. */
   @Nullable BatchKey partsOwner() {
     return version == null || !version.partsDropped ? this : version.copyOf;
   }
@@ -195,9 +166,7 @@ final class BatchKey {
         : new Item(item.type(), stored.value(), item.expiresAtMillis());
   }
 
-  /**
-   * Returns whether the current value is unknown, because it has been neither read nor overwritten.
-   */
+  /** Returns whether the current value has been neither read nor overwritten. */
   boolean lacksValue() {
     return (version == null || !version.valueChanged) && (!isRead() || omittedValueBytes > 0);
   }

@@ -26,24 +26,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes one batch of jobs (Redis commands or MULTI blocks) from a lane (a queue of jobs that
- * share keys or connections) with optimistic concurrency control. Each attempt reads the keys, runs
- * the jobs and commits, and failed attempts are retried until the deadline. A run that needs an
- * unread record is discarded, and repeated after another round of reads. A job that exceeds the
- * limits of one transaction is handed off as a large job, which uses two-phase locking; all other
- * jobs are called ordinary.
+ * Executes one {@link LaneBatch} with optimistic concurrency control. Each attempt reads the keys,
+ * runs the jobs and commits, and failed attempts are retried until the deadline. A run that needs
+ * an unread record is discarded, and repeated after another round of reads. A job that exceeds the
+ * limits of one transaction becomes a {@link LargeJob}; all others are called ordinary.
  */
 final class BatchProcessor {
-  /**
-   * The number of read rounds after which the jobs that are complete stop waiting for the rest of
-   * the batch.
-   */
+  /** The number of read rounds after which complete jobs stop waiting for the rest. */
   private static final int MAX_SHARED_ROUNDS = 8;
 
-  /**
-   * The number of read rounds after which a MULTI or script blocks on each missing record instead
-   * of restarting.
-   */
+  /** The read rounds after which a MULTI or script blocks on a miss instead of restarting. */
   private static final int MAX_REPEATED_ROUNDS = 64;
 
   /**
@@ -57,7 +49,6 @@ final class BatchProcessor {
 
   private static final Logger LOG = LoggerFactory.getLogger(BatchProcessor.class);
 
-  /** The services and caches that all lanes of the balancer share. */
   private final LaneContext context;
 
   private final Committer committer;
@@ -71,22 +62,13 @@ final class BatchProcessor {
   /** The key that caused the most recent conflict, or null. */
   private @Nullable ByteString contendedKey;
 
-  /**
-   * The read set of the latest attempt, or null if the next attempt will probably need different
-   * keys.
-   */
+  /** The latest attempt's read set, or null if the next will probably need different keys. */
   private @Nullable ReadSet lastReads;
 
-  /**
-   * Whether the latest attempt was read-only and failed validation, so that the next one should
-   * read a snapshot.
-   */
+  /** Whether a read-only attempt failed validation, so that the next should read a snapshot. */
   private boolean needsSnapshot;
 
-  /**
-   * The storage quotas (size limits on key prefixes) that the last run treated as used up, by
-   * prefix. All further attempts do so too.
-   */
+  /** The quotas that the last run, and so all later attempts, treat as used up, by prefix. */
   private Map<ByteString, QuotaState> fullQuotas = Map.of();
 
   private int runs;
@@ -99,12 +81,6 @@ final class BatchProcessor {
    */
   private int oversizedRuns;
 
-  /**
-   * Creates the processor for a batch.
-   *
-   * @param committer sends the batch's writes and read validations to the Raft groups
-   * @param startSubBatch starts a sub-batch that is split off this batch
-   */
   BatchProcessor(
       LaneContext context,
       Committer committer,
@@ -122,18 +98,12 @@ final class BatchProcessor {
     runGuarded(this::attempt);
   }
 
-  /**
-   * Starts as if the first attempt had ended with this failure. A simple SET may bypass the lanes
-   * and go straight to its Raft group, and becomes a batch only if that fails.
-   */
+  /** Starts as if the first attempt had ended with this failure, as a direct SET's has. */
   void resume(Failed failure) {
     runGuarded(() -> onFailure(failure));
   }
 
-  /**
-   * Schedules a step on the engine loop, the event loop to which this class is confined. Any thread
-   * may call this method.
-   */
+  /** Schedules a step on the engine loop, to which this class is confined. Thread-safe. */
   private void runOnLoop(Runnable step) {
     context.environment.loop().execute(() -> runGuarded(step));
   }
@@ -178,9 +148,8 @@ final class BatchProcessor {
     if ((keys > TxnLimits.MAX_OPS || delaysOthers(keys)) && runAsLargeJob()) {
       return;
     }
-    // A first attempt that may write can speculate: it uses possibly stale cached records, and its
-    // commit fails if they have changed. After a recent conflict, a batch instead reserves its
-    // keys, which makes younger batches wait before writing them.
+    // A first attempt that may write can speculate on cached records. After a recent conflict, a
+    // batch reserves its keys instead.
     boolean speculates = runs == 0 && !batch.reservesKeys() && batch.anyJob(Job::mayWrite);
     BatchReader reader =
         new BatchReader(context, batch, this::runOnLoop, needsSnapshot, speculates);
@@ -204,7 +173,6 @@ final class BatchProcessor {
     return delays;
   }
 
-  /** Retries the first jobs. {@code keepOnly} returns the others to the lane. */
   private void attemptFirstJobs(int count) {
     batch.keepOnly(count);
     lastReads = null;
@@ -236,14 +204,12 @@ final class BatchProcessor {
 
   private void run(BatchReader reader) {
     runs++;
-    // Record that the batch no longer waits for any Raft group.
     batch.onReadsComplete();
     enterPhase(LatencyPhase.COMPUTING);
     fullQuotas = context.fullQuotas.mergeWith(fullQuotas);
     BatchWorkspace workspace =
         new BatchWorkspace(context, reader.reads, reader, batch.jobs(), context.random.nextLong());
     LaneRun run = new LaneRun(workspace, batch.jobs(), QuotaChecker.of(fullQuotas));
-    // The tier selects the thread: the event loop, or a worker for short or for long jobs.
     if (workspace.tier == ExecutionTier.EVENT_LOOP) {
       run.run();
       afterRun(reader, run);
@@ -267,10 +233,6 @@ final class BatchProcessor {
     }
   }
 
-  /**
-   * Chooses the step that follows a run. A stale page is a B+tree page that changed between two
-   * reads of its collection. The workspace holds the run's loaded keys and buffered writes.
-   */
   private void afterRun(BatchReader reader, LaneRun run) {
     BatchWorkspace workspace = run.workspace;
     if (workspace.readFailure != null) {
@@ -332,10 +294,7 @@ final class BatchProcessor {
     }
   }
 
-  /**
-   * Hands the batch's only job to the queue of large jobs. Returns false if the feature level (the
-   * cluster-wide format version) does not support large transactions.
-   */
+  /** Makes the only job a large job, or returns false if the feature level is too low. */
   private boolean runAsLargeJob() {
     if (!context.hasLargeTransactions()) {
       return false;
@@ -351,8 +310,7 @@ final class BatchProcessor {
 
   /**
    * Ends a batch of probes that missed the cache or are too large, and has each resubmitted as a
-   * job that may write. A probe is a read-only run that tests whether a command such as BLPOP would
-   * block.
+   * job that may write.
    */
   private void endProbes() {
     for (Job probe : batch.jobs()) {
@@ -405,9 +363,8 @@ final class BatchProcessor {
     if (answer instanceof KvAnswer.Committed committed) {
       if (plan.writes()) {
         batch.reservations.onCommitted(plan.ops());
-        // Update the caches. While a commit is in doubt (timed out with an unknown outcome), the
-        // lane lets later batches write the same keys, so the commit's values may be outdated by
-        // now.
+        // While a commit is in doubt, the lane lets later batches write the same keys, so its
+        // values may be too old for the caches by now.
         plan.onCommitted(context, committed.results(), !batch.wasInDoubt());
       }
       succeed(run);
@@ -418,10 +375,9 @@ final class BatchProcessor {
     if (batch.wasInDoubt() && !committing) {
       failWithTryAgain(RetryCause.GROUP_DOWN, "a group did not answer");
     } else if (fullQuota != null && fullQuotas.get(fullQuota) != QuotaState.OVERFULL) {
-      // The group has rejected the whole commit, although only some jobs may add data. The next run
-      // therefore fails just the jobs that add data under this quota without removing any. If the
-      // group rejects that commit too, the quota is OVERFULL, and removing data no longer exempts a
-      // job.
+      // The group has rejected the whole commit, so the next run fails just the jobs that add data
+      // under this quota without removing any. If the group rejects that commit too, the quota is
+      // OVERFULL, and removing data no longer exempts a job.
       fullQuotas = context.fullQuotas.recordRejection(fullQuota, fullQuotas);
       attempt();
     } else if (answer instanceof KvAnswer.KeyReserved) {
@@ -504,17 +460,15 @@ final class BatchProcessor {
 
   /**
    * Retries the batch after a backoff. Once the deadline has passed, the batch is split by
-   * connection, gets more time if lock contention used it up, or fails with TRYAGAIN.
-   *
-   * @param group the Raft group that rejected the attempt, or 0 if no particular group did
+   * connection, gets more time if lock contention used it up, or fails with TRYAGAIN. The {@code
+   * group} is the one that rejected the attempt, or 0 if no particular group did.
    */
   private void retry(RetryCause cause, int group, String reason) {
     long now = context.nanoTime();
     batch.deadline.recordFailure();
     batch.onWait(cause.waitCategory, group, now, now);
     if (batch.deadline.isExpired(now)) {
-      // Splitting does not help with a single key, because all connections would fail in the same
-      // way.
+      // With a single key, splitting does not help: all connections would fail in the same way.
       boolean hasOneKey = lastReads != null && lastReads.keys().size() == 1;
       if (!hasOneKey && replaceWith(batch.splitBy(connection -> connection))) {
         return;
@@ -538,10 +492,7 @@ final class BatchProcessor {
     }
   }
 
-  /**
-   * Ends this batch and starts the sub-batches. Does nothing and returns false if the list is
-   * empty.
-   */
+  /** Ends this batch and starts the sub-batches, or only returns false if there are none. */
   private boolean replaceWith(List<LaneBatch> subBatches) {
     if (!subBatches.isEmpty()) {
       context.events.batchSplit();
@@ -565,10 +516,7 @@ final class BatchProcessor {
         cause == RetryCause.GROUP_DOWN ? CommandOutcome.GROUP_DOWN : CommandOutcome.REFUSED);
   }
 
-  /**
-   * Ends the batch. ANSWERED is a final reply, REJECTED a permanent failure, and REFUSED a
-   * transient one that the client may retry.
-   */
+  /** Ends the batch with the same reply to all jobs. */
   private void replyToAll(Reply reply, CommandOutcome outcome) {
     batch.jobs().forEach(job -> job.setReply(reply, outcome));
     finish();

@@ -23,11 +23,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fills the read set for one optimistic attempt of a batch of jobs (Redis commands or MULTI
- * blocks), from the balancer's cache or the Raft leaders. Reading proceeds in rounds, because
- * running the jobs may reveal further records that they need. After a conflict, reads also reserve
- * their keys: the leaders then reject younger batches' writes to those keys, so that this batch
- * does not starve. {@link Claim} is the wire name of a reservation.
+ * Fills the {@link ReadSet} for one optimistic attempt of a batch, from the balancer's cache or the
+ * Raft leaders. Reading proceeds in rounds, because running the jobs may reveal further records
+ * that they need. After a conflict, reads also reserve their keys by a {@link Claim}, so that this
+ * batch does not starve.
  */
 final class BatchReader {
   private static final int MAX_ROUNDS = 1000;
@@ -35,10 +34,7 @@ final class BatchReader {
   /** The timeout for all rounds together. */
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /**
-   * The timeout extension for each blocking read of a script. The script's key and byte limits
-   * bound the number of such reads.
-   */
+  /** The extra time for each blocking read of a script, whose limits bound their number. */
   private static final long NANOS_PER_BLOCKING_READ = TimeUnit.MILLISECONDS.toNanos(5);
 
   /**
@@ -59,7 +55,6 @@ final class BatchReader {
           "ERR a command, MULTI or script may read at most "
               + EngineErrors.formatMebibytes(ReadSet.MAX_BYTES));
 
-  /** The outcome of a round of reads. */
   sealed interface Outcome {}
 
   enum Progress implements Outcome {
@@ -69,9 +64,8 @@ final class BatchReader {
     /** Another balancer's batch is about to write the keys. */
     PENDING_WRITER,
     /**
-     * The cache cannot serve a batch of probes, which only test whether commands such as BLPOP
-     * would block. Probes do not fall back to the leaders, where a snapshot read would compete with
-     * the writers of the keys.
+     * The cache cannot serve a batch of probes. Probes do not fall back to the leaders, where a
+     * snapshot read would compete with the writers of the keys.
      */
     PROBES_MISSED,
     NO_MEMORY
@@ -84,16 +78,11 @@ final class BatchReader {
   final ReadSet reads;
 
   /**
-   * Whether one connection has plain reads (read commands outside a MULTI or script) of several
-   * keys, which must not take effect out of order. The batch then reads a snapshot, because with
-   * separate reads, a later command could see an older state than an earlier command did.
+   * Whether one connection has plain reads of several keys. The batch then reads a snapshot,
+   * because with separate reads, a later command could see an older state than an earlier one.
    */
   final boolean orderedReads;
 
-  /**
-   * The services that all lanes (the queues from which batches are formed) share, such as the
-   * router, which sends each request to its group's leader.
-   */
   private final LaneContext context;
 
   final LaneBatch batch;
@@ -112,8 +101,6 @@ final class BatchReader {
    * @param stepExecutor runs the batch's next step on the event loop that owns the batch
    * @param snapshot whether the first request reads a consistent snapshot. Separate reads must be
    *     validated afterwards, which may keep failing on frequently written keys
-   * @param speculates whether possibly stale cached records may replace reads, to be validated by
-   *     the commit
    */
   BatchReader(
       LaneContext context,
@@ -156,10 +143,7 @@ final class BatchReader {
     return false;
   }
 
-  /**
-   * Counts a run of the jobs that needed a record which had not been fetched, and returns the count
-   * so far.
-   */
+  /** Counts a run that needed a record which had not been fetched, and returns the count. */
   int countRound() {
     return ++rounds;
   }
@@ -175,10 +159,7 @@ final class BatchReader {
     return outcome.resultNow();
   }
 
-  /**
-   * Performs the pending reads: those of the keys and listings that the jobs have requested, but
-   * that the read set does not hold yet.
-   */
+  /** Reads the keys and listings that the jobs have requested and the read set lacks. */
   void read(Consumer<Outcome> next) {
     DatabaseListing.Query query = reads.nextListing();
     if (reads.bytes() > ReadSet.MAX_BYTES) {
@@ -215,7 +196,6 @@ final class BatchReader {
   }
 
   private void readKeys(Consumer<Outcome> next) {
-    // Serve what pending reads we can from possibly stale cached records.
     if (speculates && reads.speculate(context.speculativeReads, context.nanoTime())) {
       wantsSnapshot = false;
       if (!reads.hasPendingKeys()) {
@@ -229,10 +209,7 @@ final class BatchReader {
     }
   }
 
-  /**
-   * A lookup in the balancer's read cache, which confirms with the Raft groups that its entries are
-   * current. That is cheaper than reading from the leader, and does not wait for an fsync.
-   */
+  /** A lookup in the read cache, which is cheaper than a leader's read and awaits no fsync. */
   private final class CacheLookup extends Lookup {
     private final List<BatchKey> keys;
     private final Consumer<Outcome> next;
@@ -271,9 +248,8 @@ final class BatchReader {
   }
 
   /**
-   * Sends the next read request, whose size limit and options depend on the feature level (the
-   * cluster-wide format version). A request holds a limited number of keys and parts (sub-records
-   * of a key, such as B+tree pages). An "ordered" transaction reads a snapshot across groups.
+   * Sends the next read request, whose size limit and options depend on the feature level. An
+   * "ordered" transaction reads a snapshot across groups.
    */
   private void readFromLeaders(Consumer<Outcome> next) {
     List<Command> ops =
@@ -289,8 +265,7 @@ final class BatchReader {
         stepExecutor,
         answer -> {
           if (answer instanceof KvAnswer.Committed committed) {
-            // Storing the results fails if a key that the batch relies on has changed since an
-            // earlier read.
+            // Storing the results fails if a key that the batch relies on has changed meanwhile.
             if (reads.accept(committed.results(), snapshot)) {
               read(next);
             } else {

@@ -21,15 +21,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The private workspace of optimistic concurrency control, for one run of a batch of jobs (Redis
- * commands or MULTI blocks). The workspace buffers writes, and records which keys the replies
- * depend on so that the commit can validate them. A run that misses (needs a key or B+tree page
- * that is not loaded) is discarded, and repeated once the data has been read. Only one thread may
- * use a workspace at a time.
+ * The private workspace of optimistic concurrency control, for one {@linkplain LaneRun run} of a
+ * batch. It buffers writes, and records which keys the replies depend on so that the commit can
+ * validate them. A run that misses (needs a key or B+tree page that is not loaded) is discarded,
+ * and repeated once the data has been read. Only one thread may use a workspace at a time.
  *
- * <p>A <i>plain read</i> is a single read-only command outside a MULTI or script. A <i>large
- * job</i> exceeds the size limits of an optimistic transaction ({@code ORDINARY}), and locks its
- * keys instead of validating them.
+ * <p>A <i>plain read</i> is a single read-only command outside a MULTI or script.
  */
 final class BatchWorkspace {
   /**
@@ -38,10 +35,6 @@ final class BatchWorkspace {
    */
   private static final int EXEMPT_INTERNAL_KEYS = 8;
 
-  /**
-   * The services and settings that all lanes (the queues from which this balancer forms batches)
-   * share.
-   */
   final LaneContext context;
 
   final ReadSet reads;
@@ -53,16 +46,10 @@ final class BatchWorkspace {
   /** Null for a run that uses only cached records. */
   final @Nullable JobMemory memory;
 
-  /** Decides whether the run's writes are allowed on a nearly full disk. */
   final FullDiskPolicy diskPolicy = new FullDiskPolicy();
 
-  /** Generates the random version IDs of the pages that the run writes. */
   final RandomGenerator stamps;
 
-  /**
-   * The kind of thread that this run needs: the event loop, or a worker for longer or blocking
-   * work.
-   */
   ExecutionTier tier = ExecutionTier.EVENT_LOOP;
 
   /** The 1-based number of the running job. */
@@ -91,10 +78,7 @@ final class BatchWorkspace {
 
   private boolean isPlainRead;
 
-  /**
-   * Whether the running job has observed a write of this batch, or a speculative record (one from a
-   * possibly stale cache).
-   */
+  /** Whether the running job has observed a write of this batch, or a speculative record. */
   private boolean sawUncommitted;
 
   /**
@@ -105,10 +89,7 @@ final class BatchWorkspace {
 
   private final boolean waitsForKeys;
 
-  /**
-   * Whether the running command has missed a page, a key listing (as for SCAN) or the current time,
-   * which also comes from a read.
-   */
+  /** Whether the running command has missed a page, a key listing or the current time. */
   private boolean missedPage;
 
   private boolean missedKey;
@@ -117,9 +98,8 @@ final class BatchWorkspace {
   private int internalKeys;
 
   /**
-   * Creates the workspace of an optimistic batch.
-   *
-   * @param reader reads missing records, or null if the jobs may use only what is already loaded
+   * Creates the workspace of an optimistic batch. Without a {@code reader}, the jobs may use only
+   * what is already loaded.
    */
   BatchWorkspace(
       LaneContext context, ReadSet reads, @Nullable BatchReader reader, List<Job> jobs, long seed) {
@@ -161,10 +141,7 @@ final class BatchWorkspace {
     this.waitsForKeys = waitsForKeys;
   }
 
-  /**
-   * Returns the written bytes, without the string values that share memory with the job's
-   * arguments.
-   */
+  /** Returns the written bytes, without strings that share memory with the job's arguments. */
   private long writtenBytesBeyond(long argumentBytes) {
     return Math.max(0, writes.bytes() - argumentBytes);
   }
@@ -175,10 +152,7 @@ final class BatchWorkspace {
         "ERR a command, MULTI or script may read and compute for at most five minutes");
   }
 
-  /**
-   * Notes that a large job is needed, if the transaction is too large and the cluster's version
-   * supports large jobs.
-   */
+  /** Notes that a large job is needed, if the transaction is too large and the level allows it. */
   void recordExceededLimit(LimitExceeded limit) {
     needsLargeJob |= limit.limit() == RedisLimit.TRANSACTION_SIZE && context.hasLargeTransactions();
   }
@@ -209,8 +183,7 @@ final class BatchWorkspace {
       ended.result.independentOfCommit = linearizeRead(ended.source);
     } else if (ended.isMultiOrScript() || !writes.hasWritten()) {
       // This job takes effect at the commit, so the connection's later reads in this batch must
-      // too. The exception is a single write command, which a pipelined read of other keys may
-      // overtake.
+      // too. Only a single write command may be overtaken by a pipelined read of other keys.
       linearizedAtCommit.add(ended.source);
     }
   }
@@ -226,8 +199,7 @@ final class BatchWorkspace {
     boolean needsCheck =
         sawUncommitted
             || (!linearizedAtCommit.isEmpty() && linearizedAtCommit.contains(connection));
-    // orderedReads means that one connection has pipelined plain reads of different keys, which
-    // must not take effect out of order. Reading all keys at one instant ensures that.
+    // Pipelined reads must take effect in order, which reading at one instant ensures.
     boolean needsSnapshot = (reader != null && reader.orderedReads) || plainReadKeys.size() > 1;
     for (BatchKey key : plainReadKeys) {
       needsCheck |= needsSnapshot && !reads.isFromSnapshot(key);
@@ -251,10 +223,7 @@ final class BatchWorkspace {
     completeJobs = isDiscarded() ? completeJobs : job - 1;
   }
 
-  /**
-   * Resets the per-command state, and must be called before each command. Returns whether the
-   * command may block on missing records.
-   */
+  /** Must be called before each command. Returns whether it may block on missing records. */
   boolean beginCommand() {
     missedPage = false;
     missedKey = false;
@@ -283,10 +252,7 @@ final class BatchWorkspace {
     return missedKey && lockingReader != null && !lockingReader.memory.isNearlyFull();
   }
 
-  /**
-   * Returns whether the running command has missed a record and must block until the record is
-   * read.
-   */
+  /** Returns whether the running command has missed a record and must block until it is read. */
   boolean mustWait() {
     return (missedPage || (missedKey && waitsForKeys)) && !hasReadFailed();
   }
@@ -297,11 +263,8 @@ final class BatchWorkspace {
   }
 
   /**
-   * Blocks a worker thread until the missing records are read.
-   *
-   * @param wasDiscarded whether an earlier command also missed a record; if not, the run becomes
-   *     valid again
-   * @throws NotReadYet if the records cannot be read
+   * Blocks a worker thread until the missing records are read, or throws {@link NotReadYet}. The
+   * run becomes valid again unless an earlier command also missed ({@code wasDiscarded}).
    */
   void awaitReads(boolean wasDiscarded) {
     if (lockingReader != null) {
@@ -318,10 +281,7 @@ final class BatchWorkspace {
     missedKey = false;
   }
 
-  /**
-   * Returns an internal key, such as that of a stored script. Unlike with {@link #use}, the first
-   * few are exempt from the key limit.
-   */
+  /** Like {@link #use}, but the first few internal keys are exempt from the key limit. */
   BatchKey useInternal(ByteString name) {
     if (reads.key(name).accessingJobs == 0 && internalKeys < EXEMPT_INTERNAL_KEYS) {
       internalKeys++;
@@ -350,10 +310,7 @@ final class BatchWorkspace {
     return key;
   }
 
-  /**
-   * Records that the reply depends on the key's current state. A key has a {@code version} only if
-   * this batch has written it.
-   */
+  /** Records that the reply depends on the key's current state. */
   void recordRead(BatchKey key) {
     if (key.version != null) {
       sawUncommitted = true;
@@ -405,10 +362,7 @@ final class BatchWorkspace {
     return key.estimatedMillis != 0 ? key.estimatedMillis : context.wallMillis();
   }
 
-  /**
-   * Returns the total size of the data that was read and written, and of the collections that were
-   * opened.
-   */
+  /** Returns the total size of the data read and written, and of the collections opened. */
   long dataBytes() {
     long bytes = reads.bytes() + writes.bytes();
     for (BatchKey key : reads.keys()) {

@@ -27,16 +27,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the transaction that commits an optimistically executed batch of Redis commands: the
- * batch's writes, and the revision checks that validate its read set. The first operation's Raft
- * group is the primary of the two-phase commit.
- *
- * <p>A {@link BatchKey} holds the item that was read as {@code stored}, and the batch's uncommitted
- * write, if any, as {@code version}. Its change revision is that of the last change to the stored
- * value or expiry, or 0 for an absent key.
- *
- * <p>A write may edit parts, which are sub-records of a key, such as the pages of a collection's
- * B+tree. It may also carry a note, which encodes keyspace events for the key's watchers.
+ * Builds the transaction that commits a {@link LaneBatch}: the batch's writes, and the revision
+ * checks that validate its read set. The first operation's group is the primary.
  */
 final class CommitPlan {
   private final ReadSet reads;
@@ -52,9 +44,7 @@ final class CommitPlan {
    *
    * @param contendedKey the key that caused the most recent conflict, or null
    * @param messages the writes that publish the batch's Pub/Sub messages
-   * @param notes the note for each key that has one
-   * @param freesSpace whether the writes free space, so that a group with a full disk should accept
-   *     them
+   * @param freesSpace whether the writes free space, so that a full disk should accept them
    */
   CommitPlan(
       ReadSet reads,
@@ -96,7 +86,6 @@ final class CommitPlan {
       messages.forEach(op -> bytes += CommandOperation.of(op).bytes(op));
     }
     if (freesSpace) {
-      // The makes_room flag exempts a write from the full-disk check.
       ops.replaceAll(op -> op.hasCheck() ? op : op.toBuilder().setMakesRoom(true).build());
     }
   }
@@ -144,20 +133,12 @@ final class CommitPlan {
     return bytes;
   }
 
-  /**
-   * Returns whether the batch is read-only and has read a consistent snapshot, which needs no
-   * validation.
-   */
+  /** Returns whether the batch is read-only and has read a snapshot, so needs no validation. */
   boolean needsNoRequest() {
     return !writes && (ops.isEmpty() || hasReadSnapshot());
   }
 
-  /**
-   * Returns the request. An "ordered" transaction is atomic across groups, unlike a per-group read.
-   *
-   * @param reservation the id under which the batch may have reserved contended keys while reading
-   *     them. A reservation is an advisory lock, to which younger batches yield
-   */
+  /** Returns the request. The batch may have reserved keys under {@code reservation}. */
   KvRequest.Txn transaction(Claim reservation) {
     if (writes) {
       return KvRequest.Txn.ordered(ops, reservation);
@@ -172,7 +153,6 @@ final class CommitPlan {
     int seen = 0;
     boolean snapshot = true;
     for (BatchKey key : reads.keys()) {
-      // A key is observed if a command has read its stored state.
       if (key.observed) {
         seen++;
         snapshot &= reads.isFromSnapshot(key);
@@ -185,7 +165,6 @@ final class CommitPlan {
    * Updates the caches and wakes blocked commands after the commit. This happens before the replies
    * are sent, so that a blocked command runs before the writer's next command.
    *
-   * @param context the caches and services that all of the balancer's lanes (command queues) share
    * @param results the result of each operation, or empty if the response contains none
    * @param isLatest whether no later batch can have changed the keys
    */
@@ -199,8 +178,7 @@ final class CommitPlan {
       long revision = results.isEmpty() ? 0 : results.get(i).getRevision();
       key.committedRevision = op.hasCheck() ? key.changeRevision : revision;
       // Cache the new record, so that later batches can skip reading it and only validate it at
-      // commit. That requires its value, expiry time and revision to be known here. A key "lacks" a
-      // value that the batch has neither read nor overwritten.
+      // commit. That requires its value, expiry time and revision to be known here.
       if (!isLatest
           || !key.needsValidation
           || key.lacksValue()
@@ -249,10 +227,7 @@ final class CommitPlan {
     return validates;
   }
 
-  /**
-   * Returns the plan as one non-transactional write if it changes a single key without parts, and
-   * otherwise null.
-   */
+  /** Returns the plan as a plain write if it changes a single key without parts, or null. */
   @Nullable Command asSingleKeyWrite() {
     Command op = ops.size() == 1 ? ops.getFirst() : null;
     if (op == null || op.hasCheck() || op.getMakesRoom()) {
@@ -269,10 +244,7 @@ final class CommitPlan {
         : null;
   }
 
-  /**
-   * Returns the operation for a key without its page edits. Transactions too large for one request
-   * use this form, because they send their pages separately.
-   */
+  /** Returns a key's operation without its page edits, which a large job sends separately. */
   static Command operationWithoutEdits(BatchKey key, @Nullable ByteString note) {
     return withNote(Objects.requireNonNull(operation(key, /* withEdits= */ false)), note);
   }

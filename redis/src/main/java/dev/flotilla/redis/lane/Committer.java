@@ -13,13 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Sends the commits of all batches of jobs (Redis commands or MULTI blocks), and chooses the type
- * of request for each.
- *
- * <p>Two kinds of commit are combined with others that arrive at about the same time (group
- * commit): single-key writes, which need no transaction, and small transactions, such as a pipeline
- * of SETs or a MULTI, which share one two-phase commit. A batch that has reserved its keys, to keep
- * younger batches from writing them, always commits alone.
+ * Sends the commits of all batches, and chooses the type of request for each. Single-key writes and
+ * small transactions are combined with others that arrive at about the same time ({@link
+ * SharedCommit}). A batch that has reserved its keys always commits alone.
  */
 final class Committer {
 
@@ -54,11 +50,7 @@ final class Committer {
         });
   }
 
-  /**
-   * Sends a batch's commit. A batch that had to be executed again never shares a two-phase commit.
-   *
-   * @param plan the batch's writes, and the checks that the keys it read are unchanged
-   */
+  /** Sends a batch's commit. A batch that had to run again never shares a two-phase commit. */
   CompletableFuture<KvAnswer> commit(LaneBatch batch, CommitPlan plan, boolean isFirstRun) {
     // A batch's commit also releases its reservations, which a combined commit cannot do.
     if (!batch.reservesKeys() && !batch.anyJob(Job::mayBlock)) {
@@ -72,7 +64,6 @@ final class Committer {
         return enqueue(transactions, batch, plan.ops(), plan.bytes());
       }
     }
-    // The owner is the id under which the batch has reserved keys.
     CallOptions options = new CallOptions(batch.deadline.commitTimeoutNanos(), null, batch);
     return context.router.execute(plan.transaction(batch.reservations.owner), options);
   }
@@ -96,8 +87,6 @@ final class Committer {
   }
 
   private boolean maySharePlan(CommitPlan plan) {
-    // "Whole user keys" excludes edits of a collection's pages, and internal keys such as scripts.
-    // A plan "validates" if it fails when a key has changed since it was read.
     return plan.ops().size() <= SharedCommit.MAX_MEMBER_OPS
         && plan.writesOnlyWholeUserKeys()
         && !(plan.validates() && sharing.isSuspended(context.nanoTime()));

@@ -22,15 +22,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The view that a job (a Redis command or MULTI block) has of the keys under one prefix: a Redis
- * database, or the internal keys, such as stored scripts. Jobs wait in a lane (a queue of jobs that
- * share keys or connections), and run optimistically in batches. A batch's workspace holds the
- * loaded records and buffers the writes. Reading data that is not loaded (a miss) requests it and
- * discards the current run of the batch, which is repeated later.
- *
- * <p>A part is a numbered sub-record of a key, such as a page of a collection's B+tree, and a stamp
- * is the random ID of one version of a page. A key's {@code version} is its newest buffered write,
- * or null if this run has not written the key.
+ * The view that a {@link Job} has of the keys under one prefix: a Redis database, or the internal
+ * keys, such as stored scripts. Reading data that is not in the {@link BatchWorkspace} (a miss)
+ * requests it and discards the current run of the batch, which is repeated later.
  */
 class DatabaseView implements KeyView {
   /** A run on cached records has no memory of its own, so it leaves large reads to a lane. */
@@ -47,10 +41,7 @@ class DatabaseView implements KeyView {
   final BatchWorkspace workspace;
   ByteString prefix;
 
-  /**
-   * The permission checker, or null for internal keys such as stored scripts, whose accesses are
-   * not checked here.
-   */
+  /** The permission checker, or null for internal keys, whose accesses are not checked here. */
   private final @Nullable JobAccess access;
 
   DatabaseView(BatchWorkspace workspace, ByteString prefix, @Nullable JobAccess access) {
@@ -64,17 +55,12 @@ class DatabaseView implements KeyView {
     if (access != null) {
       access.checkAccess(name, write);
     }
-    // Both calls return the batch's entry for the key, and count it against the number of keys that
-    // one commit may have. The first few internal keys are exempt.
     BatchKey opened = access == null ? workspace.useInternal(name) : workspace.use(name);
     if (access == null && write) {
-      // Have the commit check that an internal key is unchanged since it was read, because two
-      // balancers may update it concurrently. The disk policy tracks whether the batch only frees
-      // space, in which case it may commit on a full disk.
+      // The commit must validate an internal key, because two balancers may update it at once.
       opened.needsValidation |= opened.isRead();
       workspace.diskPolicy.recordInternalWrite();
     }
-    // The trace collects accesses for keyspace notifications and client tracking.
     if (access != null && access.trace != null) {
       access.trace.recordAccess(opened, write);
     } else {
@@ -83,10 +69,6 @@ class DatabaseView implements KeyView {
     return opened;
   }
 
-  /**
-   * Returns the key's current type, value and expiry. {@code requireLoaded} causes a miss if the
-   * key is not loaded, and {@code recordRead} also records that the job's reply depends on the key.
-   */
   private @Nullable Item readItem(BatchKey key) {
     BatchKey.Version version = key.version;
     if (access != null || version != null) {
@@ -116,10 +98,7 @@ class DatabaseView implements KeyView {
     return source.lacksValue() ? null : item;
   }
 
-  /**
-   * Like {@link #get}, but does not need the value. Both record the lookup for Redis's {@code
-   * keyspace_hits} and {@code keyspace_misses} statistics.
-   */
+  /** Like {@link #get}, but does not need the value. Both count a keyspace hit or miss. */
   @Override
   public @Nullable ItemSummary peek(ByteString key) {
     BatchKey source = open(key, /* write= */ false);
@@ -149,10 +128,7 @@ class DatabaseView implements KeyView {
         open(key, /* write= */ true), new Item(KeyType.STRING, set.value(), 0), set.ttlMillis());
   }
 
-  /**
-   * Sets the value and keeps the expiry. The write buffer's {@code change} keeps a key's parts,
-   * whereas {@code replace} drops them.
-   */
+  /** Sets the value, and keeps the expiry and the parts. */
   @Override
   public void update(ByteString key, KeyType type, ByteString value) {
     BatchKey target = open(key, /* write= */ true);
@@ -240,7 +216,6 @@ class DatabaseView implements KeyView {
     return countBytes(part);
   }
 
-  /** Counts the bytes as work of the job, which is moved to another thread if it does too much. */
   private ByteString countBytes(ByteString bytes) {
     if (access != null) {
       access.countBytes(bytes.size());
@@ -254,10 +229,7 @@ class DatabaseView implements KeyView {
     return null;
   }
 
-  /**
-   * Returns the part as this run has written it, or else as it was read, or null if it is not
-   * loaded.
-   */
+  /** Returns the part as this run has written it, or else as read, or null if it is not loaded. */
   private static @Nullable ByteString loadedPart(BatchKey owner, long number) {
     BatchKey.Version version = owner.version;
     if (version != null) {
@@ -271,10 +243,7 @@ class DatabaseView implements KeyView {
     return stored == null ? ByteString.EMPTY : stored.parts.get(number);
   }
 
-  /**
-   * Returns the key from which unloaded parts must be read, which differs from {@code owner} after
-   * a copy.
-   */
+  /** Returns the key to read unloaded parts from, which is not {@code owner} after a copy. */
   private static BatchKey partSource(BatchKey owner) {
     return Objects.requireNonNull(owner.partsOwner());
   }
@@ -284,11 +253,8 @@ class DatabaseView implements KeyView {
   }
 
   /**
-   * Lets a large job wait for an unloaded part instead of being rerun. A job is large if it exceeds
-   * the size limits of optimistic execution. Only such a job has a {@code lockingReader}, which
-   * locks each key before reading it.
-   *
-   * @param window supplies the part numbers to load: this one, and those needed next
+   * Lets a large job wait for an unloaded part instead of being rerun. The {@code window} supplies
+   * the part numbers to load: this one, and those needed next.
    */
   @Override
   public void streamParts(ByteString key, long number, long stamp, Supplier<List<Long>> window) {

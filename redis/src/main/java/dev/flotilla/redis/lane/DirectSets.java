@@ -29,15 +29,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fast path for plain SETs (no option but EX or PX), which passes them from the connection's
- * event loop straight to the router (the component that sends requests to group leaders). Each
- * event loop has its own instance, which is confined to that loop.
+ * The fast path for a {@link PlainSet}, which passes it from the connection's event loop straight
+ * to the router. Each event loop has its own instance, which is confined to that loop.
  *
- * <p>A SET whose key another command is using takes the regular path: it becomes a job (a unit of
- * work) in a lane (a queue of jobs that share keys and run as one batch). A batch must start over
+ * <p>A SET whose key another command is using takes a {@link Lane} instead. A batch must start over
  * if a key changes between its read and its commit, so a stream of direct SETs could starve it. A
- * lane also coalesces the SETs of a hot key into one write. The lanes run on one designated event
- * loop, the engine loop, which a {@link LoopLink} connects with this one.
+ * lane also coalesces the SETs of a hot key into one write.
  */
 public final class DirectSets {
   private record PendingSet(
@@ -62,11 +59,8 @@ public final class DirectSets {
   }
 
   /**
-   * Sends a command whose permissions have been checked, or returns false if the command needs a
-   * lane. The connection must not start another command until the result is delivered on its event
-   * loop.
-   *
-   * @param source the state of the command's connection
+   * Sends a command whose permissions have been checked, or returns false if it needs a lane. The
+   * connection must not start another command until the result is delivered on its event loop.
    */
   public boolean trySend(Invocation command, JobSource source, Consumer<JobResult> onResult) {
     if (command.plainSet() == null
@@ -99,10 +93,7 @@ public final class DirectSets {
     /** The result that all successful SETs share. The argument is a Redis database number. */
     private final JobResult success = new JobResult(0);
 
-    /**
-     * The connection of each SET that still awaits its response. The router's threads also read
-     * this array.
-     */
+    /** The connection of each SET that awaits its response. Also read by the router's threads. */
     private final AtomicReferenceArray<@Nullable JobSource> unanswered;
 
     Request(List<PendingSet> sets) {
@@ -149,10 +140,7 @@ public final class DirectSets {
       }
     }
 
-    /**
-     * Drops the key's outdated record from the cache with which batches avoid reads, and wakes the
-     * clients that are blocked on the key. Runs on the engine loop.
-     */
+    /** Drops the key's speculative record, and wakes blocked clients. Runs on the engine loop. */
     private void notifyKeyWritten(ByteString key) {
       // The metrics count this SET as a batch of 1 command with 0 optimistic executions.
       context.events.batchEnded(1, 0);

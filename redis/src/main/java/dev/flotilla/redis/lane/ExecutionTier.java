@@ -3,9 +3,8 @@ package dev.flotilla.redis.lane;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The kind of thread on which a job (a Redis command or MULTI block) runs. A lane (a queue of jobs
- * that share keys or connections) runs its jobs in batches. A job that exceeds the limits of its
- * tier restarts in the next tier.
+ * The kind of thread on which a {@link Job} runs. A job that exceeds the limits of its tier
+ * restarts in the next tier.
  */
 enum ExecutionTier {
   /** Runs on an event loop, which many connections share. */

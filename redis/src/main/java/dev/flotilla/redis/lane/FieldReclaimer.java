@@ -35,9 +35,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Performs active expiration of hash fields, for the hashes that no command accesses. The reclaimer
- * polls each Raft group for due keys (hashes with expired fields), and submits an internal command
- * for each to the lanes (the queues in which commands, called jobs there, are batched and
- * committed). Every balancer does this independently, and if two of them process the same hash, one
+ * polls each group for due keys (hashes with expired fields), and submits an internal {@link Job}
+ * for each. Every balancer does this independently, and if two of them process the same hash, one
  * commit merely fails with a conflict.
  *
  * <p>Each response says when to poll next. The poll is brought forward when a command on this
@@ -87,8 +86,7 @@ public final class FieldReclaimer {
 
   /**
    * Updates the pollers to match the current groups, and schedules the polls that are due soon.
-   * Does nothing until the feature level (the cluster-wide format version) supports field expiry.
-   * Call this method once per second.
+   * Does nothing until the feature level supports field expiry. Call this method once per second.
    */
   public void tick() {
     if (context.router.layout().level() < Levels.V0_6) {
@@ -98,17 +96,13 @@ public final class FieldReclaimer {
     pollers.keySet().retainAll(slots.groups());
     for (int group : slots.groups()) {
       GroupPoller poller = pollers.computeIfAbsent(group, GroupPoller::new);
-      // A new epoch (slot table version) means a slot migration, which may have brought in keys
-      // that are due.
+      // A new epoch means a slot migration, which may have brought in keys that are due.
       poller.pollWithin(slots.epoch() == slotTableEpoch ? Long.MAX_VALUE : 0);
     }
     slotTableEpoch = slots.epoch();
   }
 
-  /**
-   * Reports that a key will have expired fields after the given delay. Any thread may call this
-   * method.
-   */
+  /** Reports that a key will have expired fields after the given delay. Thread-safe. */
   public void expectExpiry(ByteString key, long delayMillis) {
     GroupPoller poller =
         delayMillis > 2 * IDLE_PAUSE_MILLIS ? null : pollers.get(context.groupOf(key));
@@ -127,11 +121,9 @@ public final class FieldReclaimer {
         new Invocation(
             RECLAIM, arguments, KeyPermissions.ALL, List.of(key), /* local= */ false, null);
     CompletableFuture<Reply> reply = new CompletableFuture<>();
-    // Each job needs a source, which normally represents a client's connection.
     JobSource source = new JobSource();
     source.reclaimsExpiredFields = true;
-    // The nulls mean that the job has no WATCHed keys, and no future that must complete before it
-    // starts.
+    // The nulls mean that the job has no WATCHed keys and no prerequisite.
     lanes.add(
         new Job(source, List.of(command), database, null, result -> reply.complete(result.reply())),
         null);
@@ -140,10 +132,7 @@ public final class FieldReclaimer {
 
   /** Works through the due keys of one group, a page at a time. */
   private final class GroupPoller {
-    /**
-     * Whether a command has encountered a field that expires soon since the last pass over the due
-     * keys began.
-     */
+    /** Whether a command has met a field that expires soon, since the last pass began. */
     final AtomicBoolean hasNearDeadline = new AtomicBoolean();
 
     private final int group;
@@ -193,7 +182,6 @@ public final class FieldReclaimer {
       }
       ListDueKeys list = ListDueKeys.newBuilder().setFrom(cursor).setLimit(KEYS_PER_PAGE).build();
       LoopFutures.thenAccept(
-          // The router sends the query to the group's leader.
           context.router.execute(
               new KvRequest.ExpiredFieldKeys(group, list),
               ClusterTimeouts.callOptions(context.router)),

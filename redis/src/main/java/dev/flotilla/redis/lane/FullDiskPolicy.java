@@ -4,10 +4,9 @@ import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 
 /**
- * Decides whether a batch from a lane (a queue of Redis commands that share keys) may commit
- * although a disk is full, which requires that some command frees space and none adds data. As in
- * Redis, a script whose first write frees space may continue with any other write, so that a queue
- * worker can pop a task and record that it did.
+ * Decides whether a batch may commit although a disk is full, which requires that some command
+ * frees space and none adds data. As in Redis, a script whose first write frees space may continue
+ * with any other write, so that a queue worker can pop a task and record that it did.
  */
 final class FullDiskPolicy {
   private boolean shrinks;
@@ -27,19 +26,13 @@ final class FullDiskPolicy {
     }
   }
 
-  /**
-   * Allows the running script to add data even in its first write, as the {@code allow-oom} flag
-   * requests.
-   */
+  /** Lets the running script add data even in its first write, as {@code allow-oom} requests. */
   void allowRunningScriptToAddData() {
     shrinks = true;
     scriptMayGrow = true;
   }
 
-  /**
-   * Records a write to an internal key, such as a stored script. The write counts as adding data
-   * unless its command frees space.
-   */
+  /** Records a write to an internal key, which adds data unless its command frees space. */
   void recordInternalWrite() {
     grows |= !commandFreesSpace;
   }

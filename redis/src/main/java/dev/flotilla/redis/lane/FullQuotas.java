@@ -12,12 +12,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the storage quotas, by key prefix, for which a Raft group has recently rejected a
- * commit of this balancer. A commit holds the writes of several Redis commands from a lane (a queue
- * of commands that run as one batch). The group cannot tell those commands apart, so under a full
- * quota it rejects every commit that may add bytes. For the next second the balancer itself checks
- * each command against the quota, and flags its commits as checked, which the group then accepts.
- * After that, the balancer's next unchecked commit shows whether the quota is still full.
+ * Remembers the storage quotas, by key prefix, for which a group has recently rejected a commit of
+ * this balancer. The group cannot tell a batch's commands apart, so under a full quota it rejects
+ * every commit that may add bytes. For the next second the balancer itself checks each command
+ * against the quota, and flags its commits as checked, which the group then accepts. After that,
+ * the next unchecked commit shows whether the quota is still full.
  *
  * <p>The balancer's check lets a command add data if the command also removes some. At 1.5 times
  * its limit a quota is <i>overfull</i>, and the group rejects such commits although they are
@@ -34,9 +33,8 @@ final class FullQuotas {
   private record Rejection(QuotaState state, long nanos) {}
 
   /**
-   * Detects elements that cycle among queues, as retried tasks do. A command that moves elements
-   * out of a queue, such as LMOVE, may add data despite a quota, because it drains the queue. A
-   * move within a cycle drains nothing, so it may add only a little data.
+   * Detects elements that cycle among queues. Such moves drain nothing, so unlike other moves out
+   * of a queue, they may add only a little data.
    */
   final QueueFlows flows;
 
@@ -50,10 +48,7 @@ final class FullQuotas {
     this.flows = new QueueFlows(nanoTime);
   }
 
-  /**
-   * Returns the prefix of the quota that rejected a commit, or null if the response is not a quota
-   * rejection.
-   */
+  /** Returns the prefix of the quota that rejected a commit, or null if none did. */
   static @Nullable ByteString rejectingQuota(KvAnswer answer) {
     KvAnswer cause = answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer;
     return cause instanceof KvAnswer.Failed failed && failed.code() == FailureCode.QUOTA_EXCEEDED
@@ -72,10 +67,7 @@ final class FullQuotas {
     return mergeWith(checkedQuotas);
   }
 
-  /**
-   * Returns the quotas that are known to be full, merged with the given ones. Overfull takes
-   * precedence over full.
-   */
+  /** Returns the quotas known to be full, merged with the given ones. Overfull takes precedence. */
   Map<ByteString, QuotaState> mergeWith(Map<ByteString, QuotaState> others) {
     while (!rejections.isEmpty()
         && nanoTime.getAsLong() - rejections.firstEntry().getValue().nanos >= REJECTION_TTL_NANOS) {

@@ -12,8 +12,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of a Redis command, with its arguments and the client's permissions, ready to wait in a
- * lane (a queue of commands that share keys and run as one batch).
+ * One call of a Redis command, with its arguments and the client's permissions.
  *
  * @param keys the keys among the arguments, with their database prefix
  * @param local whether this is a command such as CLIENT or INFO inside a MULTI, which the
@@ -52,17 +51,13 @@ public record Invocation(
     return new Invocation(spec, arguments, KeyPermissions.ALL, List.of(), /* local= */ true, null);
   }
 
-  /**
-   * Returns a copy with the client's current permissions, which may have changed since the command
-   * was received.
-   */
+  /** Returns a copy with the client's current permissions, which may have changed meanwhile. */
   public Invocation withPermissions(KeyPermissions current) {
     return new Invocation(spec, arguments, current, keys, local, plainSet);
   }
 
   /**
-   * Returns whether this call is a write. Commands such as SORT count as reads unless the call has
-   * a destination key.
+   * Returns whether this call is a write. A command such as SORT is one only with a destination.
    */
   public boolean writes() {
     return spec.has(CommandFlag.WRITE)
@@ -76,9 +71,8 @@ public record Invocation(
   }
 
   /**
-   * Returns a key among the arguments that the client certainly may not access, or null if there is
-   * none. Which keys a command reads or writes is known only as it runs, so each access is checked
-   * again then.
+   * Returns a key among the arguments that the client certainly may not access, or null. Which keys
+   * a command reads or writes is known only as it runs, so each access is checked again then.
    */
   public @Nullable ByteString forbiddenKey() {
     boolean writesAny = false;

@@ -20,34 +20,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The atomic unit of Redis work: one command, or a whole MULTI block. A job waits in a lane (a
- * queue of jobs that share keys or connections), and runs optimistically as part of a batch,
- * possibly several times. A job that exceeds a batch's size or memory limits runs again as a
- * <i>large job</i>, which locks its keys.
+ * The atomic unit of Redis work: one command, or a whole MULTI block. A job waits in a {@link
+ * Lane}, and runs optimistically as part of a batch, possibly several times. A job that exceeds a
+ * batch's size or memory limits runs again as a {@link LargeJob}, which locks its keys.
  */
 public final class Job {
-  /**
-   * The maximum number of arguments of a job that runs on the event loop. A larger job would block
-   * the loop for too long.
-   */
+  /** A job with more arguments would block the event loop for too long. */
   private static final int MAX_ARGUMENTS_ON_LOOP = 4096;
 
   private static final int ARGUMENT_OVERHEAD_BYTES = 48;
   private static final int COMMAND_OVERHEAD_BYTES = 96;
 
-  /**
-   * The state of the connection that sent the job. Once its input has ended, the client may have
-   * disconnected.
-   */
   final JobSource source;
 
   final List<Invocation> commands;
   final int database;
 
-  /**
-   * The revision at WATCH time of each key that a MULTI watches, or null if the job is a single
-   * command.
-   */
+  /** The revision at WATCH time of each key that a MULTI watches, or null for a single command. */
   final @Nullable Map<ByteString, Long> watched;
 
   /**
@@ -62,10 +51,7 @@ public final class Job {
   private final boolean mayWrite;
   private final Consumer<JobResult> onResult;
 
-  /**
-   * The records that assign each of the {@link #keys} to the job's lane, while the job is in a
-   * lane.
-   */
+  /** The assignment of each of the {@link #keys}, while the job is in a lane. */
   List<Lane.Assignment> assignments = List.of();
 
   /**
@@ -78,7 +64,6 @@ public final class Job {
   /** The random seed, which gives a command such as SPOP the same numbers in each run. */
   long seed;
 
-  /** Where the job runs: on an event loop, or on the worker threads for short or for long jobs. */
   ExecutionTier tier;
 
   /** The memory of this job while it runs as a large job, and otherwise null. */
@@ -107,9 +92,7 @@ public final class Job {
 
   boolean missedCache;
 
-  /**
-   * Whether the job repeats a blocking command, such as BLPOP, that has already waited for data.
-   */
+  /** Whether the job repeats a blocking command that has already waited for data. */
   boolean hasBlocked;
 
   /**
@@ -130,11 +113,7 @@ public final class Job {
   private long pipelineStart;
   private long commandNumber;
 
-  /**
-   * Creates a job.
-   *
-   * @param onResult called exactly once, on the event loop that runs the lanes
-   */
+  /** Creates a job. {@code onResult} is called exactly once, on the engine loop. */
   public Job(
       JobSource source,
       List<Invocation> commands,
@@ -198,10 +177,7 @@ public final class Job {
     return this;
   }
 
-  /**
-   * Records that the job has just missed the balancer's read cache, so that its batch skips the
-   * lookup.
-   */
+  /** Records that the job has just missed the read cache, so that its batch skips the lookup. */
   public Job afterCacheMiss() {
     missedCache = true;
     return this;
@@ -214,8 +190,7 @@ public final class Job {
 
   /**
    * Returns whether the job must not be attempted again. One reason is a client that disconnected
-   * after a long wait: it has probably resent the command, which could then take effect twice. Any
-   * thread may call this method.
+   * after a long wait, and has probably resent the command. Thread-safe.
    */
   boolean isCancelled(boolean batchKeepsFailing) {
     return auditFailed
@@ -239,10 +214,7 @@ public final class Job {
         + (long) commands.size() * COMMAND_OVERHEAD_BYTES;
   }
 
-  /**
-   * Returns the size of the arguments that string commands will probably store without copying
-   * them.
-   */
+  /** Returns the size of the arguments that string commands will probably store uncopied. */
   long stringArgumentBytes() {
     return commands.stream()
         .filter(command -> command.spec().group() == CommandGroup.STRING)
@@ -277,8 +249,7 @@ public final class Job {
 
   /**
    * Returns whether the job is a probe or a single read-only command. Such a job is normally
-   * linearized when its keys are read, so the batch's commit need not check that those keys are
-   * unchanged.
+   * linearized when its keys are read, so the commit need not validate them.
    */
   boolean isPlainRead() {
     return isProbe || (!isMultiOrScript() && !commands.getFirst().writes());
@@ -310,8 +281,7 @@ public final class Job {
     if (result.undeclaredAccesses.isEmpty()) {
       return;
     }
-    // A line of the audit log holds a limited number of keys. List the written keys first, so that
-    // the read ones are omitted if there are too many.
+    // A line of the audit log holds a limited number of keys, so list the written ones first.
     Map<String, Set<ByteString>> lines = new LinkedHashMap<>();
     result.undeclaredAccesses.stream()
         .filter(access -> !audited.contains(access))
@@ -338,9 +308,8 @@ public final class Job {
   }
 
   /**
-   * Reports the limit that aborted the whole final run ({@code exceededLimit}), or else one that
-   * failed only a single command ({@code exceededByCommand}). Storage quota rejections (OOM errors)
-   * are counted separately.
+   * Reports the limit that aborted the whole final run, or else one that failed only a single
+   * command. Storage quota rejections (OOM errors) are counted separately.
    */
   void reportLimit(EngineEvents events) {
     LimitExceeded exceeded =

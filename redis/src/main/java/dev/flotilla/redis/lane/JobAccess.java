@@ -12,24 +12,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the Redis client's permissions on each key access of a job (a Redis command or MULTI
- * block). Jobs that share keys wait in a queue called a lane, and run in batches. Accesses are also
- * recorded for the audit log, the keyspace hit and miss counters, and the {@linkplain #countBytes
- * limit on processed bytes}.
+ * Checks the client's permissions on each key access of a {@link Job}. Accesses are also recorded
+ * for the audit log, the keyspace hits and misses, and {@link #countBytes}.
  */
 final class JobAccess {
-  /**
-   * The record of the keys that the job reads and changes, or null unless client tracking, keyspace
-   * notifications or hash field expiry need it.
-   */
+  /** Null unless client tracking, keyspace notifications or hash field expiry need it. */
   @Nullable JobTrace trace;
 
   KeyPermissions permissions = KeyPermissions.ALL;
 
-  /**
-   * Whether the running command counts towards the keyspace hits and misses, as read-only commands
-   * do.
-   */
+  /** Whether the running command is read-only, and so counts towards keyspace hits and misses. */
   boolean countsLookups;
 
   long bytesTouched;
@@ -37,7 +29,6 @@ final class JobAccess {
   /** The bytes that the job's scripts have read, or null if the job runs no script. */
   final @Nullable ScriptReads scriptReads;
 
-  /** The reads and buffered writes of the batch in which the job runs. */
   private final BatchWorkspace workspace;
 
   private final JobResult result;
@@ -52,7 +43,6 @@ final class JobAccess {
     this.result = job.result;
     this.scriptReads = job.runsScript ? new ScriptReads() : null;
     boolean notifies = workspace.context.notifications.wantsKeyspaceEvents() && job.mayWrite();
-    // A job's source is its connection, or the background task that removes expired hash fields.
     this.trace =
         notifies || job.source.tracksKeys || job.source.reclaimsExpiredFields
             ? new JobTrace(workspace, job)
@@ -66,8 +56,7 @@ final class JobAccess {
   }
 
   /**
-   * Runs the write that expires a hash's fields. The write is not made on the client's behalf, so
-   * it needs no permissions.
+   * Runs the write that expires a hash's fields, which is not the client's and needs no permission.
    */
   void expireFields(Job job, BatchKey key, Runnable write) {
     if (trace == null) {
@@ -80,8 +69,6 @@ final class JobAccess {
     } finally {
       permissions = callerPermissions;
     }
-    // Count the expiry as freeing space. On a full disk, a batch may commit if some of its writes
-    // free space and none adds data.
     workspace.diskPolicy.recordFieldExpiry();
     trace.recordFieldExpiry(key);
   }
@@ -120,10 +107,7 @@ final class JobAccess {
     return new JobResult.Access(Objects.requireNonNull(command).spec().name(), name, write);
   }
 
-  /**
-   * Counts processed bytes. If they exceed the limit of the job's tier (the kind of thread it runs
-   * on), aborts the run, so that the job restarts on a thread for longer work.
-   */
+  /** Counts processed bytes, and aborts the run if they exceed the limit of the job's tier. */
   void countBytes(long bytes) {
     bytesTouched += bytes;
     if (bytesTouched > workspace.tier.maxBytes) {

@@ -38,15 +38,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the commands of one job (a Redis command or MULTI block), and serves their handlers as the
- * command context and the view of the selected database. Jobs that share keys wait in one queue, a
- * lane, and run as a batch, whose workspace holds the loaded keys and buffers the writes. A run
- * that misses (needs data which is not loaded) is discarded, and repeated once the data has been
- * read. Commands are checked against the feature level, the cluster-wide version that enables new
- * formats.
- *
- * <p>A job is large if it exceeds the limits of one transaction and therefore locks its keys. Only
- * then does the workspace have a {@code lockingReader}.
+ * Runs the commands of one {@link Job} on a {@link BatchWorkspace}, and serves their handlers as
+ * the command context and the view of the selected database.
  */
 final class JobContext extends DatabaseView implements CommandContext {
   private static final Reply NOT_READ = Reply.error("ERR not read yet");
@@ -60,19 +53,12 @@ final class JobContext extends DatabaseView implements CommandContext {
   private final Job job;
   private final JobResult result;
 
-  /**
-   * Checks and counts the job's key accesses. Its trace records them for client tracking, keyspace
-   * notifications and hash field expiry.
-   */
   private final JobAccess access;
 
   private final QuotaChecker quotas;
   private @Nullable RandomGenerator random;
 
-  /**
-   * Predicts the replies of a script's commands on unread keys, so that a discarded run continues
-   * and reveals more keys. Null unless the job is large.
-   */
+  /** Null unless the job is large. */
   private final @Nullable ReplyPredictor predictor;
 
   private boolean inScript;
@@ -88,11 +74,7 @@ final class JobContext extends DatabaseView implements CommandContext {
         workspace.lockingReader == null ? null : new ReplyPredictor(workspace.reads.keys().size());
   }
 
-  /**
-   * Runs the job and returns its reply.
-   *
-   * @throws RunAborted if the job must have no effect
-   */
+  /** Runs the job and returns its reply, or throws {@link RunAborted} if it must have no effect. */
   Reply run() {
     startNanos = job.isMultiOrScript() ? workspace.context.nanoTime() : 0;
     Map<ByteString, Long> watched = job.watched;
@@ -113,8 +95,7 @@ final class JobContext extends DatabaseView implements CommandContext {
             RedisLimit.TIME,
             "ERR a MULTI may compute for at most " + MAX_MULTI_SECONDS + " seconds");
       }
-      // A local command concerns the connection, which runs it after the MULTI has committed. NULL
-      // is a placeholder for its reply.
+      // The connection runs a local command after the commit. NULL is a placeholder for its reply.
       replies.add(command.local() ? Reply.NULL : run(command));
       boolean fits = replySize.add(replies.getLast());
       if (!fits && !limits().isLarge()) {
@@ -125,10 +106,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     return Reply.array(replies);
   }
 
-  /**
-   * Returns the job's running time, or throws if that exceeds the limit of its execution tier (the
-   * kind of thread it runs on).
-   */
+  /** Returns the job's running time, or throws if that exceeds the limit of its tier. */
   private long checkTime() {
     long nanos = workspace.context.nanoTime() - startNanos;
     if (nanos > workspace.tier.maxNanos) {
@@ -141,14 +119,10 @@ final class JobContext extends DatabaseView implements CommandContext {
     return nanos;
   }
 
-  /**
-   * Returns whether a watched key has a buffered write ({@code version}), or its stored value or
-   * TTL has changed since WATCH.
-   */
+  /** Returns whether a watched key has a buffered write, or has changed since WATCH. */
   private boolean hasChanged(Map<ByteString, Long> watched) {
     List<BatchKey> keys = new ArrayList<>(watched.size());
     for (Map.Entry<ByteString, Long> entry : watched.entrySet()) {
-      // use() returns the batch's state for the key, and counts the key against a commit's limit.
       BatchKey key = workspace.use(entry.getKey());
       workspace.requireLoaded(key);
       // A key that the batch has overwritten need not have been read from its group.
@@ -172,29 +146,21 @@ final class JobContext extends DatabaseView implements CommandContext {
     return reply;
   }
 
-  /**
-   * Runs one command.
-   *
-   * @param set the parsed form of a SET that needs no read, or null for any other command
-   */
+  /** Runs one command. {@code set} is null unless it is a {@link PlainSet}. */
   private Reply invoke(CommandSpec spec, List<ByteString> arguments, @Nullable PlainSet set) {
     CommandHandler handler = spec.handler();
     if (handler == null) {
       return Reply.error("ERR the command '" + spec.name() + "' cannot be used here");
     }
-    // Only read-only commands count towards Redis's keyspace hits and misses.
     access.countsLookups = spec.has(CommandFlag.READONLY) && !spec.has(CommandFlag.RUNS_SCRIPT);
-    // Track whether the batch frees space, and may therefore commit on a full disk.
     workspace.diskPolicy.recordCommand(spec, inScript);
     WriteBuffer.Savepoint start = workspace.writes.savepoint();
-    // The workspace returns whether a command that misses may block until the data is read.
     boolean waits = workspace.beginCommand() && !spec.has(CommandFlag.RUNS_SCRIPT);
     Reply reply =
         waits
             ? handleWithBlockingReads(handler, arguments, set, start)
             : handle(handler, arguments, set, start);
-    // Record what the command has removed. A full storage quota rejects jobs that add data, but may
-    // admit one that also removes some.
+    // A full quota rejects jobs that add data, but may admit one that also removes some.
     quotas.recordCommand(spec, workspace, start);
     if (access.trace != null && !(reply instanceof Reply.Failure)) {
       access.trace.end(spec, arguments, database());
@@ -260,7 +226,6 @@ final class JobContext extends DatabaseView implements CommandContext {
       random = new SplittableRandom(seed);
       try {
         Reply reply = handle(handler, arguments, set, start);
-        // mustWait() is whether the command has missed, and must block until the data is read.
         if (!workspace.mustWait()) {
           return reply;
         }
@@ -301,13 +266,11 @@ final class JobContext extends DatabaseView implements CommandContext {
     try {
       long bytesBefore = access.bytesTouched;
       Reply reply = invoke(spec, arguments, null);
-      // Count the bytes that the script reads from each key, for the load statistics.
       if (access.scriptReads != null) {
         access.scriptReads.add(prefix, spec, arguments, reply);
       }
       if (predictor != null && workspace.commandHasMissed()) {
-        // A reply is predicted only if a key was not loaded, as opposed to a collection's B+tree
-        // page, and only while the job has memory to spare.
+        // A reply is predicted only for a missing key, not a page, and while there is memory.
         return workspace.mayPredict() ? predictor.predict(spec.name(), arguments, reply) : reply;
       }
       if (predictor != null) {
@@ -413,11 +376,9 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   @Override
   public DatabaseKeys keyspace(int database) {
-    // The operations that list, count or delete all keys of a numbered Redis database.
     return new ListedKeys(access, workspace, database);
   }
 
-  /** Returns a view of the internal keys, such as those of stored scripts. */
   @Override
   public KeyView internalKeys() {
     return new DatabaseView(workspace, RedisKeys.ROOT, null);
@@ -476,8 +437,7 @@ final class JobContext extends DatabaseView implements CommandContext {
       List<ByteString> retryArguments) {
     if (mayBlock()) {
       KeyType type = Objects.requireNonNull(job.commands.getFirst().spec().awaitedType());
-      // Reuse the job's key list where possible to save memory, because idle clients may block on
-      // many keys.
+      // Reuse the job's key list to save memory, because idle clients may block on many keys.
       List<ByteString> stored =
           keys.size() == job.keys.size() ? job.keys : keys.stream().map(prefix::concat).toList();
       result.blocked =
@@ -489,8 +449,6 @@ final class JobContext extends DatabaseView implements CommandContext {
   /**
    * Publishes a message by writing it to the replicated message log. Channel permissions are
    * checked on a key that represents the channel.
-   *
-   * @param isSharded whether the command is SPUBLISH rather than PUBLISH
    */
   @Override
   public long publish(ByteString channel, ByteString message, boolean isSharded) {
@@ -519,9 +477,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     return access.permissions.mayRead(MessageLog.permissionKey(channel));
   }
 
-  /**
-   * Returns an estimate of {@link #now}, whose exact value may require a read from a Raft group.
-   */
+  /** Returns an estimate of {@link #now}, whose exact value may require a read. */
   @Override
   public long approximateNow() {
     return workspace.reads.approximateClockMillis() != 0
@@ -548,7 +504,6 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   @Override
   public void expireFields(ByteString key, Runnable write) {
-    // Runs the write that removes a hash's expired fields, without checking permissions.
     access.expireFields(job, workspace.use(prefix.concat(key)), write);
   }
 

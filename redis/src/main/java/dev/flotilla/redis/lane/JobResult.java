@@ -12,20 +12,14 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The reply and the other results of one run of a job (a Redis command or MULTI block), apart from
- * its writes. Jobs wait in queues called lanes, and run and commit in batches. A change revision is
- * the revision at which a key's value or expiry last changed.
- */
+/** The reply and the other results of one run of a {@link Job}, apart from its writes. */
 public final class JobResult {
   /** A command's access to a key, whose name includes the database prefix. */
   public record Access(String command, ByteString key, boolean write) {}
 
   /**
-   * Describes a blocking command that found no data and must wait. The job's reply is then the one
-   * to send on a timeout.
-   *
-   * @param retryArguments the arguments for the command's later runs
+   * A blocking command that found no data and must wait. The job's reply is then the one to send on
+   * a timeout. The {@code retryArguments} are those of the command's later runs.
    */
   public record Blocked(Wait condition, List<ByteString> retryArguments) {}
 
@@ -33,10 +27,7 @@ public final class JobResult {
   CommandOutcome outcome = CommandOutcome.ANSWERED;
   int database;
 
-  /**
-   * Whether the reply is valid even if the transaction that commits this job, together with others,
-   * fails.
-   */
+  /** Whether the reply is valid even if the batch's commit fails. */
   boolean independentOfCommit;
 
   /** The accesses to keys that the command did not declare, if the audit log requires them. */
@@ -45,10 +36,7 @@ public final class JobResult {
   /** The audit log descriptions of this run's mass deletions, such as FLUSHDB. */
   Set<String> massDeletions = Set.of();
 
-  /**
-   * An exceeded limit, such as the maximum value size, that made one command fail without aborting
-   * the job, or null.
-   */
+  /** An exceeded limit that made one command fail without aborting the job, or null. */
   @Nullable LimitExceeded exceededByCommand;
 
   boolean needsRegularRun;
@@ -79,10 +67,7 @@ public final class JobResult {
   /**
    * Returns whether the later commands of the client's pipeline must not run. After a transient
    * failure, the client may resend the whole pipeline, so they would run twice. The same applies if
-   * this job's outcome is unknown and the client has closed its side of the connection, because it
-   * may resend the pipeline on a new one.
-   *
-   * @param source the state of the client's connection
+   * this job's outcome is unknown and the client has closed its side of the connection.
    */
   public boolean endsPipeline(JobSource source) {
     return outcome.isTransientFailure()
@@ -114,9 +99,8 @@ public final class JobResult {
   }
 
   /**
-   * Returns whether the job was a read-only trial run, which checks whether a command such as BLPOP
-   * would block, and tried to write or missed the balancer's read cache. The reply is then invalid,
-   * and the command must run again as a regular job.
+   * Returns whether the job was a probe that tried to write or missed the read cache. The reply is
+   * then invalid, and the command must run again as a regular job.
    */
   public boolean needsRegularRun() {
     return needsRegularRun;
@@ -127,16 +111,12 @@ public final class JobResult {
     return keysRead;
   }
 
-  /**
-   * Returns the new change revisions of the keys that were written, if CLIENT TRACKING is enabled.
-   */
+  /** Returns the new change revisions of the written keys, if CLIENT TRACKING is enabled. */
   public Map<ByteString, Long> keysChanged() {
     return keysChanged;
   }
 
-  /**
-   * Returns the approximate bytes that the job's scripts read from their most heavily read keys.
-   */
+  /** Returns the approximate bytes that the job's scripts read from their most read keys. */
   public Map<ByteString, Long> scriptReads() {
     return scriptReads;
   }

@@ -4,46 +4,26 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.admission.Presence;
 
 /**
- * The per-connection state of the lanes, the queues in which jobs (Redis commands or MULTI blocks)
- * are batched and executed. The lanes may run on a different thread than the connection, so the
- * connection's event loop writes only the volatile fields.
+ * The per-connection state of the {@linkplain Lane lanes}. They may run on a different thread than
+ * the connection, so the connection's event loop writes only the volatile fields.
  */
 public final class JobSource {
-  /**
-   * Binds the connection to a lane for as long as it has jobs there. An assignment can also bind a
-   * key to a lane; the empty key name means that this one is for a connection.
-   */
+  /** Binds the connection to a lane for as long as it has jobs there. */
   final Lane.Assignment assignment = new Lane.Assignment(ByteString.EMPTY);
 
-  /**
-   * The sequence number of the connection's latest command that failed in a way that makes the
-   * client resend its pipeline. The later commands of that pipeline must not run, because they
-   * would take effect before the failed command, and then a second time when they are resent.
-   */
+  /** The sequence number of the latest refused command; see {@link Job#inPipeline}. */
   volatile long refusedCommand;
 
-  /**
-   * Whether CLIENT TRACKING is enabled, so that job results list the keys that were read and
-   * changed.
-   */
+  /** Whether CLIENT TRACKING is enabled, so that results list the keys read and changed. */
   boolean tracksKeys;
 
-  /**
-   * The ID that tags the connection's writes for CLIENT TRACKING NOLOOP, or 0 if writes are not
-   * tagged.
-   */
+  /** The ID that tags the connection's writes for CLIENT TRACKING NOLOOP, or 0 if none does. */
   long noLoopId;
 
-  /**
-   * Whether this source submits the background jobs that remove expired hash fields, and has no
-   * client.
-   */
+  /** Whether this source is the {@link FieldReclaimer}'s, and has no client. */
   boolean reclaimsExpiredFields;
 
-  /**
-   * The bytes that the connection's received commands have reserved in the account of large
-   * commands.
-   */
+  /** The bytes that the received commands have reserved in the account of large commands. */
   public volatile long largeInputBytes;
 
   /** The user or address that takes turns with others while the cluster is busy. */

@@ -19,15 +19,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the keys that one run of a job (a Redis command or MULTI block) reads and changes, and
- * derives their keyspace events. The events reach a key's watchers as a <i>note</i> attached to the
- * committed write. A trace is kept only if the connection uses CLIENT TRACKING, the job expires
- * hash fields, or keyspace notifications are enabled.
- *
- * <p>The jobs of a lane (a queue of jobs that share keys) commit together in batches. A key's
- * {@code version} is the batch's latest uncommitted write to it. Its {@code changeRevision} is the
- * revision of its last change before the commit, and {@code committedRevision} the one after the
- * commit, or 0 if unknown.
+ * Records the keys that one run of a {@link Job} reads and changes, and derives their keyspace
+ * events. The events reach a key's watchers as a {@link ChangeNote} attached to the committed
+ * write. A trace is kept only if the connection uses CLIENT TRACKING, the job expires hash fields,
+ * or keyspace notifications are enabled.
  */
 final class JobTrace {
 
@@ -38,7 +33,6 @@ final class JobTrace {
   private record PriorState(
       BatchKey.@Nullable Version version, boolean existed, List<KeyEvent> reported) {}
 
-  /** The batch's reads and buffered writes. */
   private final BatchWorkspace workspace;
 
   private final Job job;
@@ -53,10 +47,7 @@ final class JobTrace {
   private final Map<BatchKey, List<KeyEvent>> changed = new LinkedHashMap<>();
   private final Map<BatchKey, PriorState> priorStates = new LinkedHashMap<>();
 
-  /**
-   * The events for the hash fields that the running command found expired. These events precede the
-   * command's own events.
-   */
+  /** The events for the fields that the running command found expired, which precede its own. */
   private final Map<BatchKey, List<KeyEvent>> expiries = new LinkedHashMap<>();
 
   private boolean onlyReads;
@@ -89,10 +80,7 @@ final class JobTrace {
     }
   }
 
-  /**
-   * Resets the per-command state. Called before each run of a command's handler, including repeated
-   * runs.
-   */
+  /** Resets the per-command state. Called before each run of a command's handler. */
   void begin(boolean isRead) {
     onlyReads = isRead;
     priorStates.clear();
@@ -115,8 +103,7 @@ final class JobTrace {
     PriorState before = priorStates.get(key);
     if (before == null) {
       if (workspace.context.notifications.wantsNewKeys()) {
-        // The "new" event depends on whether the key existed, so even a blind write must load the
-        // key's stored state. isRead() is true once that is loaded.
+        // The "new" event depends on whether the key existed, so even a blind write must load it.
         workspace.recordRead(key);
       }
       before = new PriorState(key.version, key.current() != null, new ArrayList<>(0));
@@ -125,10 +112,7 @@ final class JobTrace {
     return before;
   }
 
-  /**
-   * Records an event that the running command raises explicitly, besides the default event that its
-   * {@link CommandSpec} declares for every changed key.
-   */
+  /** Records an event that the running command raises besides that of its {@link CommandSpec}. */
   void report(ByteString name, KeyEvent event) {
     capturePriorState(workspace.reads.key(name)).reported.add(event);
   }
@@ -148,7 +132,6 @@ final class JobTrace {
   void end(CommandSpec spec, List<ByteString> arguments, int database) {
     expiries.forEach(this::add);
     CommandTrait.Notifies notification = spec.notifies();
-    // "Always" means that the command's first key, if it exists, gets the event even if unchanged.
     BatchKey first =
         notification != null && notification.always()
             ? workspace.reads.key(RedisKeys.of(database, spec.keys(arguments).getFirst()))
@@ -223,10 +206,7 @@ final class JobTrace {
     return arguments.stream().skip(3).anyMatch(argument -> Arguments.is(argument, "KEEPTTL"));
   }
 
-  /**
-   * Returns the encoded note for each changed key: the key's events, and the connection that caused
-   * them.
-   */
+  /** Returns the encoded note for each changed key. */
   static Map<BatchKey, ByteString> encodeNotes(List<JobTrace> traces) {
     if (traces.isEmpty()) {
       return Map.of();
@@ -240,8 +220,6 @@ final class JobTrace {
         traces.stream()
             .anyMatch(trace -> trace.hasExpiredFields || trace.job.source.reclaimsExpiredFields);
     for (JobTrace trace : traces) {
-      // The source is the job's connection. Its noLoopId tags its writes for CLIENT TRACKING
-      // NOLOOP, or is 0.
       JobSource source = trace.job.source;
       boolean isWanted =
           source.noLoopId != 0 || trace.workspace.context.notifications.wantsKeyspaceEvents();
@@ -256,18 +234,14 @@ final class JobTrace {
     return encoded;
   }
 
-  /**
-   * Removes the origin (the writing connection's ID) from a note that reports expired fields.
-   * NOLOOP hides only a connection's own writes, which an expiry is not.
-   */
+  /** Removes the origin from a note of expired fields, which are not a connection's own write. */
   private static ChangeNote withoutOriginIfExpired(ChangeNote note) {
     return note.events().contains(KeyEvent.HEXPIRED) ? new ChangeNote(0, note.events()) : note;
   }
 
   /**
-   * Creates an empty note. NOLOOP suppresses the invalidation for the note's origin, which must not
-   * hide another connection's write. So the note has an origin only if no other connection in the
-   * batch has accessed the key.
+   * Creates an empty note. It has an origin only if no other connection in the batch has accessed
+   * the key, because NOLOOP must not hide another connection's write.
    */
   private static ChangeNote newNote(BatchKey key, JobSource source, List<JobTrace> traces) {
     Predicate<JobTrace> accessedBySource =

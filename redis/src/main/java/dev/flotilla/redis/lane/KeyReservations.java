@@ -10,15 +10,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The key reservations of one optimistically executed batch of Redis commands ({@link Claim} is the
- * wire name). Raft leaders keep younger batches from writing the keys that an older batch has read
- * and reserved, so that repeated conflicts cannot starve the older batch.
+ * The key reservations of one batch ({@link Claim} on the wire). Leaders keep younger batches from
+ * writing the keys that an older one has reserved, so that conflicts cannot starve it.
  */
 final class KeyReservations {
   /** The batch's ID and start time, by which the leaders order competing batches. */
   final Claim owner;
 
-  /** The services that all lanes (the queues from which batches are formed) share. */
   private final LaneContext context;
 
   /**
@@ -33,28 +31,20 @@ final class KeyReservations {
     this.owner = Claim.newBuilder().setStart(context.wallMillis()).setOwner(id).build();
   }
 
-  /**
-   * Records the groups of these reads, and returns the token that the request must carry to reserve
-   * their keys.
-   */
+  /** Records the groups of these reads, and returns the token that reserves their keys. */
   Claim reserve(List<Command> reads) {
     reads.forEach(read -> sampleReadByGroup.putIfAbsent(groupOf(read), read));
     return owner;
   }
 
-  /**
-   * Forgets the groups that took part in a commit, because the commit has released their
-   * reservations.
-   */
+  /** Forgets the groups that took part in a commit, which has released their reservations. */
   void onCommitted(List<Command> ops) {
     for (int i = 0; i < ops.size() && !sampleReadByGroup.isEmpty(); i++) {
       sampleReadByGroup.remove(groupOf(ops.get(i)));
     }
   }
 
-  /**
-   * Releases the remaining reservations, so that other batches need not wait for them to expire.
-   */
+  /** Releases the remaining reservations, so that others need not wait for them to expire. */
   void release() {
     if (!sampleReadByGroup.isEmpty()) {
       KvRequest.Txn request =

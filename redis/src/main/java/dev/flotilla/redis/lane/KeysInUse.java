@@ -5,9 +5,8 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
  * Tracks which keys have Redis commands in flight, in a fixed array of counters indexed by key
- * hash. A SET of a busy key must go through its lane (a queue of commands that share keys), whereas
- * a SET of a free key may bypass the lanes. Any event loop can check without a lock whether a key
- * is free. A hash collision makes a free key appear busy, which affects only performance.
+ * hash, so that a SET of a free key may bypass the lanes. Any event loop can check a key without a
+ * lock. A hash collision makes a free key appear busy, which affects only performance.
  */
 final class KeysInUse {
   private static final int HASH_BITS = 14;

@@ -22,11 +22,7 @@ import org.jspecify.annotations.Nullable;
  * the lane proceeds without it, and defers only the jobs that depend on it.
  */
 final class Lane {
-  /**
-   * Binds a key or a connection to a lane for as long as it has jobs in that lane. {@code
-   * job.assignments} are those of a job's keys, and {@code job.source.assignment} is that of its
-   * connection.
-   */
+  /** Binds a key or a connection to a lane for as long as it has jobs in that lane. */
   static final class Assignment {
     /** The key, or empty if this is the assignment of a connection. */
     final ByteString key;
@@ -34,19 +30,13 @@ final class Lane {
     @Nullable Lane lane;
     int jobs;
 
-    /**
-     * The number of jobs in stalled batches that later jobs of this key or connection must wait
-     * for.
-     */
+    /** The number of jobs in stalled batches that later jobs must wait for. */
     int stalledJobs;
 
     /** How many of those hold or await a lock on this key, which may last many seconds. */
     int lockedJobs;
 
-    /**
-     * A token for the last batch that counted this key, so that each batch counts the key only
-     * once.
-     */
+    /** A token for the last batch that counted this key, so that each counts it only once. */
     private @Nullable Object countedFor;
 
     Assignment(ByteString key) {
@@ -61,10 +51,7 @@ final class Lane {
     }
   }
 
-  /**
-   * The jobs that must not overtake a deferred job: only blocking commands such as BLPOP, or all
-   * jobs.
-   */
+  /** The jobs that must not overtake a deferred job: only blocking commands, or all. */
   private enum Barrier {
     BLOCKING_JOBS,
     ALL_JOBS
@@ -94,9 +81,7 @@ final class Lane {
   /** The queue length that the next batch waits for, or 0 if the batch is not being delayed. */
   private int lingerQueueSize;
 
-  /**
-   * Returns this lane, or the lane that it has been merged into (the find operation of union-find).
-   */
+  /** Returns this lane, or the lane that it has been merged into (the find of union-find). */
   Lane current() {
     Lane current = this;
     while (current.mergedInto != null) {
@@ -180,9 +165,8 @@ final class Lane {
   }
 
   /**
-   * Removes and returns the jobs of the next batch. The list is empty if all jobs must wait.
-   *
-   * @param maxUnits the {@linkplain Demand#units cost} up to which bulk work is added
+   * Removes and returns the jobs of the next batch, which are none if all must wait. Bulk work is
+   * added up to a {@linkplain Demand#units cost} of {@code maxUnits}.
    */
   List<Job> take(int maxJobs, int maxUnits) {
     lingerQueueSize = 0;
@@ -201,9 +185,7 @@ final class Lane {
       for (Assignment key : job.assignments) {
         keys += key.countOnceFor(batchToken) ? 1 : 0;
       }
-      // A probe is a read-only trial run that tests whether a command such as BLPOP would block. A
-      // batch of probes reads its keys from the balancer's cache in one lookup, which has a lower
-      // key limit.
+      // A batch of probes reads its keys in one cache lookup, which has a lower key limit.
       int maxKeys = job.isProbe ? Lookup.MAX_KEYS : MAX_KEYS;
       // A job runs alone if it is long-running, or if a Raft group has rejected its previous batch
       // and the job at fault must be found.
@@ -221,11 +203,7 @@ final class Lane {
     return jobs;
   }
 
-  /**
-   * Returns the connection or key that the job must wait for, or null if the job can run. Only
-   * Pub/Sub commands await a prerequisite: PUBLISH waits for unfinished subscription changes on its
-   * channel, and PUBSUB NUMSUB for the other balancers' counts.
-   */
+  /** Returns the connection or key that the job must wait for, or null if the job can run. */
   private @Nullable Assignment blockerOf(Job job) {
     Assignment connection = job.source.assignment;
     if (job.awaitsPrerequisite || connection.stalledJobs > 0 || barriers.containsKey(connection)) {
@@ -282,11 +260,7 @@ final class Lane {
     }
   }
 
-  /**
-   * Returns whether one of the lane's optimistic commits has recently conflicted with another
-   * writer. The lane's batches then reserve the keys they read, which keeps batches that started
-   * later from writing those keys.
-   */
+  /** Returns whether a commit has recently conflicted, so that batches reserve their keys. */
   boolean reservesKeys(long nowNanos) {
     return lastConflictNanos != null && nowNanos - lastConflictNanos < RESERVE_AFTER_CONFLICT_NANOS;
   }

@@ -19,14 +19,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch of jobs (Redis commands or MULTI blocks) that commit together, and the resources they
- * occupy: their lane (the queue of jobs that share keys or connections), memory and key
- * reservations. A batch that takes too long <i>stalls</i>: its lane proceeds without it, and defers
- * only the later jobs that come from the batch's connections or would conflict with it on a key. A
- * {@link Lane.Assignment} represents one key or connection ({@link JobSource}) in the lane.
+ * A batch of {@linkplain Job jobs} that commit together, and the resources they occupy: their
+ * {@link Lane}, memory and key reservations. Once it has stalled, its lane defers only the later
+ * jobs that come from its connections or would conflict with it on a key.
  *
- * <p>A batch is also the retry policy of its requests. The router, which sends them to the groups'
- * leaders, consults the policy from other threads, so the list of jobs is copy-on-write.
+ * <p>A batch is also the retry policy of its requests. The router consults the policy from other
+ * threads, so the list of jobs is copy-on-write.
  */
 final class LaneBatch implements RetryPolicy {
   private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -36,15 +34,8 @@ final class LaneBatch implements RetryPolicy {
   private static final int UNKNOWN_GROUP = 0;
   private static final int IN_DOUBT = -1;
 
-  /**
-   * Tracks the batch's age and failures. Its {@code timer} breaks the batch's latency down into
-   * phases.
-   */
   final BatchDeadline deadline;
 
-  /**
-   * The advisory locks that keep younger batches from writing the keys that this batch has read.
-   */
   final KeyReservations reservations;
 
   private final LaneContext context;
@@ -54,19 +45,13 @@ final class LaneBatch implements RetryPolicy {
   private volatile List<Job> jobs;
   private volatile boolean ended;
 
-  /**
-   * The connections whose jobs do not need {@link #awaitedGroup}, and can be split off from the
-   * jobs that do.
-   */
+  /** The connections whose jobs do not need {@link #awaitedGroup}, and can be split off. */
   private volatile Set<JobSource> unaffected = Set.of();
 
   /** The group whose leader or lock a stalled batch waits for. */
   private volatile int awaitedGroup = UNKNOWN_GROUP;
 
-  /**
-   * The connections and keys whose later jobs wait for this batch, or null if the batch has not
-   * stalled.
-   */
+  /** The connections and keys whose later jobs wait for this batch, or null until it stalls. */
   private @Nullable List<Lane.Assignment> blocked;
 
   /** The value of {@link #awaitedGroup} when {@link #blocked} was computed. */
@@ -110,10 +95,7 @@ final class LaneBatch implements RetryPolicy {
     return jobs;
   }
 
-  /**
-   * Returns the batch's lane, or the lane into which it has since been merged. Two lanes merge when
-   * one job uses keys or a connection of both.
-   */
+  /** Returns the batch's lane, or the lane into which it has since been merged. */
   Lane lane() {
     return lane.current();
   }
@@ -127,10 +109,7 @@ final class LaneBatch implements RetryPolicy {
     return false;
   }
 
-  /**
-   * Returns whether the batch reserves the keys that it reads, as it does after a recent commit
-   * conflict in its lane.
-   */
+  /** Returns whether the batch reserves the keys that it reads, as after a recent conflict. */
   boolean reservesKeys() {
     return lane().reservesKeys(context.nanoTime());
   }
@@ -151,9 +130,8 @@ final class LaneBatch implements RetryPolicy {
   }
 
   /**
-   * Fails and removes the cancelled jobs, together with the later jobs of their connections. A job
-   * is cancelled, for example, if its client has disconnected during a blocking command or while
-   * this batch keeps failing. Returns false if no job is cancelled.
+   * Fails and removes the cancelled jobs, together with the later jobs of their connections.
+   * Returns false if no job is cancelled.
    */
   boolean dropCancelled() {
     boolean keepsFailing = deadline.isFailingPersistently(context.nanoTime());
@@ -176,10 +154,7 @@ final class LaneBatch implements RetryPolicy {
     return true;
   }
 
-  /**
-   * Releases the batch's resources, reports any limits that its jobs have exceeded to the metrics,
-   * and delivers their results.
-   */
+  /** Releases the batch's resources, reports exceeded limits, and delivers the jobs' results. */
   void end() {
     long now = context.nanoTime();
     List<Job> finished = jobs;
@@ -196,9 +171,7 @@ final class LaneBatch implements RetryPolicy {
     deadline.timer.enter(LatencyPhase.QUEUED, now);
 
     lane().activeBatches -= blocked == null ? 1 : 0;
-    // release() removes the jobs from the lane, and returns how many clients will probably send
-    // another command immediately. linger() briefly delays the next batch, so that those commands
-    // can join it.
+    // Briefly delay the next batch, so that these clients' next commands can join it.
     lanes.linger(lane(), lanes.release(finished), deadline.ageNanos(now));
     lanes.scheduleIfReady(lane());
     finished.forEach(job -> job.reportLimit(context.events));
@@ -212,10 +185,7 @@ final class LaneBatch implements RetryPolicy {
     }
   }
 
-  /**
-   * If this batch keeps failing, flags the jobs that wait for it as delayed. A delayed job is
-   * cancelled if its client disconnects, because the client has probably resent the command.
-   */
+  /** If this batch keeps failing, flags the jobs that wait for it as delayed. */
   private void markDelayedIfFailing() {
     if (deadline.isFailingPersistently(context.nanoTime())) {
       lane().markJobsDelayed(blocked != null);
@@ -238,10 +208,7 @@ final class LaneBatch implements RetryPolicy {
     }
   }
 
-  /**
-   * Marks the batch as stalled immediately, and releases its memory and reservations. Called when
-   * its job is too large for an optimistic transaction, and will run with locks instead.
-   */
+  /** Stalls the batch at once and releases its memory and reservations, for a large job. */
   void leaveLane() {
     releaseTicket(/* isAnswered= */ false);
     isLargeJob = true;
@@ -278,8 +245,7 @@ final class LaneBatch implements RetryPolicy {
     Set<JobSource> others = new LinkedHashSet<>(jobs.stream().map(job -> job.source).toList());
     for (Job job : jobs) {
       // Do not split off a connection whose job needs the awaited group, nor one with a blocking
-      // command such as BLPOP, because those commands must keep their order. A probe is exempt: it
-      // only tests whether its command would block.
+      // command, because those must keep their order. A probe is exempt.
       boolean waits = toBlock.addAll(job.assignments.stream().filter(isAwaited).toList());
       if (waits || (job.mayBlock() && !job.isProbe && !awaitsLock)) {
         others.remove(job.source);

@@ -27,65 +27,40 @@ import java.util.function.IntSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.random.RandomGenerator;
 
-/**
- * The services and caches shared by all lanes of one balancer. A lane is a queue of jobs (Redis
- * commands or MULTI blocks) that share keys and run as one optimistic batch. A large job exceeds a
- * batch's limits, and locks its keys instead. Those limits depend on the feature level, the
- * cluster-wide version that enables new formats.
- */
+/** The services and caches shared by all {@linkplain Lane lanes} of one balancer. */
 public final class LaneContext {
 
-  /** Sends requests to the groups' leaders, and caches the cluster's metadata (layout). */
   final KvService router;
 
   final CommandTable table;
   final IntSupplier maxValueBytes;
   final LargeJobOptions largeJobOptions;
 
-  /** The clocks, the event loop and the worker threads. */
   final EngineEnvironment environment;
 
-  /** The metrics listener. */
   final EngineEvents events;
 
-  /** Lists a database's keys for commands such as SCAN and KEYS. */
   final DatabaseListing listing;
 
-  /** The commands, such as BLPOP, that wait for a key to change. */
   final Waiters blockedClients;
 
-  /** This balancer's Pub/Sub subscriptions, which its {@link Broker} manages. */
   final Channels channels;
 
-  /** The setting of Redis's keyspace notifications. */
   final NotificationSetting notifications;
 
   final RandomGenerator random;
 
-  /**
-   * Receives a key and the milliseconds until it has expired hash fields to remove. Any thread may
-   * call this listener.
-   */
+  /** Receives a key and the milliseconds until it has expired hash fields. Thread-safe. */
   final ObjLongConsumer<ByteString> fieldExpiryListener;
 
   final PageCache pageCache;
 
-  /**
-   * The read cache, named after the requests (roll calls) with which it asks the groups which keys
-   * have changed.
-   */
   final RollCalls recordCache;
 
-  /**
-   * Possibly stale records that a batch may use instead of reading, because its commit validates
-   * them.
-   */
   final SpeculativeReads speculativeReads;
 
-  /** The keys that have commands in flight. */
   final KeysInUse keysInUse = new KeysInUse();
 
-  /** The storage quotas that have recently rejected a commit. */
   final FullQuotas fullQuotas = new FullQuotas(this::nanoTime);
 
   public LaneContext(
@@ -118,9 +93,7 @@ public final class LaneContext {
     this.speculativeReads = new SpeculativeReads(recordCache);
   }
 
-  /**
-   * Returns whether the cluster supports the transactions of large jobs, which release 0.6 added.
-   */
+  /** Returns whether the cluster supports large jobs, which release 0.6 added. */
   boolean hasLargeTransactions() {
     return router.layout().level() >= Levels.V0_6;
   }
@@ -156,15 +129,11 @@ public final class LaneContext {
     environment.after(delayNanos, environment.loop(), task);
   }
 
-  /**
-   * Notifies the blocked commands and the background expiry of hash fields that a commit has
-   * written the key.
-   */
+  /** Notifies the blocked commands and the field reclaimer that a commit has written the key. */
   void notifyKeyWritten(BatchKey key) {
     Item item = key.current();
     blockedClients.changed(key.name, item == null ? null : item.type());
-    // dueAt() is when expired hash fields must next be removed, on the clock of the key's Raft
-    // group. The estimate of that clock is 0 if unknown.
+    // The estimate of the group's clock is 0 if unknown.
     FieldExpiry fields = item == null ? null : item.fieldExpiry();
     if (fields != null && fields.dueAt() != 0) {
       fieldExpiryListener.accept(

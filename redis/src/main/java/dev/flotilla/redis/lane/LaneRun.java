@@ -19,15 +19,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One optimistic run of a batch of jobs (Redis commands or MULTI blocks) from a lane, the queue of
- * jobs that share keys or connections. The jobs run in order, on an event loop or a worker thread,
- * and their writes are buffered in a {@link BatchWorkspace} until the commit.
+ * One optimistic run of a {@link LaneBatch}. The jobs run in order, on an event loop or a worker
+ * thread, and their writes are buffered in a {@link BatchWorkspace} until the commit.
  */
 final class LaneRun {
-  /**
-   * The time slice of a run. Remaining jobs move to the next batch, so that other lanes get the
-   * thread.
-   */
+  /** After this time, remaining jobs move to the next batch, so that other lanes get the thread. */
   private static final long TIME_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private static final Logger LOG = LoggerFactory.getLogger(LaneRun.class);
@@ -35,27 +31,18 @@ final class LaneRun {
   final BatchWorkspace workspace;
   int jobsRun;
 
-  /**
-   * Whether a B+tree page did not match its collection's root, because the key changed between
-   * reads.
-   */
+  /** Whether a page did not match its collection's root, because the key changed between reads. */
   boolean sawStalePage;
 
-  /**
-   * Whether the last job exceeded the limits of its {@link ExecutionTier}, and must restart on a
-   * thread for longer work.
-   */
+  /** Whether the last job exceeded the limits of its {@link ExecutionTier}, and must restart. */
   boolean needsHigherTier;
 
-  /** The services that all lanes of the balancer share. Its {@code events} records metrics. */
   private final LaneContext context;
 
   private final List<Job> jobs;
 
-  /** Rejects the jobs that add data under a key prefix whose storage quota is full. */
   private final QuotaChecker quotas;
 
-  /** The jobs' key accesses, recorded for keyspace notifications and client tracking. */
   private final List<JobTrace> traces = new ArrayList<>();
 
   LaneRun(BatchWorkspace workspace, List<Job> jobs, QuotaChecker quotas) {
@@ -87,8 +74,7 @@ final class LaneRun {
     JobAccess access = new JobAccess(workspace, job);
     try {
       result.reply = new JobContext(workspace, job, access, quotas).run();
-      // A probe is a read-only trial run that checks whether a command would block. If the command
-      // writes, it must run again without being a probe.
+      // A probe that writes must run again as a regular job.
       if (job.isProbe && workspace.writes.hasWritten()) {
         workspace.writes.rollBack(start);
         result.needsRegularRun = true;
@@ -118,8 +104,7 @@ final class LaneRun {
       return limit.reply();
     }
     needsHigherTier = failure instanceof NeedsMoreTime;
-    // A run that needed a record which is not loaded yet is discarded and repeated. Until it ends,
-    // its commands see a state that never existed, so failures are expected.
+    // A discarded run's commands see a state that never existed, so failures are expected.
     if (!workspace.isDiscarded() && !workspace.hasReadFailed() && !needsHigherTier) {
       sawStalePage = failure instanceof StaleRead;
       if (!sawStalePage) {
@@ -129,25 +114,17 @@ final class LaneRun {
     return EngineErrors.INTERNAL;
   }
 
-  /**
-   * Builds the transaction that commits this run.
-   *
-   * @param contendedKey the key that caused the most recent conflict, or null
-   */
+  /** Builds this run's commit. {@code contendedKey} caused the latest conflict, or is null. */
   CommitPlan plan(@Nullable ByteString contendedKey) {
     CommitPlan plan =
         new CommitPlan(
             workspace.reads, contendedKey, pubSubWrites(), encodedKeyEvents(), freesSpace());
-    // Flag the writes that this run allowed despite a full storage quota, so that their groups
-    // accept them.
+    // Flag the writes that this run allowed despite a full quota, so that groups accept them.
     quotas.markChecked(plan.ops(), context.router.layout().level());
     return plan;
   }
 
-  /**
-   * Returns the writes that store the jobs' Pub/Sub messages in internal keys, which the balancers
-   * watch.
-   */
+  /** Returns the writes that store the jobs' Pub/Sub messages. */
   List<Command> pubSubWrites() {
     return workspace.writes.messageWrites(context.maxValueBytes.getAsInt());
   }
@@ -157,18 +134,12 @@ final class LaneRun {
     return JobTrace.encodeNotes(traces);
   }
 
-  /**
-   * Returns whether the writes free space, and the feature level (the cluster-wide format version)
-   * supports the makes_room flag, which lets them commit on a full disk.
-   */
+  /** Returns whether the writes free space, and the feature level supports makes_room. */
   private boolean freesSpace() {
     return workspace.diskPolicy.freesSpace() && context.router.layout().level() >= Levels.V0_5;
   }
 
-  /**
-   * Returns a write of a large (multi-step) transaction with the flags that exempt it from the
-   * full-disk and quota checks, where these apply.
-   */
+  /** Flags a large job's write as exempt from the disk and quota checks, where that applies. */
   Command withDiskAndQuotaExemptions(Command write) {
     List<Command> ops =
         Arrays.asList(freesSpace() ? write.toBuilder().setMakesRoom(true).build() : write);

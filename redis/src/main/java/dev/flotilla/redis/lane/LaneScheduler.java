@@ -14,23 +14,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entry point for executing jobs (Redis commands or MULTI blocks). The scheduler adds each job
- * to a lane (a queue of jobs that share keys or connections), starts a batch whenever a lane is
- * ready and the {@link AdmissionQueue} admits it, and detects stalled batches, which take so long
- * that their lane should proceed without them.
+ * The entry point for executing {@linkplain Job jobs}. The scheduler adds each job to a {@link
+ * Lane}, starts a batch whenever a lane is ready and the {@link AdmissionQueue} admits it, and
+ * detects stalled batches.
  */
 public final class LaneScheduler {
   private static final long STALL_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
-  /** The services and caches that all lanes of the balancer share. */
   private final LaneContext context;
 
   private final Lanes lanes;
 
-  /** Sends the writes of all batches to the cluster. */
   private final Committer committer;
 
-  /** Runs the jobs that need too much memory or data for a batch's transaction, one at a time. */
   private final LargeJobQueue largeJobs;
 
   private final List<LaneBatch> started = new ArrayList<>();
@@ -44,13 +40,10 @@ public final class LaneScheduler {
   }
 
   /**
-   * Queues a job.
-   *
-   * @param prerequisite a future that this job and its connection's later jobs must wait for, or
-   *     null
+   * Queues a job. The job and its connection's later jobs wait for the {@code prerequisite}, unless
+   * that is null.
    */
   public void add(Job job, @Nullable CompletableFuture<?> prerequisite) {
-    // The seed gives a command such as SPOP the same random numbers in each retry.
     job.seed = context.random.nextLong();
     Lane lane = lanes.assign(job);
     lane.add(job);
@@ -62,27 +55,20 @@ public final class LaneScheduler {
           context.environment.loop(),
           _ -> {
             job.awaitsPrerequisite = false;
-            // The lane has set aside the jobs that had to wait for the prerequisite, so put them
-            // back. Lanes merge when a job links them, and current() returns the merged lane.
+            // The lane has set aside the jobs that had to wait for the prerequisite.
             lane.current().requeueDeferred();
             lanes.scheduleIfReady(lane.current());
           });
     }
   }
 
-  /**
-   * Takes over the handling of a failed SET that was sent straight to its Raft group. A SET with no
-   * option but a TTL needs no read, and may therefore bypass the lanes.
-   */
+  /** Takes over the handling of a SET that has failed in {@link DirectSets}. */
   void addFailed(Job job, Failed failure, BatchDeadline deadline) {
     newProcessor(new LaneBatch(context, lanes, lanes.assign(job), List.of(job), deadline))
         .resume(failure);
   }
 
-  /**
-   * Schedules the lane's next batch for a later event-loop task, so that jobs which arrive together
-   * share a batch.
-   */
+  /** Schedules the next batch for a later task, so that jobs which arrive together share it. */
   private void startSoon(Lane lane) {
     if (ready.isEmpty()) {
       context.environment.loop().execute(this::startBatches);
@@ -146,10 +132,6 @@ public final class LaneScheduler {
     newProcessor(batch).start();
   }
 
-  /**
-   * Returns the processor that reads the batch's keys, runs its jobs and commits them. If the
-   * processor splits the batch, it passes each sub-batch to {@link #start}.
-   */
   private BatchProcessor newProcessor(LaneBatch batch) {
     if (started.isEmpty()) {
       context.schedule(STALL_CHECK_NANOS, this::checkForStalls);
@@ -158,10 +140,7 @@ public final class LaneScheduler {
     return new BatchProcessor(context, committer, largeJobs, batch, this::start);
   }
 
-  /**
-   * Checks all running batches for stalls. A single timer is used, because few batches run long
-   * enough to stall.
-   */
+  /** Checks all running batches for stalls, on a single timer, because few of them stall. */
   private void checkForStalls() {
     started.removeIf(LaneBatch::hasEnded);
     if (!started.isEmpty()) {

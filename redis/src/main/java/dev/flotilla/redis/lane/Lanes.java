@@ -11,10 +11,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assigns jobs (Redis commands or MULTI blocks) to lanes, the queues from which they run in
- * batches. A job joins the lane of its connection and its keys, and if these are different lanes,
- * the lanes are merged; {@link Lane#current} returns the surviving lane. Lanes provide ordering and
- * avoid conflicts, but isolation comes from the optimistic validation at commit.
+ * Assigns jobs to {@linkplain Lane lanes}. A job joins the lane of its connection and its keys, and
+ * if these are different lanes, they are merged. Lanes provide ordering and avoid conflicts, but
+ * isolation comes from the optimistic validation at commit.
  */
 final class Lanes {
   private static final int MIN_CLIENTS_TO_LINGER = 4;
@@ -24,10 +23,7 @@ final class Lanes {
   private final Consumer<Lane> onReady;
   private final Map<ByteString, Lane.Assignment> keys = new HashMap<>();
 
-  /**
-   * The key assignments of probes (read-only trial runs of blocking commands). Probes use separate
-   * lanes, so that they do not delay pushes to their keys.
-   */
+  /** Probes use separate lanes, so that they do not delay pushes to their keys. */
   private final Map<ByteString, Lane.Assignment> probedKeys = new HashMap<>();
 
   Lanes(LaneContext context, Consumer<Lane> onReady) {
@@ -35,11 +31,7 @@ final class Lanes {
     this.onReady = onReady;
   }
 
-  /**
-   * Returns the job's lane, to which its keys and connection belong until {@link #release}. {@code
-   * job.source} is the connection. An assignment binds a key or connection to a lane, and counts
-   * its unfinished jobs.
-   */
+  /** Returns the job's lane, to which its keys and connection belong until {@link #release}. */
   Lane assign(Job job) {
     Map<ByteString, Lane.Assignment> byKey = job.isProbe ? probedKeys : keys;
     job.assignments = new ArrayList<>(job.keys.size());
@@ -70,10 +62,8 @@ final class Lanes {
   }
 
   /**
-   * Creates a lane for the job. For a short time after a commit conflict, a lane takes advisory
-   * locks on the keys that it reads, to prevent further conflicts. Empty lanes are discarded, so a
-   * new lane gets its keys' last conflict times from {@code speculativeReads}, which remembers
-   * them.
+   * Creates a lane for the job. Empty lanes are discarded, so a new lane gets its keys' last
+   * conflict times from {@code speculativeReads}, which remembers them.
    */
   private Lane newLane(Job job) {
     Lane lane = new Lane();

@@ -26,18 +26,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits a large job: a Redis command, MULTI or script that is too big for an optimistic
- * transaction and has run under two-phase locking. A {@link LargeAttempt} sends the writes in steps
- * (requests of bounded size). First the changed B+tree pages of collections are staged (stored, but
- * not yet visible), then the keys are prepared, and finally one Commit request decides the
- * transaction.
- *
- * <p>Jobs come from queues called lanes, and a {@link LaneRun} is the job's finished execution. Its
- * workspace holds each key with its {@code stored} state and its buffered write ({@code version}).
- * A write's edits are its changes to pages.
+ * Commits a {@link LargeJob} whose {@link LaneRun} has finished. A {@link LargeAttempt} sends the
+ * writes in steps: first the changed B+tree pages are staged, then the keys are prepared, and
+ * finally one Commit request decides the transaction.
  */
 final class LargeCommit {
-  /** The services and caches that all lanes of the balancer share. */
   private final LaneContext context;
 
   private final LargeAttempt attempt;
@@ -46,16 +39,12 @@ final class LargeCommit {
   private final List<LargeAttempt.Write> writes = new ArrayList<>();
   private final List<LargeAttempt.StagedPage> pages = new ArrayList<>();
 
-  /**
-   * The destination keys of collection copies. Their pages are the source key's stored pages, with
-   * the job's edits applied.
-   */
+  /** The destinations of collection copies, whose pages are the source's with the job's edits. */
   private final Deque<BatchKey> copies = new ArrayDeque<>();
 
   /**
-   * The writes that publish Pub/Sub messages to non-sharded channels, by storing them under
-   * internal keys (a message log). They are part of the Commit request, so that those keys are
-   * never locked.
+   * The writes that publish Pub/Sub messages to non-sharded channels. They are part of the Commit
+   * request, so that the message log's keys are never locked.
    */
   private final List<Command> messages = new ArrayList<>();
 
@@ -67,7 +56,6 @@ final class LargeCommit {
     this.context = run.workspace.context;
     this.attempt = attempt;
     this.run = run;
-    // Redis keyspace notifications are attached to the write of their key.
     Map<BatchKey, ByteString> eventsByKey = run.encodedKeyEvents();
     for (BatchKey key : run.workspace.reads.keys()) {
       if (key.version != null) {
@@ -83,8 +71,7 @@ final class LargeCommit {
     if (op.hasCheck()) {
       return;
     }
-    // Changing the expiry makes the Raft group rewrite the value, even if the job read only its
-    // size (omittedValueBytes).
+    // Changing the expiry makes the group rewrite the value, even if the job did not read it.
     long rewrittenBytes =
         CommandOperation.of(op).changesOnlyExpiry()
             ? key.omittedValueBytes + Objects.requireNonNull(key.stored).value().size()
@@ -109,15 +96,7 @@ final class LargeCommit {
     }
   }
 
-  /**
-   * Returns the Put that identifies the key of a staged page. Pages are stored as parts (numbered
-   * sub-records) of their key.
-   *
-   * <p>A group normally rejects writes when its disk or a storage quota is full. {@code
-   * withDiskAndQuotaExemptions} flags a write as allowed on a full disk if the job frees space
-   * overall, and as allowed under a full quota if this balancer has already checked the whole job
-   * against that quota.
-   */
+  /** Returns the Put that identifies the key of a staged page. */
   private Command template(BatchKey key) {
     Put whole = CommitPlan.operationWithoutEdits(key, null).getPut();
     return run.withDiskAndQuotaExemptions(
@@ -184,15 +163,10 @@ final class LargeCommit {
     return !messages.isEmpty();
   }
 
-  /**
-   * Sends all steps.
-   *
-   * @param reader has locked the keys that the job read, and also locks those that it only writes
-   */
+  /** Sends all steps. The {@code reader} also locks the keys that the job only writes. */
   CompletableFuture<?> send(LockingReader reader) {
     if (writes.isEmpty() && messages.isEmpty()) {
-      // Locks are lost if their lease expires, so even a read-only job must confirm that it still
-      // holds them.
+      // Locks are lost if their lease expires, so even a read-only job must confirm them.
       return attempt.confirm();
     }
     return reader
@@ -233,10 +207,7 @@ final class LargeCommit {
         .thenApply(_ -> true);
   }
 
-  /**
-   * Drops the written keys from the cache that optimistic (speculative) reads use, wakes blocked
-   * commands, and completes the job's result and metrics.
-   */
+  /** Drops the written keys' speculative records, wakes blocked commands and completes the job. */
   void onCommitted() {
     for (BatchKey key : written) {
       context.speculativeReads.forget(key.name);

@@ -28,15 +28,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes a job (a Redis command, MULTI or script) that is too big for an optimistic transaction,
- * using two-phase locking instead. Each round locks and reads the records known to be needed and
- * then runs the job, until a run finds no record missing. A record is a key or a page of a
- * collection's B+tree. Once started, the job continues even if its client disconnects, because the
- * job of a client that always times out first could otherwise never complete.
- *
- * <p>The job arrives as a batch of one from a lane (a queue of jobs that share keys). A {@link
- * LaneRun} is one execution against buffered reads and writes, and a {@link LargeAttempt} holds the
- * locks and coordinates the commit.
+ * Executes a {@link Job} that is too big for an optimistic transaction, using two-phase locking
+ * instead ({@link LargeAttempt}). Each round locks and reads the keys and pages known to be needed
+ * and then runs the job, until a run finds none missing. Once started, the job continues even if
+ * its client disconnects, because the job of a client that always times out first could otherwise
+ * never complete.
  */
 final class LargeJob {
   /**
@@ -69,11 +65,9 @@ final class LargeJob {
   private Map<ByteString, QuotaState> fullQuotas = Map.of();
 
   /**
-   * Whether the job publishes Pub/Sub messages, which it does by writing them to a key that the
-   * balancers watch ({@code MessageLog.HEAD}). The messages must be written in one Raft log entry,
-   * whereas a large job's writes are spread over many. They are therefore sent with the single
-   * request that stores the commit decision. That request goes to the transaction's primary slot
-   * ("anchor"), which must then be the slot of that key.
+   * Whether the job publishes Pub/Sub messages. They must be written in one Raft log entry, whereas
+   * a large job's writes are spread over many. They are therefore sent with the commit decision, so
+   * the primary slot ("anchor") must be that of {@code MessageLog.HEAD}.
    */
   private boolean publishes;
 
@@ -85,7 +79,6 @@ final class LargeJob {
     this.job = batch.jobs().getFirst();
     this.startMillis = context.wallMillis();
     this.startNanos = context.nanoTime();
-    // Run on the thread pool for long jobs.
     job.tier = ExecutionTier.LONG_WORKER;
     // Do not store the job's scripts for EVALSHA. Storing one writes a list of scripts that all
     // clients share, which would stay locked until this long job ends.
@@ -130,10 +123,7 @@ final class LargeJob {
     return !fullQuotas.equals(before);
   }
 
-  /**
-   * A single attempt to execute and commit the job. The router sends its requests to the groups'
-   * leaders.
-   */
+  /** A single attempt to execute and commit the job. */
   private final class JobAttempt {
     private final long attemptStartNanos = context.nanoTime();
     private final LargeAttempt attempt =
@@ -174,10 +164,7 @@ final class LargeJob {
       batch.deadline.timer.enter(phase, context.nanoTime());
     }
 
-    /**
-     * Reads the records known to be needed, and runs the job. Completes with whether another round
-     * is needed.
-     */
+    /** Reads what is known to be needed, runs the job, and completes with whether to repeat. */
     private CompletableFuture<Boolean> round(LockingReader reader) {
       if (context.nanoTime() - attemptStartNanos > LargeAttempt.MAX_NANOS_WITHOUT_PROGRESS) {
         throw BatchWorkspace.timeLimitExceeded();
@@ -187,7 +174,6 @@ final class LargeJob {
           .read()
           .thenCompose(_ -> {
             enterPhase(LatencyPhase.COMPUTING);
-            // Add the quotas that have recently rejected any commit of this balancer.
             fullQuotas = context.fullQuotas.mergeWith(fullQuotas);
             boolean waitsForPages = job.isMultiOrScript() && rounds >= ROUNDS_BEFORE_WAITING;
             boolean waitsForKeys = waitsForPages && unproductiveRounds >= 2 * ROUNDS_BEFORE_WAITING;
@@ -221,7 +207,6 @@ final class LargeJob {
       if (run.sawStalePage) {
         throw AttemptFailure.locksLost();
       }
-      // A run is discarded if it needed a record that had not been read yet.
       if (!run.workspace.isDiscarded()) {
         LargeCommit writes = new LargeCommit(attempt, run);
         commit = markOverfilledQuotas(writes) ? null : writes;
@@ -251,8 +236,6 @@ final class LargeJob {
           failure == null && job.result.exceededLimit == null,
           context.nanoTime() - attemptStartNanos);
       if (failure == null) {
-        // Drop the written keys from the balancer's cache, and wake commands such as BLPOP that
-        // wait for them.
         Objects.requireNonNull(commit).onCommitted();
       } else if (attempt.mayHaveCommitted()) {
         job.setReply(EngineErrors.timeout("its commit got no answer"), CommandOutcome.UNKNOWN);
@@ -268,9 +251,7 @@ final class LargeJob {
     }
   }
 
-  /**
-   * Sets the error reply that applies if no further attempt follows, and returns whether to retry.
-   */
+  /** Sets the error reply for the case that no attempt follows, and returns whether to retry. */
   private boolean onAttemptFailure(AttemptFailure attemptFailure) {
     Reply error = EngineErrors.of(attemptFailure.failed());
     job.setReply(error, CommandOutcome.ofUnexecuted(error));

@@ -16,8 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a balancer's large jobs (Redis commands, MULTIs or scripts that are too big for an
- * optimistic transaction, and lock their keys instead) one at a time, because each may use half of
+ * Runs a balancer's {@linkplain LargeJob large jobs} one at a time, because each may use half of
  * the heap. A job reserves its memory as it grows. If the pool refuses, the job is undone, and
  * waits for its {@linkplain MemoryPool#largeTurns turn} to reserve all that it may use.
  */
@@ -25,21 +24,13 @@ final class LargeJobQueue {
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /**
-   * A waiting job.
-   *
-   * @param turn its place among the large requests, or null before its first run
-   */
+  /** A waiting job, whose {@code turn} is null before its first run. */
   private record QueuedJob(
       LaneBatch batch, Job job, TurnQueue.@Nullable Turn turn, long sinceNanos) {}
 
-  /** The services and settings that all Redis commands of this balancer share. */
   private final LaneContext context;
 
-  /**
-   * The waiting jobs. Each blocks its connection, so the number of connections bounds the length of
-   * the queue.
-   */
+  /** The waiting jobs. Each blocks its connection, so the connections bound their number. */
   private final Deque<QueuedJob> queue = new ArrayDeque<>();
 
   private final MemoryPool pool;
@@ -51,9 +42,8 @@ final class LargeJobQueue {
   }
 
   /**
-   * Takes over a batch (a set of jobs that would run as one optimistic transaction) that consists
-   * of one job, and ends the batch when the job has finished. The batch's lane (the queue of
-   * commands that it came from) proceeds without it.
+   * Takes over a batch of one job, and ends the batch when the job has finished. The batch's lane
+   * proceeds without it.
    */
   void add(LaneBatch batch) {
     batch.leaveLane();
@@ -62,8 +52,7 @@ final class LargeJobQueue {
       runNext();
     } else if (!batch.jobs().getFirst().yieldsToOthers) {
       // Count the wait as a failed attempt, so that dropCancelled() drops the job if the wait is
-      // long and the client disconnects. That client has probably timed out and resent the command,
-      // which would run twice.
+      // long and the client disconnects.
       batch.deadline.recordFailure();
     }
   }

@@ -20,10 +20,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists and counts the keys of one Redis database for a running job (a command or MULTI block),
- * with the uncommitted writes of the job's batch (the jobs from one queue, called a lane, that
- * commit together) applied on top. Jobs run against data that was fetched beforehand. If a listing
- * is missing, it is requested, and the batch's execution is discarded and repeated later.
+ * Lists and counts the keys of one Redis database for a running {@link Job}, with its batch's
+ * uncommitted writes applied on top. A missing listing is requested, and the run is discarded.
  */
 final class ListedKeys implements DatabaseKeys {
   private static final ByteString MATCH_ALL = ByteString.copyFromUtf8("*");
@@ -31,10 +29,8 @@ final class ListedKeys implements DatabaseKeys {
   /** The heap overhead of each listed key in a reply. */
   private static final long REPLY_OVERHEAD_BYTES = 64;
 
-  /** The job's permission checks. */
   private final JobAccess access;
 
-  /** The reads and buffered writes of the batch. */
   private final BatchWorkspace workspace;
 
   private final int database;
@@ -107,7 +103,6 @@ final class ListedKeys implements DatabaseKeys {
     long count = listed.count();
     for (BatchKey key : writtenKeysIn(listed)) {
       workspace.requireLoaded(key);
-      // "current" includes the batch's writes, and "stored" is the state before them.
       count += (key.current() == null ? 0 : 1) - (key.stored == null ? 0 : 1);
     }
     return Math.max(0, count);
@@ -132,10 +127,7 @@ final class ListedKeys implements DatabaseKeys {
         maxBytes());
   }
 
-  /**
-   * Returns the size limit of a listing. A job that runs as a large (multi-step) transaction is
-   * bounded only by its own memory limit.
-   */
+  /** Returns the size limit of a listing. A large job is bounded only by its memory limit. */
   private long maxBytes() {
     return view().limits().isLarge() ? Long.MAX_VALUE : ReadSet.MAX_BYTES;
   }
@@ -154,7 +146,6 @@ final class ListedKeys implements DatabaseKeys {
     Reply.Failure error = listed.error();
     if (error != null) {
       String text = error.text().toStringUtf8();
-      // exceeded() creates the exception for a job that needs more memory than its limits allow.
       throw listed.isTooLarge() ? view().limits().exceeded(text) : new LimitExceeded(text);
     }
     return listed;
@@ -165,7 +156,6 @@ final class ListedKeys implements DatabaseKeys {
     Collection<ByteString> stored = listed.keys();
     JobLimits limits = view().limits();
     if (limits.isLarge()) {
-      // Checks that the reply fits into the job's remaining memory.
       limits.checkWriteSize(REPLY_OVERHEAD_BYTES * stored.size());
     }
     List<BatchKey> written = writtenKeysIn(listed);
@@ -189,7 +179,6 @@ final class ListedKeys implements DatabaseKeys {
     List<BatchKey> written = new ArrayList<>();
     for (BatchKey key : workspace.reads.keysIn(listed.covered())) {
       if (key.version != null) {
-        // Records that the job's reply depends on an uncommitted write.
         workspace.recordRead(key);
         written.add(key);
       }

@@ -20,15 +20,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fills the read set of a large job under two-phase locking. A job is a Redis command, MULTI or
- * script, and is large if it exceeds the size limits of the default, optimistic execution. Each key
- * is locked before it is read, so nothing that the job has read can change, and the B+tree pages of
- * collections can be evicted and read again.
+ * Fills the read set of a {@link LargeJob}. Each key is locked before it is read, so nothing that
+ * the job has read can change, and B+tree pages can be evicted and read again.
  */
 final class LockingReader {
-  /**
-   * The heap overhead per key, across the job queue, the read set, the write buffer and the commit.
-   */
+  /** The heap overhead per key, in the job queue, read set, write buffer and commit. */
   private static final int KEY_OVERHEAD_BYTES = 420;
 
   /** The additional overhead per key if keyspace notifications or client tracking are enabled. */
@@ -44,10 +40,8 @@ final class LockingReader {
   /** The cause of a failed blocking read on the job's thread, or null. */
   @Nullable Throwable failure;
 
-  /** The services that all lanes (the queues in which jobs wait to run) share. */
   private final LaneContext context;
 
-  /** The transaction attempt that holds the locks. */
   private final LargeAttempt attempt;
 
   private final long argumentBytes;
@@ -63,10 +57,8 @@ final class LockingReader {
     this.memory = Objects.requireNonNull(job.largeMemory);
     this.keyBytes = KEY_OVERHEAD_BYTES + (reportsChanges ? NOTIFICATION_KEY_OVERHEAD_BYTES : 0);
     memory.require(argumentBytes + (long) keyBytes * job.keys.size());
-    // Keep only the values that a command requests, so that a DEL of many keys needs memory only
-    // for their names.
+    // A DEL of many keys should need memory only for their names.
     reads.dropUnwantedValues();
-    // The declared keys are the WATCHed ones, and those that the commands' arguments name.
     reads.requestDeclaredKeys(job);
   }
 
@@ -85,9 +77,8 @@ final class LockingReader {
   }
 
   /**
-   * Locks and reads the keys that the job has requested in {@link #reads} but not received yet.
-   * Internal keys outside the Redis databases, such as stored scripts, are not locked, because a
-   * lock on a script would block every other client that calls it.
+   * Locks and reads the requested keys that have not been received yet. Internal keys are not
+   * locked, because a lock on a stored script would block every other client that calls it.
    */
   CompletableFuture<?> read() {
     return lock(reads.pendingKeys().stream()
@@ -97,8 +88,7 @@ final class LockingReader {
 
   private CompletableFuture<Boolean> readNext() {
     memory.require(heapBytes());
-    // Levels.V0_6 selects the request size limit and read options of release 0.6, which introduced
-    // large jobs.
+    // Large jobs use the request size limit and read options of release 0.6.
     if (reads.hasPendingKeys()) {
       return attempt
           .read(reads.nextRequest(Levels.V0_6, MAX_REQUEST_KEYS, MAX_REQUEST_PAGES))
@@ -110,7 +100,6 @@ final class LockingReader {
             return true;
           });
     }
-    // A listing enumerates or counts a database's keys, for commands such as KEYS and DBSIZE.
     DatabaseListing.Query query = reads.nextListing();
     if (query == null) {
       return CompletableFuture.completedFuture(false);
@@ -136,10 +125,7 @@ final class LockingReader {
     await(this::read);
   }
 
-  /**
-   * Blocks the job's thread while pages ("parts" on the wire) are read into the page cache. The
-   * pages are not added to the read set.
-   */
+  /** Blocks the job's thread while pages are read into the page cache, but not the read set. */
   void awaitPages(BatchKey key, List<Long> numbers) {
     Read.Builder read =
         Read.newBuilder().setKey(key.name).setAnyType(true).setOmitValue(true).addAllParts(numbers);

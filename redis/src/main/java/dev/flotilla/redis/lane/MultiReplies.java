@@ -6,15 +6,11 @@ import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.EngineErrors;
 
 /**
- * Tracks and limits the memory of a MULTI's replies while a lane (a queue that executes Redis
- * commands in batches) runs the MULTI. All replies are retained until the last command has
- * finished.
+ * Tracks and limits the memory of a MULTI's replies, which are all retained until its last command
+ * has finished.
  */
 public final class MultiReplies {
-  /**
-   * The limit on the total size, which is roughly the size of the largest possible reply of one
-   * command.
-   */
+  /** The limit on the total size, which is roughly the largest possible reply of one command. */
   private static final long MAX_BYTES = 128 << 20;
 
   private static final String LIMIT_MESSAGE =

@@ -22,14 +22,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks each job (Redis command or MULTI block) in one run (execution) of a batch of jobs against
- * the storage quotas that are full, and rejects the jobs that add data according to {@link
- * JobGrowth}. A full quota admits any job that also removes data. An <i>overfull</i> quota, which
- * has kept growing despite these checks, does not make that exception.
- *
- * <p>A batch comes from a lane (a queue of jobs that share keys). The batch's workspace holds its
- * keys, buffered writes and current job number. A {@link BatchKey} has the item that was read as
- * {@code stored}, and the batch's uncommitted write, if any, as {@code version}.
+ * Checks each job in a {@link LaneRun} against the {@link FullQuotas}, and rejects the jobs that
+ * add data according to {@link JobGrowth}. A full quota admits any job that also removes data. An
+ * overfull quota does not make that exception.
  */
 final class QuotaChecker {
   static final QuotaChecker NONE = new QuotaChecker(Map.of());
@@ -78,11 +73,7 @@ final class QuotaChecker {
         : new Item(item.type(), item.value(), Long.MAX_VALUE);
   }
 
-  /**
-   * Checks a job's writes against the quotas, and must be called after each job.
-   *
-   * @throws LimitExceeded if the job is rejected
-   */
+  /** Must be called after each job. Throws {@link LimitExceeded} if a quota rejects it. */
   void checkJob(BatchWorkspace workspace, WriteBuffer.Savepoint start) {
     if (fullQuotas.isEmpty()) {
       return;
@@ -93,8 +84,7 @@ final class QuotaChecker {
         start,
         (key, before) -> {
           ByteString prefix = fullQuotaPrefixOf(key.name);
-          // Keys outside the Redis databases, such as stored scripts, do not count as the job's
-          // growth.
+          // Internal keys, such as stored scripts, do not count as the job's growth.
           if (prefix != null
               && RedisKeys.ALL_DATABASES.contains(key.name)
               && (!growth.hasRemovals() || fullQuotas.get(prefix) == QuotaState.OVERFULL)) {
@@ -104,8 +94,7 @@ final class QuotaChecker {
           }
         });
     // A job that takes elements from a work queue may add data, because the queue eventually
-    // empties. That does not hold if the elements move in a cycle of queues. To detect such cycles,
-    // "flows" records between which keys earlier jobs have moved elements.
+    // empties. That does not hold if the elements move in a cycle, which "flows" detects.
     ByteString rejectingQuota = growth.rejectingQuota(workspace.context.fullQuotas.flows);
     if (rejectingQuota != null) {
       rejectedJobs.merge(rejectingQuota, 1, Integer::sum);
@@ -139,8 +128,6 @@ final class QuotaChecker {
   /**
    * Flags the operations under full quotas as admitted by {@link #checkJob}. The Raft groups
    * enforce quotas too, and could otherwise reject them.
-   *
-   * @param level the feature level (the cluster-wide version that enables new formats)
    */
   void markChecked(List<Command> ops, int level) {
     if (!fullQuotas.isEmpty()) {

@@ -31,14 +31,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The completed and pending reads of one optimistic attempt to execute and commit a batch of jobs
- * (Redis commands or MULTI blocks) from a lane (a queue of jobs that share keys or connections). A
- * read fetches a key listing, or a key's record and some of its parts (numbered sub-records, such
- * as the pages of a collection's B+tree). A speculative read uses a possibly stale cached record,
- * which the commit must validate. Only one thread may use a read set at a time.
- *
- * <p>Keys expire by the clock of their Raft group, which every read reports unless it is
- * speculative. A key's change revision is that of the last change to its value or expiry.
+ * The completed and pending reads of one optimistic attempt of a {@link LaneBatch}. A read fetches
+ * a key listing, or a key's record and some of its parts. Every read reports its group's clock,
+ * unless it is {@linkplain SpeculativeReads speculative}. Only one thread may use a read set at a
+ * time.
  */
 final class ReadSet {
   /** The maximum total size of the values, parts and listed key names of one batch. */
@@ -50,16 +46,10 @@ final class ReadSet {
   /** The prefetch limit for a script's declared keys, whose values it will probably need. */
   private static final int SCRIPT_STRING_BYTES = 16 << 10;
 
-  /**
-   * A dummy key that is read only to obtain a Raft group's clock, which is reported even for an
-   * absent key.
-   */
+  /** A dummy key that is read only to obtain a group's clock, even if it is absent. */
   private static final ByteString CLOCK_KEY = ByteString.copyFromUtf8("redis/clock");
 
-  /**
-   * The number of keys above which a large (multi-step) transaction keeps only tiny values, unless
-   * a command has requested them.
-   */
+  /** Above this many keys, a large job keeps only tiny values and the requested ones. */
   private static final int MAX_KEYS_WITH_VALUES = 1_024;
 
   private static final int TINY_VALUE_BYTES = 32;
@@ -120,10 +110,7 @@ final class ReadSet {
     return nameBytes;
   }
 
-  /**
-   * Enables dropping values that no command has requested, so that a DEL or EXPIRE of many keys
-   * needs memory only for the names.
-   */
+  /** Drops unrequested values from now on, so that a DEL of many keys holds only the names. */
   void dropUnwantedValues() {
     dropsUnwantedValues = true;
   }
@@ -156,9 +143,7 @@ final class ReadSet {
     return clockMillis;
   }
 
-  /**
-   * Returns {@link #clockMillis()} if it is known, or else an estimate that errs on the late side.
-   */
+  /** Returns {@link #clockMillis()} if known, or else an estimate that errs on the late side. */
   long approximateClockMillis() {
     return clockMillis != 0 ? clockMillis : estimatedMillis;
   }
@@ -167,10 +152,7 @@ final class ReadSet {
     return bytes;
   }
 
-  /**
-   * Returns whether the key was read by the first request, and that request read a consistent
-   * snapshot.
-   */
+  /** Returns whether the key was read by the first request, and that read a snapshot. */
   boolean isFromSnapshot(BatchKey key) {
     return firstIsSnapshot && key.requestNumber == 1 && !key.speculative;
   }
@@ -244,10 +226,7 @@ final class ReadSet {
     }
   }
 
-  /**
-   * Requests everything that an earlier attempt has read, which this attempt will probably need
-   * too.
-   */
+  /** Requests all that an earlier attempt has read, which this one will probably need too. */
   void requestAllOf(ReadSet earlier) {
     for (BatchKey old : earlier.keys()) {
       if (old.isRead()) {
@@ -307,9 +286,8 @@ final class ReadSet {
   }
 
   /**
-   * Returns the pending keys if a single linearizable lookup in the balancer's read cache can serve
-   * them all, and otherwise null. A key that is already loaded is looked up only to obtain its
-   * group's clock.
+   * Returns the pending keys if one linearizable lookup in the read cache can serve them all, or
+   * else null. A key that is already loaded is looked up only to obtain its group's clock.
    */
   @Nullable List<BatchKey> cacheablePendingKeys() {
     return pendingKeys.size() <= Lookup.MAX_KEYS
@@ -318,9 +296,7 @@ final class ReadSet {
         : null;
   }
 
-  /**
-   * Stores the result of a cache lookup for the given keys, which must include all pending reads.
-   */
+  /** Stores a cache lookup's result for the given keys, which must include all pending reads. */
   void accept(List<BatchKey> lookupKeys, Lookup lookup, boolean snapshot) {
     requests++;
     firstIsSnapshot |= snapshot && requests == 1;
@@ -336,10 +312,7 @@ final class ReadSet {
     pendingKeys.clear();
   }
 
-  /**
-   * Returns whether any key was read speculatively, so that the results are valid only after a
-   * commit.
-   */
+  /** Returns whether any read was speculative, so that results are valid only after a commit. */
   boolean isSpeculative() {
     return speculative;
   }
@@ -373,10 +346,7 @@ final class ReadSet {
     return !pendingKeys.isEmpty();
   }
 
-  /**
-   * Builds as many of the pending reads as fit into one request at the given feature level (the
-   * cluster-wide version that enables new formats).
-   */
+  /** Builds as many of the pending reads as fit into one request at the given feature level. */
   List<Command> nextRequest(int level, int maxKeys, int maxParts) {
     List<Command> ops = new ArrayList<>();
     int parts = 0;

@@ -3,10 +3,7 @@ package dev.flotilla.redis.lane;
 import dev.flotilla.client.routing.LatencyPhase;
 import java.util.concurrent.TimeUnit;
 
-/**
- * The reason why an attempt to execute a batch from a lane (a queue of Redis commands that share
- * keys or connections) had no effect and may be retried. The cause determines the maximum backoff.
- */
+/** Why a batch's attempt had no effect and may be retried. Determines the maximum backoff. */
 enum RetryCause {
   /** A key has changed since it was read. */
   CONFLICT(0, LatencyPhase.LOCK),

@@ -11,10 +11,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Estimates how many bytes a Lua script reads from each key while it runs in a lane (a queue of
- * commands that share keys), for the load statistics. A script's own request and reply can be tiny
- * however much it reads, so this class measures the replies of the commands that the script calls.
- * Not thread-safe.
+ * Estimates how many bytes a Lua script reads from each key, for the load statistics. A script's
+ * own request and reply can be tiny however much it reads, so this class measures the replies of
+ * the commands that the script calls. Not thread-safe.
  */
 final class ScriptReads {
   /** The total at which counting by key begins, so that small scripts do not pay for the map. */

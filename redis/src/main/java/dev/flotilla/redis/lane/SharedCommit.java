@@ -32,11 +32,7 @@ final class SharedCommit implements RetryPolicy {
   static final int MAX_MEMBER_OPS = 128;
   private static final int BYTES_PER_OP = 1 << 10;
 
-  /**
-   * The commit of one batch, and the future for its response.
-   *
-   * @param opGroups the group of each operation
-   */
+  /** The commit of one batch, the group of each operation, and the future for the response. */
   record Member(
       LaneBatch batch,
       List<Command> ops,
@@ -88,10 +84,7 @@ final class SharedCommit implements RetryPolicy {
    */
   private boolean failsFast;
 
-  /**
-   * Whether an attempt may have taken effect. Failing fast after that would leave the outcome
-   * unknown.
-   */
+  /** Whether an attempt may have taken effect, so that failing fast would hide the outcome. */
   private volatile boolean wasInDoubt;
 
   /** Sends single-key writes, which succeed or fail independently. */
@@ -174,9 +167,7 @@ final class SharedCommit implements RetryPolicy {
     Collections.swap(ops, 0, primaryOp);
     long startNanos = context.nanoTime();
     // The lanes already order commits that share keys, so "ordered" tells the router not to queue
-    // them again. To avoid starvation, a batch may reserve keys at their leaders, which then reject
-    // writes from batches that started later. The "owner" is the batch's ID and start time for that
-    // check, and a shared transaction uses the first batch's.
+    // them again. A shared transaction uses the first batch's reservation owner.
     KvRequest request = KvRequest.Txn.ordered(ops, members.getFirst().batch.reservations.owner);
     var _ =
         context
@@ -197,9 +188,7 @@ final class SharedCommit implements RetryPolicy {
             });
   }
 
-  /**
-   * Fails all members after an unexpected exception, so that their connections do not wait forever.
-   */
+  /** Fails all members after an unexpected exception, so that no connection waits forever. */
   static void fail(List<Member> members, Throwable unexpected) {
     members.forEach(member -> member.answer.completeExceptionally(unexpected));
   }

@@ -37,10 +37,8 @@ final class SharingPolicy {
   record Sharers(List<Member> members, int primaryGroup) {}
 
   /**
-   * What batches must have in common.
-   *
-   * @param groups the groups that each needs, or none if they may differ
-   * @param awaitsOutcome whether they keep waiting for a commit with an unknown outcome
+   * What batches must have in common: the groups that each needs, or none if they may differ, and
+   * whether they keep waiting for a commit with an unknown outcome.
    */
   private record Key(BitSet groups, boolean awaitsOutcome) {}
 
@@ -62,9 +60,8 @@ final class SharingPolicy {
   }
 
   /**
-   * Divides batches into as few transactions as the rules permit.
-   *
-   * @param isDistant whether there are other sites, where another's groups would add round trips
+   * Divides batches into as few transactions as the rules permit. {@code isDistant} means that
+   * there are other sites, where another batch's groups would add round trips.
    */
   synchronized List<Sharers> divide(List<Member> members, boolean isDistant) {
     Map<Key, List<Member>> byKey = new LinkedHashMap<>();
@@ -84,9 +81,7 @@ final class SharingPolicy {
     return all;
   }
 
-  /**
-   * In a tie, the first batch keeps its primary, which it has chosen for its most contended key.
-   */
+  /** In a tie, the first batch keeps its primary, which it chose for its most contended key. */
   private static int mostNeededGroup(List<Member> members) {
     int[] counts =
         new int[members.stream().mapToInt(each -> each.groups().length()).max().orElse(0)];

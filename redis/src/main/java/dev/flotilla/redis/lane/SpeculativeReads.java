@@ -12,19 +12,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a batch of Redis commands skip its reads by supplying possibly stale records, from the read
- * cache or from this balancer's latest commits. The batch's commit must then validate that each
- * record it used is still current. Batches are formed from lanes, which are queues of commands that
- * share keys.
+ * Lets a batch skip its reads by supplying possibly stale records, from the read cache or from this
+ * balancer's latest commits. The batch's commit must then validate each record it used.
  */
 final class SpeculativeReads {
   private static final int MAX_CONFLICTS = 512;
   private static final long CONFLICT_TTL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /**
-   * The balancer's read cache. Its class is named after the quorum checks that confirm its records
-   * for linearizable reads; speculative reads skip those checks.
-   */
+  /** The read cache, whose quorum checks speculative reads skip. */
   private final RollCalls cache;
 
   /** The time of each key's most recent conflict with another writer, oldest first. */
@@ -35,10 +30,9 @@ final class SpeculativeReads {
   }
 
   /**
-   * Returns the cached record, or null if the key is uncached, contended or internal. Internal
-   * keys, such as stored scripts, are excluded because a commit must contact the Raft group of each
-   * record that it validates. Every commit that uses a script would then involve the group that
-   * stores the script.
+   * Returns the cached record, or null if the key is uncached, contended or internal. Internal keys
+   * are excluded because a commit must contact the group of each record that it validates, so every
+   * commit that uses a script would involve the group that stores it.
    */
   @Nullable CachedRecord lookup(ByteString key, long nowNanos) {
     boolean isContended = lastConflict(key, nowNanos) != null;
@@ -72,20 +66,15 @@ final class SpeculativeReads {
     return cache.latestMillis(key);
   }
 
-  /**
-   * Caches the state in which a commit has left the key, including whether the key may have parts
-   * (sub-records, such as B+tree pages). The change revision is that of the last change to the
-   * key's value or expiry.
-   */
+  /** Caches the state in which a commit has left the key, and whether it may have parts. */
   void remember(BatchKey key, long changeRevision) {
     Item item = key.current();
     if (item != null && item.type().storedType() == ValueType.UNRECOGNIZED) {
       forget(key.name);
       return;
     }
-    // The value of a hash with expiring fields begins with a header that summarizes their expiry
-    // times; replaceIn updates that header. Such a key expires by its own TTL or with its last
-    // field, whichever comes first.
+    // A hash with expiring fields expires by its own TTL or with its last field, whichever comes
+    // first. replaceIn updates the header that summarizes the fields' expiry times.
     FieldExpiry fields = item == null ? null : item.fieldExpiry();
     cache.putSpeculative(
         key.name,

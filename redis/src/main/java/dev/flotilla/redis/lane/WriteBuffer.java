@@ -18,21 +18,12 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Buffers the writes of one execution of a batch of jobs that commit together. A job is a Redis
- * command or MULTI block, and a batch is taken from one lane (a queue of jobs that share keys). An
- * undo log with savepoints can roll back a command or a whole job.
- *
- * <p>A {@link BatchKey} holds a key's stored state and its uncommitted version. A write changes a
- * key or one of its parts, which are numbered sub-records such as B+tree pages.
- *
- * <p>An ordinary batch runs optimistically, and is bounded by {@link #MAX_BYTES}. A job that is too
- * big for that is rerun as a large job, which locks its keys and is bounded by a memory budget.
+ * Buffers the writes of one {@link LaneRun}, to keys and to their parts. An undo log with
+ * savepoints can roll back a command or a whole job. An ordinary batch is bounded by {@link
+ * #MAX_BYTES}, and a {@link LargeJob} by a memory budget.
  */
 final class WriteBuffer {
-  /**
-   * The limit on the buffered writes. Pages count with their full size here, although the commit
-   * sends only diffs.
-   */
+  /** The limit on buffered writes. Pages count in full, although the commit sends only diffs. */
   private static final long MAX_BYTES = TxnLimits.MAX_REWRITTEN_BYTES;
 
   private static final int MESSAGE_OVERHEAD_BYTES = 64;
@@ -43,10 +34,7 @@ final class WriteBuffer {
   record Savepoint(int undos, int messages, long bytes) {}
 
   private sealed interface Undo {
-    /**
-     * Returns the number of the job that wrote the version which this entry restores, or 0 if there
-     * is none.
-     */
+    /** Returns the number of the job that wrote the version to restore, or 0 if there is none. */
     int job();
 
     void apply();
@@ -140,18 +128,14 @@ final class WriteBuffer {
   void release(Savepoint savepoint) {
     for (int i = undos.size() - 1; i >= savepoint.undos; i--) {
       if (undos.get(i).job() == job) {
-        // Only one entry remains for each key and part, so the order of the entries does not
-        // matter.
+        // Only one entry remains for each key and part, so their order does not matter.
         undos.set(i, undos.getLast());
         undos.removeLast();
       }
     }
   }
 
-  /**
-   * Visits each key written since the savepoint once, together with the key's version at the
-   * savepoint.
-   */
+  /** Visits each key written since the savepoint once, with its version at the savepoint. */
   void forEachChange(Savepoint savepoint, BiConsumer<BatchKey, BatchKey.@Nullable Version> action) {
     Set<ByteString> seen = new HashSet<>();
     for (Undo undo : undos.subList(savepoint.undos, undos.size())) {
@@ -166,10 +150,7 @@ final class WriteBuffer {
     grow(message.channel().size() + message.text().size() + MESSAGE_OVERHEAD_BYTES);
   }
 
-  /**
-   * Returns the writes that publish the messages, by storing them in internal keys that the
-   * balancers watch.
-   */
+  /** Returns the writes that publish the messages. */
   List<Command> messageWrites(int maxValueBytes) {
     return messages.isEmpty() ? List.of() : MessageLog.writes(messages, maxValueBytes);
   }
@@ -188,10 +169,7 @@ final class WriteBuffer {
             job));
   }
 
-  /**
-   * Makes a key a copy of a collection, without reading its pages. The new version refers to the
-   * key that stores those pages.
-   */
+  /** Makes a key a copy of a collection, by referring to the key that stores its pages. */
   void copy(BatchKey source, BatchKey target, Item item) {
     Map<Long, BatchKey.Edit> edits = source.version == null ? null : source.version.edits();
     edits = edits == null ? null : new LinkedHashMap<>(edits);

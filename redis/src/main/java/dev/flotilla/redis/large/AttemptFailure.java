@@ -6,10 +6,7 @@ import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.StepAnswer;
 import dev.flotilla.proto.kv.v1.Status;
 
-/**
- * Thrown to end an attempt of a large transaction, which locks its keys under a lease and commits
- * in many steps. The attempt has had no effect, unless its outcome is unknown.
- */
+/** Thrown to end a {@link LargeAttempt}, which has had no effect unless its outcome is unknown. */
 public final class AttemptFailure extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -35,15 +35,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The coordinator of one attempt of a transaction that is too large for one Raft log entry, using
- * two-phase locking and two-phase commit. Each locked key has an <i>intent</i> (a stored lock that
- * later also carries the key's write), and the attempt's intents in one slot share a numbered
- * <i>header</i>. The header in the primary slot ("anchor" is the wire name) holds the commit
- * decision and a lease, which the coordinator must keep renewing to retain its locks. A <i>step</i>
- * is one request of bounded size.
+ * two-phase locking and two-phase commit. The package {@code dev.flotilla.kv.intent} defines
+ * intents, headers and steps. The header in the primary slot ("anchor") holds the commit decision
+ * and a lease, which the coordinator must keep renewing to retain its locks.
  *
  * <p>Call {@link #begin} first and {@link #release} last, and call each method only after the
- * previous one has completed. The futures complete on the Redis engine's event loop, and fail with
- * {@link AttemptFailure}.
+ * previous one has completed. The futures complete on the engine loop, and fail with {@link
+ * AttemptFailure}.
  */
 public final class LargeAttempt {
 
@@ -58,10 +56,7 @@ public final class LargeAttempt {
   /** The maximum time that an attempt may compute without progress before it gives up its locks. */
   public static final long MAX_NANOS_WITHOUT_PROGRESS = TimeUnit.MINUTES.toNanos(5);
 
-  /**
-   * A write whose operation is built only when it is sent, because a transaction may have a million
-   * writes.
-   */
+  /** A write whose operation is built only when it is sent, because there may be a million. */
   public record Write(ByteString key, long bytes, Supplier<Command> op) {}
 
   /**
@@ -77,10 +72,7 @@ public final class LargeAttempt {
   private final long startMillis;
   private final int leaseMillis;
 
-  /**
-   * The header number for each slot in which this attempt may have a header, or 0 where the number
-   * is unknown.
-   */
+  /** The header number, or 0 if unknown, for each slot in which this attempt may have one. */
   private final Map<Integer, Long> headers = new TreeMap<>();
 
   private @Nullable AttemptFailure lockFailure;
@@ -92,7 +84,6 @@ public final class LargeAttempt {
   /**
    * Creates an attempt.
    *
-   * @param router sends each step to the leader of the group that owns its slot
    * @param stepRecords the maximum number of records in one request
    * @param startMillis the start time of the transaction's first attempt; of two conflicting large
    *     transactions, the younger aborts
@@ -109,9 +100,8 @@ public final class LargeAttempt {
     this.stepRecords = stepRecords;
     this.startMillis = startMillis;
     this.leaseMillis = leaseMillis;
-    // A ballot orders transactions by age, and the lower one wins a lock conflict. Large
-    // transactions share the lowest ballot, so any conflicting smaller transaction releases its
-    // locks.
+    // Large transactions share the lowest ballot, which wins lock conflicts, so any conflicting
+    // smaller transaction releases its locks.
     this.id =
         Attempt.newBuilder()
             .setBallot(TxnLimits.LARGE_BALLOT)
@@ -130,10 +120,7 @@ public final class LargeAttempt {
     return sendLeaseStep(LargeStep.Kind.KIND_BEGIN).thenRun(this::renewLater);
   }
 
-  /**
-   * Renews the lease, which succeeds only if the attempt has held all its locks without
-   * interruption.
-   */
+  /** Renews the lease, which succeeds only if the attempt has never lost any of its locks. */
   public CompletableFuture<?> confirm() {
     return sendLeaseStep(LargeStep.Kind.KIND_RENEW);
   }
@@ -195,8 +182,7 @@ public final class LargeAttempt {
 
   private StepRequest request(Snapshot.Builder read, int slot) {
     requireLocks();
-    // Snapshot is the wire message for a transaction's reads. Naming this attempt as the owner lets
-    // it read the keys that it has locked.
+    // Naming this attempt as the owner lets it read the keys that it has locked.
     return StepRequest.of(read.setOwner(id).setLoose(true), slot, /* largeAnswer= */ true);
   }
 
@@ -300,8 +286,7 @@ public final class LargeAttempt {
 
   /**
    * Reads keys in a single round, without taking a snapshot ("loose" on the wire). If a response
-   * reaches its size limit, a result may lack its value or some of its pages. A {@code Part}
-   * message is one group's share of the operations.
+   * reaches its size limit, a result may lack its value or some of its pages.
    */
   public CompletableFuture<List<CommandResult>> read(List<Command> reads) {
     CommandResult[] results = new CommandResult[reads.size()];
@@ -328,10 +313,7 @@ public final class LargeAttempt {
     }.send(IntStream.range(0, reads.size()).boxed().toList()).thenApply(_ -> List.of(results));
   }
 
-  /**
-   * Reads the next stored pages ("parts" on the wire) of a locked key, starting at page number
-   * {@code from}. The list is empty after the last page.
-   */
+  /** Reads a locked key's next pages from number {@code from}, or none after the last page. */
   public CompletableFuture<List<StoredPart>> scanPages(ByteString key, long from) {
     ScanParts.Builder scan = ScanParts.newBuilder().setKey(key).setFrom(from).setLimit(stepRecords);
     int slot = Slots.of(key);
@@ -395,11 +377,7 @@ public final class LargeAttempt {
     }.send(writes);
   }
 
-  /**
-   * Commits the transaction in the primary slot.
-   *
-   * @param ops additional writes in the primary slot that need no lock
-   */
+  /** Commits in the primary slot, with additional writes there that need no lock. */
   public CompletableFuture<?> commit(List<Command> ops) {
     Commit.Builder commit =
         Commit.newBuilder()
@@ -408,10 +386,9 @@ public final class LargeAttempt {
             .setKeep(Keep.KEEP_OUTCOME)
             .setPart(Part.newBuilder().addAllOps(ops).setLarge(true))
             .addAllLocks(locks(/* commits= */ true));
-    // If the Commit's response is lost, the nodes' lock resolver (a background task that finishes
-    // abandoned transactions) may apply the intents and delete the commit decision before the retry
-    // arrives. The retry must still learn that the attempt committed, so the Commit gets a unique
-    // client id, under which the group stores the response. KEEP_OUTCOME stores only its status.
+    // If the Commit's response is lost, the lock resolver may apply the intents and delete the
+    // decision before the retry arrives. The retry must still learn that the attempt committed, so
+    // the Commit gets a unique client id, under which the group stores its status.
     Command.Builder command =
         Command.newBuilder()
             .setCommit(commit)
@@ -436,10 +413,7 @@ public final class LargeAttempt {
     return mayHaveCommitted;
   }
 
-  /**
-   * Lists the attempt's headers, with their numbers to commit the intents, or with 0 to discard
-   * them.
-   */
+  /** Lists the headers, with their numbers to commit the intents, or with 0 to discard them. */
   private List<SlotLock> locks(boolean commits) {
     List<SlotLock> locks = new ArrayList<>(headers.size());
     headers.forEach((slot, number) ->
@@ -449,8 +423,7 @@ public final class LargeAttempt {
 
   /**
    * Applies the intents after a commit, and otherwise discards them. The future never fails: the
-   * nodes' background lock resolver cleans up whatever remains, including all intents of an attempt
-   * whose Commit is in doubt.
+   * lock resolver cleans up what remains, including all intents if the Commit is in doubt.
    */
   public CompletableFuture<?> release() {
     isEnding = true;

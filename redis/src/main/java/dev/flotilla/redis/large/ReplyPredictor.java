@@ -20,25 +20,15 @@ import java.util.SequencedMap;
 public final class ReplyPredictor {
   private static final int MAX_CALLS = 64;
 
-  /**
-   * The size above which a reply is not remembered, because this memory does not count against any
-   * limit.
-   */
+  /** Larger replies are not remembered, because this memory counts against no limit. */
   private static final int MAX_REPLY_BYTES = 64 << 10;
 
   private static final int BASE_PREDICTIONS = 1_000;
 
-  /**
-   * The signature by which replies are remembered.
-   *
-   * @param field the argument that follows the key
-   */
+  /** The signature by which replies are remembered. {@code field} is the argument after the key. */
   private record Call(String command, ByteString field) {}
 
-  /**
-   * The latest reply for each call, in LRU order, so that fields which never repeat evict only each
-   * other.
-   */
+  /** In LRU order, so that fields which never repeat evict only each other. */
   private final SequencedMap<Call, Reply> lastReplies = new LinkedHashMap<>(16, 0.75f, true);
 
   private final Map<String, Reply> byCommand = new LinkedHashMap<>();
@@ -56,11 +46,7 @@ public final class ReplyPredictor {
     return new Call(command, arguments.size() > 2 ? arguments.get(2) : ByteString.EMPTY);
   }
 
-  /**
-   * Remembers the real reply of a command.
-   *
-   * @param bytes the number of bytes that the command read and wrote
-   */
+  /** Remembers the real reply of a command, and the bytes that it read and wrote. */
   public void learn(String command, List<ByteString> arguments, Reply reply, long bytes) {
     if (bytes <= MAX_REPLY_BYTES) {
       lastReplies.putLast(callOf(command, arguments), reply);
@@ -72,10 +58,8 @@ public final class ReplyPredictor {
   }
 
   /**
-   * Returns the predicted reply of a command whose key has not been read.
-   *
-   * @param asIfAbsent the reply that the command produced by treating the key as absent, used as
-   *     the fallback
+   * Returns the predicted reply of a command whose key has not been read. The fallback is {@code
+   * asIfAbsent}, which the command produced by treating the key as absent.
    */
   public Reply predict(String command, List<ByteString> arguments, Reply asIfAbsent) {
     Reply lastCommandReply = byCommand.getOrDefault(command, asIfAbsent);

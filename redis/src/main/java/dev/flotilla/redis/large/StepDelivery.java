@@ -30,10 +30,7 @@ import org.jspecify.annotations.Nullable;
  * delivery follows failovers and slot migrations.
  */
 abstract class StepDelivery<T> {
-  /**
-   * The time without a successful step after which the delivery fails. An allowance for the network
-   * latency to distant nodes is added.
-   */
+  /** The time without a successful step after which the delivery fails, plus network latency. */
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   /** The size of a step, which a group applies in a few milliseconds. */
@@ -42,7 +39,6 @@ abstract class StepDelivery<T> {
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** Sends each step to the leader of the group that owns its slot. */
   private final KvService router;
 
   private final EngineEnvironment environment;
@@ -154,10 +150,7 @@ abstract class StepDelivery<T> {
     }
   }
 
-  /**
-   * Returns null if the step succeeded, or the failure if a retry may succeed. Throws if the
-   * failure is permanent.
-   */
+  /** Returns null on success, or the failure if a retry may succeed. Otherwise throws. */
   private static @Nullable Failed transientFailureOf(GroupAnswer answer) {
     if (answer instanceof StepAnswer step) {
       RetryReason reason = step.retryReason();

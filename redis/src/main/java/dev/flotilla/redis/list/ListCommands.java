@@ -23,12 +23,7 @@ import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyEvent;
 import java.util.List;
 
-/**
- * Registers the Redis list commands, and implements those that push elements or access them by
- * index. Each registration gives the syntax, Redis's arity, the key's position ({@code FIRST}
- * argument), a summary, the handler, and the flags and keyspace notifications. A {@link TreeList}
- * is a list stored as a B+tree.
- */
+/** Registers the list commands, and implements those that push or access by index. */
 public final class ListCommands {
   private ListCommands() {}
 
@@ -162,10 +157,7 @@ public final class ListCommands {
     return Reply.OK;
   }
 
-  /**
-   * Resolves an index argument, which may count from the end. Returns a negative number if the
-   * index is out of range.
-   */
+  /** Resolves an index, which may count from the end. The result is negative if out of range. */
   private static long resolveIndex(TreeList list, ByteString argument) {
     long index = Arguments.integer(argument);
     if (index < 0) {

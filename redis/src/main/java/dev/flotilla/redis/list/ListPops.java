@@ -25,21 +25,13 @@ import dev.flotilla.redis.view.KeyType;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Implements the Redis commands that pop or move elements from an end of a list, and their blocking
- * variants. A blocked command runs again when one of its keys changes. {@code context.block} takes
- * the reply for a timeout, and the arguments for that next run.
- */
+/** Implements the commands that pop or move list elements, and their blocking variants. */
 final class ListPops {
   private static final String LEFT = "LEFT";
   private static final String RIGHT = "RIGHT";
 
   private ListPops() {}
 
-  /**
-   * Registers each command with its syntax, Redis arity, key positions, summary, handler and flags.
-   * {@code ALLOWED_ON_FULL_DISK} allows the moves on a full disk, despite {@code DENYOOM}.
-   */
   static void register(CommandTable.Builder table) {
     table
         .add(
@@ -138,7 +130,6 @@ final class ListPops {
     static final Ends RIGHT_TO_LEFT = new Ends(/* fromEnd= */ true, /* toEnd= */ false);
 
     static Ends parse(List<ByteString> arguments) {
-      // isSecondKeyword() is false for LEFT and true for RIGHT, and rejects any other argument.
       return new Ends(
           Pops.isSecondKeyword(arguments.get(3), LEFT, RIGHT),
           Pops.isSecondKeyword(arguments.get(4), LEFT, RIGHT));
@@ -207,9 +198,8 @@ final class ListPops {
     boolean rotates = arguments.get(1).equals(arguments.get(2));
     TreeList destination = rotates ? source : TreeList.open(context, arguments.get(2));
     ByteString element = poll(source, ends.fromEnd);
-    // A null element means that its B+tree page is not loaded yet, so the command will run again
-    // once the page is fetched. Adding a dummy element still requests the destination's pages for
-    // that run.
+    // A null element means that its page is not loaded yet, so the command will run again. Adding a
+    // dummy element still requests the destination's pages for that run.
     ListCommands.add(destination, element == null ? ByteString.EMPTY : element, ends.toEnd);
     source.save();
     if (!rotates && element != null) {

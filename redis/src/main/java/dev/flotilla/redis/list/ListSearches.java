@@ -23,19 +23,12 @@ import dev.flotilla.redis.view.KeyEvent;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Implements LINSERT, LREM and LPOS, which search for an element by value and therefore read a list
- * up to their last match.
- */
+/** Implements LINSERT, LREM and LPOS, which search a list by value, up to their last match. */
 final class ListSearches {
   private static final long ALL = Long.MAX_VALUE;
 
   private ListSearches() {}
 
-  /**
-   * Registers each command with its syntax, Redis arity, key position ({@code FIRST}: the first
-   * argument), flags and the keyspace notification that it sends.
-   */
   static void register(CommandTable.Builder table) {
     table
         .add(
@@ -65,7 +58,6 @@ final class ListSearches {
   }
 
   private static Reply linsert(CommandContext context, List<ByteString> arguments) {
-    // Parses the keyword: false for BEFORE, true for AFTER, and otherwise a syntax error.
     boolean after = Pops.isSecondKeyword(arguments.get(2), "BEFORE", "AFTER");
     TreeList list = TreeList.open(context, arguments.get(1));
     if (!list.exists()) {
@@ -90,8 +82,7 @@ final class ListSearches {
     long maxMatches = count == 0 || count == Long.MIN_VALUE ? ALL : Math.abs(count);
     List<Long> found =
         new Search(context.limits(), arguments.get(3), 0, maxMatches).run(list, ALL, count < 0);
-    // The list's B+tree pages are fetched on demand. If one was missing, the search is incomplete,
-    // and the command is rerun once the page has arrived.
+    // If a page was missing, the search is incomplete, and the command is rerun.
     if (!list.hasMissingPages()) {
       removeAll(list, count < 0 ? found : found.reversed());
       list.save();
@@ -148,7 +139,6 @@ final class ListSearches {
   }
 
   private static final class Search {
-    /** The memory limits of the running job (a command, MULTI block or script). */
     private final JobLimits limits;
 
     private final ByteString element;
@@ -163,10 +153,7 @@ final class ListSearches {
       this.maxMatches = maxMatches;
     }
 
-    /**
-     * Searches at most {@code maxLength} elements, and returns the positions of the matches in
-     * search order.
-     */
+    /** Searches at most {@code maxLength} elements, and returns the matches in search order. */
     List<Long> run(TreeList list, long maxLength, boolean backwards) {
       IndexRange range = new IndexRange(0, list.size()).take(maxLength, backwards);
       list.find(element, range.from(), range.to(), backwards, this::onMatch);

@@ -19,11 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Reads the key counters of all Raft groups in one scatter-gather round. The router sends each
- * request to its group's leader, and its layout holds the slot table. All responses must belong to
- * the same epoch (version) of the slot table, so that a migrating slot is counted exactly once. The
- * result is not a snapshot, because each group responds at a different instant. This class is
- * thread-safe.
+ * Reads the key counters of all groups in one scatter-gather round. All responses must belong to
+ * the same epoch of the slot table, so that a migrating slot is counted exactly once. The result is
+ * not a snapshot, because each group responds at a different instant. Thread-safe.
  */
 final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
   /**
@@ -61,15 +59,10 @@ final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
   static CompletableFuture<EpochRound.Result<KvAnswer>> run(
       KvService router, RouterEnvironment environment, CountKeyspace query) {
     CounterRound round = new CounterRound(router, environment, query);
-    // EpochRound calls send() for each group, and again until isValidAt() or isFailure() holds for
-    // the response.
     return EpochRound.start(router::layout, environment.timer(), round).result();
   }
 
-  /**
-   * Returns the counts of all groups, with one element for each of Redis's numbered databases in
-   * each group.
-   */
+  /** Returns the counts, with one element for each database in each group. */
   static Stream<DatabaseCount> countsOf(EpochRound.Result<KvAnswer> result) {
     return result.answers().values().stream()
         .flatMap(answer -> ((KvAnswer.KeyCounts) answer).count().getDatabasesList().stream());
@@ -117,9 +110,8 @@ final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
   }
 
   /**
-   * Polls one group until it has built its counters, and the transaction locks that existed at its
-   * first response are released. Such a lock may hold a committed write that the counters do not
-   * reflect yet.
+   * Polls one group until it has built its counters, and the locks that existed at its first
+   * response are released. Such a lock may hold a committed write that is not counted yet.
    */
   private final class GroupPoll {
     final CompletableFuture<KvAnswer> result = new CompletableFuture<>();
@@ -127,9 +119,8 @@ final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
     private long epoch = -1;
 
     /**
-     * The creation time of the newest lock to wait for. The transactions of later locks had not
-     * committed when the round began, and waiting for them too would starve the round under
-     * constant writes.
+     * The creation time of the newest lock to wait for. Later locks had not committed when the
+     * round began, and waiting for them too would starve the round under constant writes.
      */
     private long lockCutoffMillis;
 

@@ -47,9 +47,8 @@ public final class DatabaseListing {
   private static final int KEY_OVERHEAD_BYTES = 64;
 
   /**
-   * The maximum number of times that DBSIZE polls while groups are still counting the keys that
-   * have expired but are still stored, and must be subtracted. After that, DBSIZE falls back to
-   * listing the keys.
+   * The maximum number of times that DBSIZE polls while groups are still counting the expired keys
+   * that must be subtracted. After that, DBSIZE falls back to listing the keys.
    */
   private static final int MAX_COUNT_STEPS = 10_000;
 
@@ -90,10 +89,7 @@ public final class DatabaseListing {
           start.substring(0, Math.min(start.size(), RedisKeys.MAX_KEY_BYTES)));
     }
 
-    /**
-     * Returns whether the query asks for the size of a whole database, which the groups' key
-     * counters provide.
-     */
+    /** Returns whether the query asks for a whole database's size, which the counters provide. */
     private boolean isDatabaseSize() {
       return countOnly
           && pattern.equals(MATCH_ALL)
@@ -163,17 +159,12 @@ public final class DatabaseListing {
       return failure;
     }
 
-    /**
-     * Returns whether the listing was abandoned because the balancer currently has too little
-     * memory.
-     */
+    /** Returns whether the listing was abandoned because the balancer has too little memory. */
     public boolean lacksMemory() {
       return lacksMemory;
     }
 
-    /**
-     * Returns whether the listing was abandoned because it exceeded the query's {@code maxBytes}.
-     */
+    /** Returns whether the listing was abandoned because it exceeded {@code maxBytes}. */
     public boolean isTooLarge() {
       return isTooLarge;
     }
@@ -183,17 +174,14 @@ public final class DatabaseListing {
     }
   }
 
-  /** Sends each request to its group's leader. */
   private final KvService router;
 
   private final RouterEnvironment environment;
 
-  /** Merges the groups' keys into ordered pages. */
   private final MergingScan scan;
 
   private final RangeDelete deletes;
 
-  /** Maps each numeric SCAN cursor to the key at which its scan resumes. */
   private final ScanCursors cursors;
 
   private final Executor loop;
@@ -210,10 +198,8 @@ public final class DatabaseListing {
   }
 
   /**
-   * Runs a listing.
-   *
-   * @param reserveMemory called on the event loop after each page with the size of the result so
-   *     far; returns false to abandon the listing
+   * Runs a listing. {@code reserveMemory} is called on the event loop after each page with the size
+   * of the result so far, and returns false to abandon the listing.
    */
   public CompletableFuture<Result> list(Query query, LongPredicate reserveMemory) {
     Lister lister = new Lister(query, reserveMemory);
@@ -273,10 +259,7 @@ public final class DatabaseListing {
       this.result = new Result(query.within == null ? query.range() : query.within);
     }
 
-    /**
-     * Sums the key counters of all groups, which are read in one round of requests under one epoch
-     * (version) of the slot table.
-     */
+    /** Sums the key counters of all groups, which a {@link CounterRound} reads. */
     void readCounters() {
       CountKeyspace countRequest =
           CountKeyspace.newBuilder().setDatabase(RedisKeys.databaseOf(query.prefix)).build();
@@ -431,7 +414,6 @@ public final class DatabaseListing {
         return;
       }
       if (progress.remaining() != null) {
-        // Delete one page of keys, and meanwhile list the next.
         then(deletes.stepAndPrefetch(progress, options(retryPolicy)), done, this::continueAfter);
       } else if (ranges.hasNext()) {
         continueAfter(new RangeDelete.Progress(progress.deleted(), ranges.next()));

@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Caches the key counts of all Redis databases for INFO. The counts are refreshed only on demand,
- * by a round of requests to all Raft groups, so that idle groups stay idle. This class is
- * thread-safe.
+ * by a {@link CounterRound}, so that idle groups stay idle. Thread-safe.
  */
 public final class KeyspaceStatistics {
   /**
@@ -26,7 +25,6 @@ public final class KeyspaceStatistics {
    */
   private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** Sends each request to its group's leader. */
   private final KvService router;
 
   private final RouterEnvironment environment;
@@ -78,11 +76,7 @@ public final class KeyspaceStatistics {
     return done;
   }
 
-  /**
-   * Stores the result of a round. All groups responded under the same epoch (version) of the slot
-   * table, so no migrating key is counted twice. A failed round is ignored, because a partial sum
-   * would look like data loss.
-   */
+  /** Stores a round's result, unless it failed: a partial sum would look like data loss. */
   private synchronized void onRoundFinished(EpochRound.@Nullable Result<KvAnswer> round) {
     refreshing = null;
     if (round == null || round.failure() != null) {
@@ -106,10 +100,7 @@ public final class KeyspaceStatistics {
         .build();
   }
 
-  /**
-   * Returns the counts of the non-empty databases in ascending order, or an empty list before the
-   * first successful round.
-   */
+  /** Returns the counts of the non-empty databases in order, or none before a round succeeds. */
   public synchronized List<DatabaseCount> databases() {
     return databases;
   }

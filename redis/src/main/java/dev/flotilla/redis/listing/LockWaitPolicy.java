@@ -7,9 +7,8 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The retry policy for listing or flushing the keys of a Redis database. A large transaction can
- * hold its locks for longer than the timeout of one request, so a request that is blocked by a lock
- * is ended and sent again. This class is thread-safe.
+ * The retry policy for listing or flushing a database. A large transaction can hold its locks
+ * beyond a request's timeout, so a blocked request is ended and sent again. Thread-safe.
  */
 final class LockWaitPolicy implements RetryPolicy {
   /** The maximum time that a command may be blocked without any progress. */
@@ -49,18 +48,12 @@ final class LockWaitPolicy implements RetryPolicy {
 
   @Override
   public void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {
-    // Once the command's time is up, the request runs until its timeout, so that its error reports
-    // the lock.
+    // Once the command's time is up, the request runs on, so that its timeout reports the lock.
     if (phase == LatencyPhase.LOCK && toNanos - fromNanos >= MAX_REQUEST_NANOS && hasTimeLeft()) {
       abortRequests = true;
     }
   }
 
-  /**
-   * Returns whether another attempt at a request is allowed.
-   *
-   * @param inDoubt whether an earlier attempt may have taken effect
-   */
   @Override
   public boolean mayRetry(boolean inDoubt) {
     return inDoubt || !abortRequests;

@@ -28,16 +28,12 @@ import org.jspecify.annotations.Nullable;
  * served the calls in between. Those cursors are deleted first.
  */
 final class ScanCursors {
-  /**
-   * The width of a cursor, which is limited to the integers that JavaScript numbers represent
-   * exactly.
-   */
+  /** The width of a cursor, limited to the integers that JavaScript represents exactly. */
   private static final int CURSOR_BITS = 53;
 
   private static final int RANDOM_BITS = 33;
   private static final Duration LIFETIME = Duration.ofHours(1);
 
-  /** Sends each request to the leader of its key's group. */
   private final KvService router;
 
   private final RouterEnvironment environment;
@@ -51,10 +47,8 @@ final class ScanCursors {
   }
 
   /**
-   * Issues and stores a cursor that resumes at {@code nextKey}. If the write fails, the cursor
-   * works only on this balancer.
-   *
-   * @param previous the cursor that the client passed to this call of SCAN
+   * Issues and stores a cursor that resumes at {@code nextKey}, after the client's {@code previous}
+   * one. If the write fails, the cursor works only on this balancer.
    */
   CompletableFuture<Long> store(String user, long previous, ByteString nextKey) {
     RandomGenerator random = environment.random();
@@ -77,14 +71,10 @@ final class ScanCursors {
         });
   }
 
-  /**
-   * Looks up a cursor. If it exists, the result is a {@link KvAnswer.Found} whose value is the key
-   * to resume at.
-   */
+  /** Looks up a cursor. The value of a {@link KvAnswer.Found} is the key to resume at. */
   CompletableFuture<KvAnswer> find(String user, long number) {
     ByteString localResumeKey = findLocalResumeKey(user, number);
-    // A cursor whose write failed exists only in memory, so its group, term, revision and times are
-    // 0.
+    // A cursor whose write failed exists only in memory, so its metadata is all 0.
     if (localResumeKey != null) {
       return CompletableFuture.completedFuture(
           new KvAnswer.Found(0, 0, 0, localResumeKey, localResumeKey.size(), 0, 0));
@@ -97,10 +87,7 @@ final class ScanCursors {
         ClusterTimeouts.callOptions(router));
   }
 
-  /**
-   * Records that the call with this cursor has reached the end of its scan. The scan's last cursor
-   * then counts as superseded (moved past).
-   */
+  /** Records that this cursor's call has ended its scan, whose last cursor is then superseded. */
   synchronized void end(String user, long number) {
     UserCursors cursors = users.get(user);
     if (cursors != null && number != 0) {

@@ -18,17 +18,10 @@ import org.jspecify.annotations.Nullable;
 final class UserCursors {
   private static final int MAX_CURSORS = 2048;
 
-  /**
-   * The number of superseded cursors that are always retained, because a client may repeat its last
-   * call.
-   */
+  /** The superseded cursors that are always kept, because a client may repeat its last call. */
   private static final int MIN_SUPERSEDED = 256;
 
-  /**
-   * An issued cursor.
-   *
-   * @param scanId the ID that all cursors of one scan share
-   */
+  /** An issued cursor. All cursors of one scan share the {@code scanId}. */
   record Cursor(long number, long scanId, long issuedNanos) {}
 
   /** The latest cursor of each unfinished scan, oldest first. */
@@ -36,10 +29,7 @@ final class UserCursors {
 
   private final Deque<Cursor> superseded = new ArrayDeque<>();
 
-  /**
-   * The resume keys of the cursors that could not be stored in the cluster, for example because a
-   * disk is full.
-   */
+  /** The resume keys of the cursors that the cluster could not store, as on a full disk. */
   private final Map<Long, ByteString> localResumeKeys = new HashMap<>();
 
   private long lastIssuedNanos;
@@ -80,7 +70,6 @@ final class UserCursors {
     return localResumeKeys.get(number);
   }
 
-  /** Returns the time at which the last cursor was issued. */
   long lastIssuedNanos() {
     return lastIssuedNanos;
   }

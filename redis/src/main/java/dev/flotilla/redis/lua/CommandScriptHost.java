@@ -12,9 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts the {@link CommandContext} of an EVAL or FCALL to the {@link ScriptHost} through which the
- * script runs Redis commands. The bytes that those commands process are converted to steps, the
- * unit of the script's CPU budget.
+ * Adapts the {@link CommandContext} of an EVAL or FCALL to a {@link ScriptHost}. The bytes that the
+ * script's commands process are converted to steps of its CPU budget.
  */
 final class CommandScriptHost implements ScriptHost {
   private static final int BYTES_PER_STEP = 64;
@@ -48,7 +47,6 @@ final class CommandScriptHost implements ScriptHost {
     return bytes;
   }
 
-  /** Returns the memory limits of the job: the script, or the MULTI block that contains it. */
   @Override
   public JobLimits limits() {
     return context.limits();
@@ -64,7 +62,6 @@ final class CommandScriptHost implements ScriptHost {
     return Math.min(context.dataBytes(), exchangedBytes + context.bytesTouched() - bytesBefore);
   }
 
-  /** Returns whether the user may run the command, or null if there is no such command. */
   @Override
   public @Nullable Boolean permits(List<ByteString> command) {
     return context.permits(command);
@@ -80,15 +77,11 @@ final class CommandScriptHost implements ScriptHost {
     return context.random().nextLong();
   }
 
-  /**
-   * Returns whether this run needed data that is not loaded yet, and will therefore be repeated.
-   */
   @Override
   public boolean isDiscarded() {
     return context.isDiscarded();
   }
 
-  /** Returns whether the script runs on a thread that is reserved for short work. */
   @Override
   public boolean isOnShortTaskThread() {
     return context.isOnShortTaskThread();

@@ -8,9 +8,8 @@ import java.util.List;
 /** A compiled Redis script, which several threads may run concurrently. */
 interface CompiledScript {
   /**
-   * Runs the script. Execution is deterministic: given the same replies from the host (which
-   * executes the script's Redis commands), the script issues the same commands and returns the same
-   * result.
+   * Runs the script. Execution is deterministic: given the same replies from the host, the script
+   * issues the same commands and returns the same result.
    *
    * @throws LimitExceeded if the script exceeds its limit on instructions, call depth or memory
    */

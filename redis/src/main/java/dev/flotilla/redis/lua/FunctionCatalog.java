@@ -33,10 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class FunctionCatalog {
   private static final int MAX_LIBRARIES = 1024;
 
-  /**
-   * The maximum total size of all libraries, chosen so that one FUNCTION RESTORE can write them
-   * all.
-   */
+  /** The maximum total size of the libraries, so that one FUNCTION RESTORE can write them all. */
   static final int MAX_BYTES = 2 << 20;
 
   private static final String LIBRARY_PREFIX = "library/";
@@ -76,7 +73,6 @@ final class FunctionCatalog {
   }
 
   static FunctionCatalog open(CommandContext context) {
-    // Internal keys hold the server's own data, such as scripts, and need no permissions.
     return open(context.internalKeys(), RedisKeys.FUNCTIONS);
   }
 
@@ -134,10 +130,8 @@ final class FunctionCatalog {
   }
 
   /**
-   * Adds a library.
-   *
-   * @throws CommandError if another library defines one of its functions, or the size limit is
-   *     exceeded
+   * Adds a library. Throws a {@link CommandError} if another library defines one of its functions,
+   * or the size limit is exceeded.
    */
   void add(Library library) {
     put(libraryField(library.name), library.source);
@@ -170,10 +164,7 @@ final class FunctionCatalog {
     hash.save();
   }
 
-  /**
-   * Aborts this run of the command if a B+tree page of the hash is missing. The command is rerun
-   * once the page is loaded.
-   */
+  /** Aborts this run of the command if a page of the hash is missing. */
   private void requireLoaded() {
     if (hash.hasMissingPages()) {
       throw NotReadYet.INSTANCE;

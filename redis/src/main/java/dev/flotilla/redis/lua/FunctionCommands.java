@@ -44,9 +44,7 @@ import java.util.concurrent.Executor;
  */
 public final class FunctionCommands {
 
-  /**
-   * Requires the feature level (the cluster-wide format version) at which libraries can be stored.
-   */
+  /** Requires the feature level at which libraries can be stored. */
   private static final CommandTrait STORES_LIBRARIES = new CommandTrait.RequiredLevel(Levels.V0_5);
 
   private enum RestorePolicy {
@@ -55,21 +53,13 @@ public final class FunctionCommands {
     FLUSH
   }
 
-  /**
-   * Compiles libraries and caches the results. A {@link FunctionCatalog} is one command's view of
-   * their stored sources.
-   */
   private final FunctionLibraries libraries;
 
   private FunctionCommands(MemoryPool memory, Executor loop) {
     libraries = new FunctionLibraries(memory, loop);
   }
 
-  /**
-   * Registers the commands. Each call creates a separate cache of compiled libraries. {@code
-   * RUNS_SCRIPT} keeps a command off the event loops, {@code CALLS_FUNCTION} prefetches the
-   * libraries, and {@code MASS_DELETION} lets a user's role forbid the command.
-   */
+  /** Registers the commands. Each call creates a separate cache of compiled libraries. */
   public static void register(CommandTable.Builder table, MemoryPool memory, Executor loop) {
     FunctionCommands functions = new FunctionCommands(memory, loop);
     table

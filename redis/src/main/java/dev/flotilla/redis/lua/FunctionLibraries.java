@@ -16,10 +16,9 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 
 /**
- * Compiles and stores Redis function libraries, for the FUNCTION commands and for imports and
- * exports. All libraries are stored in one hash, the catalog, which is accessed through a
- * transactional {@link KeyView}. The methods throw {@link NotReadYet} if a B+tree page of that hash
- * is not loaded, and must be called again once it is.
+ * Compiles and stores Redis function libraries in the {@link FunctionCatalog}, for the FUNCTION
+ * commands and for imports and exports. The methods throw {@link NotReadYet} if a page of the
+ * catalog is not loaded, and must be called again once it is.
  */
 public final class FunctionLibraries {
   private final ScriptCache<LuaLibrary> cache;
@@ -30,8 +29,7 @@ public final class FunctionLibraries {
   }
 
   FunctionLibraries(MemoryPool memory, Executor loop) {
-    // A method reference would eagerly load the Lua classes, even in a balancer that never needs
-    // them.
+    // A method reference would load the Lua classes even in a balancer that never needs them.
     cache = new ScriptCache<>(memory, loop, library -> library.bytes());
   }
 
@@ -53,12 +51,10 @@ public final class FunctionLibraries {
   }
 
   /**
-   * Stores a library as FUNCTION LOAD REPLACE does, and returns its name. The cluster's feature
-   * level (its format version) must be at least 6, from which on libraries can be stored.
+   * Stores a library as FUNCTION LOAD REPLACE does, and returns its name. Requires feature level 6.
    *
    * @param key the catalog's key, as for {@link #sources}
-   * @throws CommandError if the library is invalid, conflicts with another library, or exceeds the
-   *     limits
+   * @throws CommandError if the library is invalid, conflicts with another, or exceeds the limits
    */
   public String replace(KeyView view, ByteString key, ByteString text) {
     LibrarySource source = LibrarySource.of(text);
@@ -71,11 +67,8 @@ public final class FunctionLibraries {
   }
 
   /**
-   * Adds libraries, replacing existing ones with the same names.
-   *
-   * @param sources the libraries, whose names must be distinct
-   * @param isOnShortTaskThread whether a long computation must throw {@link NeedsMoreTime}, which
-   *     restarts the command on a thread for long tasks
+   * Adds libraries with distinct names, replacing existing ones of those names. With {@code
+   * isOnShortTaskThread}, a long computation throws {@link NeedsMoreTime}.
    */
   void store(
       FunctionCatalog catalog,
@@ -98,16 +91,12 @@ public final class FunctionLibraries {
           new Library(
               source.name(),
               source.text(),
-              // Run the library's top-level code, to learn which functions it registers.
               getOrCompile(source.text()).functions(isOnShortTaskThread, release)));
     }
     catalog.save();
   }
 
-  /**
-   * Returns the compiled library that defines a function. The source is read only if the library is
-   * not cached.
-   */
+  /** Returns a function's compiled library. The source is read only if that is not cached. */
   LuaLibrary libraryOf(FunctionCatalog catalog, FunctionCatalog.Entry function) {
     LuaLibrary library = cache.get(function.sha());
     if (library != null) {

@@ -9,18 +9,11 @@ import dev.flotilla.redis.resp.InlineCommand;
 import dev.flotilla.redis.view.CommandError;
 import java.util.List;
 
-/**
- * The source text of a Redis function library, and the name declared in its first line, such as
- * {@code #!lua name=shop}.
- */
+/** A function library's source, and the name in its first line: {@code #!lua name=shop}. */
 record LibrarySource(String name, ByteString text) {
   private static final String NAME_OPTION = "name=";
 
-  /**
-   * Parses the first line of a library.
-   *
-   * @throws CommandError if that line is missing or invalid
-   */
+  /** Parses the first line, or throws a {@link CommandError} if it is missing or invalid. */
   static LibrarySource of(ByteString text) {
     String decoded = ScriptText.of(text);
     if (!decoded.startsWith("#!")) {

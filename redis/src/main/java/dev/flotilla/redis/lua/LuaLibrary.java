@@ -21,18 +21,14 @@ record LuaLibrary(ByteString source, LuaCode code) {
   private static final String COMPILE_ERROR = "ERR Error compiling function: ";
 
   /**
-   * Compiles a library.
-   *
-   * @param source the source including its shebang line, which is not Lua
-   * @throws CommandError if the source is invalid or too large
+   * Compiles a library, whose source includes its shebang line. Throws a {@link CommandError} if
+   * the source is invalid or too large.
    */
   static LuaLibrary compile(ByteString source) {
     String text = ScriptText.of(source);
     String lua = text.substring(Math.max(0, text.indexOf('\n')));
     try {
-      // Copy the source, so as not to retain a larger buffer of which it may be a slice. The budget
-      // limits the compiler's CPU and memory. The budget also numbers the Lua objects, starting
-      // after 0.
+      // Copy the source, so as not to retain a larger buffer of which it may be a slice.
       return new LuaLibrary(
           ScriptText.bytes(text), LuaCompiler.compile(lua, "@user_function", new LuaBudget(0)));
     } catch (LuaError e) {
@@ -45,9 +41,7 @@ record LuaLibrary(ByteString source, LuaCode code) {
   /**
    * Runs the library's top-level code, and returns the functions that it registers.
    *
-   * @param isOnShortTaskThread whether a long computation must throw {@link NeedsMoreTime}, which
-   *     restarts the command on a thread for long tasks
-   * @param release the Redis version to report to the code
+   * @param isOnShortTaskThread whether a long computation must throw {@link NeedsMoreTime}
    * @throws CommandError if the code fails or registers no function
    */
   List<FunctionRegistry.Declaration> functions(boolean isOnShortTaskThread, RedisRelease release) {

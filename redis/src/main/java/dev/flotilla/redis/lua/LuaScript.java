@@ -20,17 +20,12 @@ import java.util.function.Supplier;
 
 /**
  * A compiled Lua script for EVAL. The LuaJ compiler and the Lua libraries are loaded only when this
- * class is first used. A running script reaches the database through its {@link ScriptHost}, and a
- * {@link LuaBudget} limits its CPU time and memory.
+ * class is first used.
  */
 record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledScript {
   private static final String COMPILE_ERROR = "ERR Error compiling script (new function): ";
 
-  /**
-   * Compiles a script.
-   *
-   * @throws CommandError if the source is invalid or too large
-   */
+  /** Compiles a script, or throws a {@link CommandError} if it is invalid or too large. */
   static CompiledScript compile(String sha, ByteString source) {
     Shebang shebang = Shebang.of(source);
     String text = ScriptText.of(source.substring(shebang.length()));
@@ -51,9 +46,8 @@ record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledS
 
   /**
    * Runs a script or function, and translates an exceeded script limit into an exception for the
-   * command engine. The engine restarts the script if the run is discarded (it accessed keys that
-   * were not loaded yet), or ran on a thread reserved for short tasks, where a lower limit applies.
-   * Otherwise the exceeded limit is reported.
+   * command engine. The engine restarts the script if the run is discarded, or ran on a thread for
+   * short tasks, where a lower limit applies. Otherwise the limit is reported.
    */
   static Reply runWithLimits(String name, ScriptHost host, Supplier<Reply> run) {
     try {

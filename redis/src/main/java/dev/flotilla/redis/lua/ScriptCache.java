@@ -24,16 +24,10 @@ final class ScriptCache<T> {
     final ByteString source;
     final CompiledScript script;
 
-    /**
-     * The generation (an ID that each SCRIPT FLUSH changes) in which a client last sent or used the
-     * script.
-     */
+    /** The {@linkplain ScriptStore generation} in which a client last sent or used the script. */
     volatile @Nullable ByteString generation;
 
-    /**
-     * The time, by user name, until which that user may run the script without a read that checks
-     * whether the cluster still stores it.
-     */
+    /** The time, by user name, until which that user may run the script without a read. */
     final Map<String, Long> trustedUntil = new ConcurrentHashMap<>();
 
     Entry(String sha, ByteString source, CompiledScript script) {

@@ -41,11 +41,7 @@ public final class ScriptCommands {
     store = new ScriptStore(new ScriptCache<>(memory, loop, ScriptCache.Entry::bytes));
   }
 
-  /**
-   * Adds each command with its syntax, Redis arity, key positions, summary, handler and flags.
-   * {@code NOSCRIPT} and {@code STALE} are Redis's flags, and {@code RUNS_SCRIPT} keeps a command
-   * off the event loops. Each call creates a separate cache of compiled scripts.
-   */
+  /** Registers the commands. Each call creates a separate cache of compiled scripts. */
   public static void register(CommandTable.Builder table, MemoryPool memory, Executor loop) {
     ScriptCommands scripts = new ScriptCommands(memory, loop);
     KeyPositions keys = KeyPositions.numkeys(2);
@@ -128,7 +124,6 @@ public final class ScriptCommands {
 
   private Reply eval(CommandContext context, List<ByteString> arguments, boolean readOnly) {
     int keys = keyCount(arguments, Errors.NOT_AN_INTEGER);
-    // prepareEval() compiles the script, and stores it for EVALSHA.
     return run(store.prepareEval(context, arguments.get(1)), context, arguments, keys, readOnly);
   }
 
@@ -158,7 +153,6 @@ public final class ScriptCommands {
     return script.run(
         arguments.subList(3, 3 + keys),
         arguments.subList(3 + keys, arguments.size()),
-        // The host executes the script's redis.call commands.
         new CommandScriptHost(context, arguments, readOnly || script.shebang().noWrites()));
   }
 
@@ -192,8 +186,7 @@ public final class ScriptCommands {
         || (arguments.size() == 3 && !Arguments.is(mode, "SYNC") && !Arguments.is(mode, "ASYNC"))) {
       throw new CommandError("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
     }
-    // A flush affects all users, so it requires write permission on the internal key with the
-    // generation, an ID whose change invalidates all stored scripts.
+    // A flush affects all users, so it requires write permission on the generation's key.
     context.requireInternalWrite(ScriptStore.GENERATION_KEY);
     store.flush(context);
     return Reply.OK;

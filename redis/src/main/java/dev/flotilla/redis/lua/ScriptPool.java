@@ -47,12 +47,7 @@ final class ScriptPool {
   private final Function<String, ByteString> scriptKey;
   private final ByteString name;
 
-  /**
-   * Opens a pool of the context's user.
-   *
-   * @param retentionMillis the retention period of the pool's scripts
-   * @param scriptKey maps a script's hash to the key that stores the script
-   */
+  /** Opens a pool of the context's user. {@code scriptKey} maps a script's hash to its key. */
   ScriptPool(CommandContext context, long retentionMillis, Function<String, ByteString> scriptKey) {
     this.context = context;
     this.records = context.internalKeys();
@@ -72,10 +67,7 @@ final class ScriptPool {
         .anyMatch(entry -> hashOf(entry).equals(sha));
   }
 
-  /**
-   * Adds the script as the newest entry of its list, and evicts the oldest entries if the list is
-   * full.
-   */
+  /** Adds the script as its list's newest entry, and evicts the oldest if the list is full. */
   void add(String sha, int sourceBytes) {
     List<ByteString> list = read(listKey(name, sha), ENTRY_BYTES);
     list.removeIf(entry -> hashOf(entry).equals(sha));
@@ -109,7 +101,6 @@ final class ScriptPool {
     }
     if (pools.isEmpty()) {
       records.delete(poolsKey(sha));
-      // peek() reads the record's metadata without its value.
       ItemSummary script = records.peek(scriptKey.apply(sha));
       // This pool cannot have set an expiry beyond its retention period. A script with such an
       // expiry was stored by release 0.4, which has no pools, and is kept.

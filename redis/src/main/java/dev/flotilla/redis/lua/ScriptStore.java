@@ -11,24 +11,20 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores Lua scripts in the cluster and finds them by SHA-1 hash. Each script has a record {@code
- * redis/scripts/SHA}, so that a client may load it on one balancer and call it on another. Such
- * internal keys are outside all Redis databases, and are named relative to {@code redis/}.
+ * Stores Lua scripts in the cluster and finds them by SHA-1 hash. Each script has an internal key
+ * {@code redis/scripts/SHA}, named relative to {@code redis/}, so that a client may load it on one
+ * balancer and call it on another.
  *
  * <p>A record expires unless its script is used, because some programs generate a new script for
- * each call. The record is deleted earlier if it is evicted from every {@link ScriptPool} (a
- * bounded per-user set of scripts). A balancer that still caches the script then stores it again on
- * its next use. SCRIPT FLUSH starts a new <i>generation</i>: each record begins with a generation
- * ID, and is valid only while that generation is current.
+ * each call. It is deleted earlier if it is evicted from every {@link ScriptPool}. A balancer that
+ * still caches the script then stores it again on its next use. SCRIPT FLUSH starts a new
+ * <i>generation</i>: each record begins with a generation ID, and is valid only in that generation.
  */
 final class ScriptStore {
   /** The retention period of a script after EVAL. */
   static final long EVAL_RETENTION_MILLIS = Duration.ofHours(1).toMillis();
 
-  /**
-   * The retention period after SCRIPT LOAD or EVALSHA. Using the script renews the period once half
-   * of it has passed.
-   */
+  /** The retention after SCRIPT LOAD or EVALSHA. A use renews it once half of it has passed. */
   static final long LOAD_RETENTION_MILLIS = Duration.ofDays(30).toMillis();
 
   /**
@@ -39,10 +35,7 @@ final class ScriptStore {
 
   static final ByteString GENERATION_KEY = ByteString.copyFromUtf8("scripts/generation");
 
-  /**
-   * The time for which cached scripts are distrusted after a local SCRIPT FLUSH, which covers the
-   * delay until the flush commits.
-   */
+  /** How long cached scripts are distrusted after a local SCRIPT FLUSH, until that commits. */
   private static final long FLUSH_DISTRUST_MILLIS = 5000;
 
   private static final ByteString FIRST_GENERATION = generationId(0);
@@ -54,10 +47,7 @@ final class ScriptStore {
     this.cache = cache;
   }
 
-  /**
-   * Compiles and stores the script of an EVAL. A script that is too large for a record is compiled
-   * but not stored.
-   */
+  /** Compiles the script of an EVAL, and stores it unless it is too large for a record. */
   CompiledScript prepareEval(CommandContext context, ByteString source) {
     ScriptCache.Entry entry = getOrCompile(ScriptText.sha1(source), source);
     if (!isTrusted(context, entry)) {
@@ -79,10 +69,7 @@ final class ScriptStore {
     return entry.sha;
   }
 
-  /**
-   * Returns the script with the given hash of 40 lower-case hexadecimal digits, or null if there is
-   * none.
-   */
+  /** Returns the script with this hash of 40 lower-case hexadecimal digits, or null. */
   @Nullable CompiledScript find(CommandContext context, String sha) {
     ScriptCache.Entry entry = cache.get(sha);
     if (entry != null && isTrusted(context, entry)) {
@@ -95,9 +82,8 @@ final class ScriptStore {
     } else if (entry == null || !(context.isDiscarded() || generation.equals(entry.generation))) {
       return null;
     }
-    // If the record has not been fetched from the cluster yet, this run of the command is
-    // discarded, and repeated after the fetch. Running the cached script anyway reveals the keys
-    // that it needs, so that one round trip fetches both them and the record.
+    // If the record has not been fetched yet, this run is discarded. Running the cached script
+    // anyway reveals the keys that it needs, so that one round trip fetches them and the record.
     ensureStored(context, entry, LOAD_RETENTION_MILLIS);
     return entry.script;
   }
@@ -159,9 +145,8 @@ final class ScriptStore {
     } else if (remainingMillis < retentionMillis / 2) {
       context.internalKeys().expire(key, now + retentionMillis);
     } else if (isInPool) {
-      // Trust the cached script only if its record is committed. Commands commit in batches, and
-      // see the earlier writes of their batch. A record with its full TTL remaining may be such a
-      // write, which is lost if the batch fails.
+      // Trust the cached script only if its record is committed. A record with its full TTL
+      // remaining may be an earlier write of this batch, which is lost if the batch fails.
       if (remainingMillis != EVAL_RETENTION_MILLIS && remainingMillis != LOAD_RETENTION_MILLIS) {
         trust(context, entry);
       }

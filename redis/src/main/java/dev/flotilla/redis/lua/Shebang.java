@@ -53,10 +53,7 @@ record Shebang(int length, boolean noWrites, boolean allowsOom) {
     return new Shebang(length, noWrites, allowsOom);
   }
 
-  /**
-   * Returns whether the script declares that it writes, which is the case if it has a shebang
-   * without the {@code no-writes} flag.
-   */
+  /** Returns whether the script has a shebang without the {@code no-writes} flag. */
   boolean declaresWrites() {
     return length > 0 && !noWrites;
   }

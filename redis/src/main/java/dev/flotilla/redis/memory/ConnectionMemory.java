@@ -54,9 +54,8 @@ public final class ConnectionMemory {
     Reservation share();
 
     /**
-     * Reports the result of {@link #updateReservation}.
-     *
-     * @param smallBytes the memory that is too little for a reservation of its own
+     * Reports the result of {@link #updateReservation}. The {@code smallBytes} are too few for a
+     * reservation of their own.
      */
     void onReserved(long largeInputBytes, long smallBytes);
 
@@ -68,10 +67,8 @@ public final class ConnectionMemory {
   }
 
   /**
-   * The queues that a balancer's connections share.
-   *
-   * @param smallInputs the small commands that continue although their caller's share is full
-   * @param readRetries the reads that run again, because there was no memory for their reply
+   * The queues that a balancer's connections share: of small commands that continue although their
+   * caller's share is full, and of reads that run again, for lack of memory for their reply.
    */
   public record Queues(MemoryPool pool, TurnQueue smallInputs, TurnQueue readRetries) {
     public Queues(MemoryPool pool) {
@@ -148,8 +145,7 @@ public final class ConnectionMemory {
    */
   public boolean tryReserve() {
     long bytes = usedBytes() + connection.commandBytes() + queuedBytes;
-    // A value of about a megabyte may use half of the headroom, so that it does not wait for much
-    // larger commands.
+    // A value of about a megabyte may use half of the headroom, so as not to wait for larger ones.
     int headroom = bytes <= HEADROOM_BYTES / 2 ? HEADROOM_BYTES / 2 : HEADROOM_BYTES;
     return tryResizeShare(bytes, hasLargeInput() ? headroom : 0);
   }

@@ -47,11 +47,7 @@ public final class JobMemory implements JobLimits {
 
   private long peakValueBytes;
 
-  /**
-   * Creates an empty reservation.
-   *
-   * @param inputBytes the part of the arguments that the connection has reserved already
-   */
+  /** Creates an empty reservation. The connection has reserved {@code inputBytes} already. */
   public JobMemory(MemoryPool pool, boolean isLarge, long inputBytes) {
     this.pool = pool;
     this.isLarge = isLarge;

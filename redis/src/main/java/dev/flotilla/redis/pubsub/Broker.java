@@ -16,16 +16,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The pub/sub broker of one balancer, which connects local subscribers to the feeds of published
- * messages and keyspace notifications. Publishing writes the message to a stored key, and a feed
- * watches such writes. The broker is confined to the engine loop (the one event loop that owns the
- * state shared by all Redis connections).
+ * messages and keyspace notifications. Confined to the engine loop.
  */
 public final class Broker {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   final Subscriptions subscriptions;
 
-  /** The SUBSCRIBE and UNSUBSCRIBE commands that have not been confirmed to their clients yet. */
   private final UnconfirmedChanges pending = new UnconfirmedChanges();
 
   final TaskLoop loop;
@@ -36,19 +33,11 @@ public final class Broker {
 
   final MemoryPool memory;
 
-  /** The cluster-wide {@code notify-keyspace-events} setting. */
   private final NotificationSetting notifications;
 
-  /** The feed of keyspace notifications. */
   private final KeyEvents keyEvents;
 
-  /**
-   * Creates a broker.
-   *
-   * @param router sends requests to the leaders of their keys' groups
-   * @param watches creates the watches on key ranges from which the feeds read
-   * @param keys the key range that covers all Redis databases
-   */
+  /** Creates a broker. The range {@code keys} covers all Redis databases. */
   public Broker(
       KvService router,
       Watches watches,
@@ -80,10 +69,8 @@ public final class Broker {
   }
 
   /**
-   * Returns a future that the command must wait for before it runs, or null if there is none. The
-   * wait takes at most a few seconds. PUBLISH waits for the SUBSCRIBE and UNSUBSCRIBE commands on
-   * its channel that this balancer has received but not yet confirmed, so that the message cannot
-   * overtake them. A command that counts subscribers waits for the other balancers' counts.
+   * Returns a future that the command must wait for before it runs, as its {@code SessionAction}
+   * describes, or null if there is none. The wait takes at most a few seconds.
    */
   public @Nullable CompletableFuture<?> prerequisiteOf(
       CommandSpec spec, List<ByteString> arguments) {
@@ -97,9 +84,6 @@ public final class Broker {
   /**
    * Finds a safe point to change subscriptions. Calls back with true when all earlier messages have
    * been delivered and all later ones are certain to be, or with false on failure or timeout.
-   *
-   * @param topics the channels or patterns to change
-   * @param withKeyEvents whether a topic can match keyspace notifications
    */
   void catchUp(List<Topic> topics, boolean withKeyEvents, Consumer<Boolean> applyChange) {
     Runnable end = pending.begin(topics);
@@ -110,7 +94,6 @@ public final class Broker {
           end.run();
           applyChange.accept(caughtUp);
         };
-    // Keyspace notifications also need the watch on key changes to be running.
     if (withKeyEvents) {
       runWithTimeout(
           keyEvents::whenLive,

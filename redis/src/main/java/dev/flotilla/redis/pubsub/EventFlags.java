@@ -3,10 +3,8 @@ package dev.flotilla.redis.pubsub;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A parsed value of Redis's {@code notify-keyspace-events} setting.
- *
- * @param letters the flag letters without duplicates, in Redis's order, with the alias {@code A}
- *     expanded
+ * A parsed value of Redis's {@code notify-keyspace-events} setting. The {@code letters} have no
+ * duplicates and are in Redis's order, with the alias {@code A} expanded.
  */
 public record EventFlags(String letters) {
 
@@ -26,10 +24,7 @@ public record EventFlags(String letters) {
    */
   static final EventFlags UNSET = new EventFlags("xE");
 
-  /**
-   * Parses a value. Returns null if it has an unknown letter or requests key-miss events, which are
-   * not supported.
-   */
+  /** Parses a value. Returns null for an unknown letter, or the unsupported key-miss events. */
   public static @Nullable EventFlags parse(String text) {
     String expanded = text.replace("A", ALIAS_A_LETTERS);
     if (!expanded.chars().allMatch(letter -> CANONICAL_ORDER.indexOf(letter) >= 0)) {
@@ -60,8 +55,7 @@ public record EventFlags(String letters) {
 
   /**
    * Returns whether these flags enable events that cannot be inferred from a key's change, so that
-   * the writer must list them in a {@link ChangeNote}, an attachment to the write that watchers
-   * receive.
+   * the writer must list them in a {@link ChangeNote}.
    */
   boolean needsNotes() {
     return isEnabled() && "g$lshztn".chars().anyMatch(c -> has((char) c));

@@ -17,9 +17,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Watches key changes and delivers them to this balancer's subscribers as keyspace notifications. A
- * write by a Redis command lists its events in an attached {@link ChangeNote}. The events of any
- * other change are inferred from the change itself.
+ * Watches key changes and delivers them to this balancer's subscribers as keyspace notifications.
+ * The events come from a write's {@link ChangeNote}, or else are inferred from the change.
  */
 @SuppressWarnings("EnumOrdinal") // the lists indexed by ordinal are built from KeyEvent.values()
 final class KeyEvents implements OnDemandWatch.Listener {
@@ -42,7 +41,6 @@ final class KeyEvents implements OnDemandWatch.Listener {
   private static final List<DatabaseChannels> DATABASES =
       IntStream.range(0, CommandContext.DATABASES).mapToObj(DatabaseChannels::of).toList();
 
-  /** Delivers a message to those subscribers of a channel who may read the given key. */
   private final Subscriptions subscriptions;
 
   private final NotificationSetting setting;
@@ -69,10 +67,7 @@ final class KeyEvents implements OnDemandWatch.Listener {
     }
   }
 
-  /**
-   * Returns whether a topic (a channel, a pattern, or a sharded channel of SSUBSCRIBE) can match
-   * any keyspace notification, regardless of {@code notify-keyspace-events}.
-   */
+  /** Returns whether a topic can match any keyspace notification, whatever the setting. */
   static boolean canMatch(Topic topic) {
     if (topic.isSharded()) {
       return false;
@@ -89,10 +84,7 @@ final class KeyEvents implements OnDemandWatch.Listener {
     return watch.isLive();
   }
 
-  /**
-   * Starts the watch if necessary, and completes the callback with true, on the event loop, once
-   * the watch is live, meaning that it delivers every later change.
-   */
+  /** Starts the watch if necessary, and calls back with true on the event loop once it is live. */
   void whenLive(OneShotCallback done) {
     waiting.removeIf(OneShotCallback::isDone);
     waiting.add(done);
@@ -184,10 +176,7 @@ final class KeyEvents implements OnDemandWatch.Listener {
     return key.substring(RedisKeys.prefix(database).size());
   }
 
-  /**
-   * Disconnects the affected subscribers, because changes may be lost until the watch is live
-   * again.
-   */
+  /** Disconnects the affected subscribers, because changes may be lost until the watch is live. */
   @Override
   public void onInterrupted() {
     for (Subscriber subscriber : subscriptions.all(/* isSharded= */ false)) {

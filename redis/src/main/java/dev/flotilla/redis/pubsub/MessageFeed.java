@@ -18,10 +18,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Watches the message logs ({@link MessageLog}) of either the channels of Redis's PUBLISH or the
- * sharded channels of SPUBLISH, and delivers their messages to this balancer's subscribers. A log
- * is the write history of one stored key, its <i>head</i>. Every publish to the log overwrites that
- * key, so its revision serves as the log position.
+ * Watches the {@linkplain MessageLog logs} of either PUBLISH or SPUBLISH, and delivers their
+ * messages to this balancer's subscribers. A head's revision serves as its log's position.
  */
 final class MessageFeed implements OnDemandWatch.Listener, MessageDelivery.Positions {
   private record Waiter(List<ByteString> heads, OneShotCallback callback) {
@@ -30,18 +28,13 @@ final class MessageFeed implements OnDemandWatch.Listener, MessageDelivery.Posit
     }
   }
 
-  /** Sends requests to the leaders of their keys' groups. */
   private final KvService router;
 
   private final TaskLoop loop;
   private final Subscriptions subscriptions;
   private final boolean isSharded;
 
-  /**
-   * The watch on the logs' keys, which is opened when needed. It is live once established in all
-   * groups. After an interruption it may lose events until it is live again, and meanwhile ticks
-   * once per second.
-   */
+  /** The watch on the logs' keys. */
   private final OnDemandWatch watch;
 
   private final MessageDelivery delivery;
@@ -49,10 +42,7 @@ final class MessageFeed implements OnDemandWatch.Listener, MessageDelivery.Posit
   /** The callers of {@link #catchUp} that are waiting for the next read of the heads. */
   private List<Waiter> queued = new ArrayList<>();
 
-  /**
-   * The callers that share the read in flight, or are waiting for the watch to reach the revisions
-   * that it returned.
-   */
+  /** The callers that share the read in flight, or wait for the watch to reach its revisions. */
   private List<Waiter> active = List.of();
 
   private boolean reading;
@@ -86,10 +76,8 @@ final class MessageFeed implements OnDemandWatch.Listener, MessageDelivery.Posit
 
   /**
    * Completes the callback on the event loop: with true once all previously acknowledged messages
-   * have been delivered and all later ones are certain to be, or with false if the cluster does not
-   * respond. The caller may complete the callback earlier.
-   *
-   * @param topics the channels and patterns whose logs to wait for
+   * of the topics have been delivered and all later ones are certain to be, or with false if the
+   * cluster does not respond. The caller may complete the callback earlier.
    */
   void catchUp(List<Topic> topics, OneShotCallback done) {
     queued.add(new Waiter(topics.stream().map(Topic::head).distinct().toList(), done));

@@ -90,10 +90,7 @@ public final class MessageLog {
 
   private MessageLog() {}
 
-  /**
-   * Returns the key that represents a channel in permission checks. Nothing is stored under this
-   * key.
-   */
+  /** Returns the key that represents a channel in permission checks, and stores nothing. */
   public static ByteString permissionKey(ByteString channel) {
     return PERMISSION_PREFIX.concat(channel);
   }
@@ -105,10 +102,8 @@ public final class MessageLog {
   }
 
   /**
-   * Returns the writes that publish the messages. These writes must come first in the transaction,
-   * which makes the head its primary key.
-   *
-   * @param maxValueBytes the size above which a value is split into chunks
+   * Returns the writes that publish the messages, in chunks of up to {@code maxValueBytes}. They
+   * must come first in the transaction, which makes the head its primary key.
    */
   public static List<Command> writes(List<Message> messages, int maxValueBytes) {
     Map<ByteString, List<Message>> byHead = new LinkedHashMap<>();

@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * This balancer's cached copy of the cluster-wide {@code notify-keyspace-events} setting, which is
- * stored in a key. Only the engine loop (the event loop that owns the subscriptions) may refresh or
- * change the setting, but any thread may read it.
+ * stored in a key. Only the engine loop may refresh or change it, but any thread may read it.
  */
 public final class NotificationSetting {
 
@@ -28,23 +27,16 @@ public final class NotificationSetting {
 
   private static final int MAX_BYTES = 64;
 
-  /**
-   * The time for a change to reach all balancers, each of which refreshes the setting once per
-   * second.
-   */
+  /** The time for a change to reach all balancers, which refresh the setting once per second. */
   private static final long PROPAGATION_NANOS = TimeUnit.MILLISECONDS.toNanos(1_200);
 
-  /** Sends each request to its group's leader. */
   private final KvService router;
 
   private final TaskLoop loop;
   private Runnable changeListener = () -> {};
 
   /**
-   * The stored flags, or null if the setting is unset. In that case the defaults {@link
-   * EventFlags#UNSET} apply. CONFIG GET then reports {@link EventFlags#UNSET_TEXT}, which names
-   * more events, because some client libraries would otherwise send CONFIG SET to enable those
-   * events.
+   * The stored flags, or null if the setting is unset, so that {@link EventFlags#UNSET} applies.
    */
   private volatile @Nullable EventFlags stored;
 
@@ -56,10 +48,7 @@ public final class NotificationSetting {
   private boolean isKnown;
   private boolean reading;
 
-  /**
-   * The number of changes made through this balancer. Keeps a read that started before a change
-   * from undoing it.
-   */
+  /** Counts this balancer's changes, so that a read that started earlier cannot undo one. */
   private long changes;
 
   NotificationSetting(KvService router, TaskLoop loop) {
@@ -71,26 +60,17 @@ public final class NotificationSetting {
     changeListener = listener;
   }
 
-  /**
-   * Returns whether commits must list their keyspace events in a {@link ChangeNote} (an attachment
-   * to a write that is forwarded to watches).
-   */
+  /** Returns whether commits must list their keyspace events in a {@link ChangeNote}. */
   public boolean wantsKeyspaceEvents() {
     return wantsKeyspaceEvents || (awaitingFirstRead && isSupported());
   }
 
-  /**
-   * Returns whether the feature level (the cluster-wide version that enables new formats) supports
-   * the setting.
-   */
+  /** Returns whether the feature level supports the setting. */
   private boolean isSupported() {
     return router.layout().level() >= Levels.V0_5;
   }
 
-  /**
-   * Returns whether the value is known, because it has been read or the cluster does not support
-   * the setting yet.
-   */
+  /** Returns whether the value has been read, or the cluster does not support the setting yet. */
   boolean isKnown() {
     return isKnown || (router.knowsLevel() && !isSupported());
   }
@@ -116,9 +96,8 @@ public final class NotificationSetting {
   }
 
   /**
-   * Returns whether the requested events are among those in effect, or among those reported while
-   * the setting is unset. CONFIG SET then succeeds even for a client that may not change the
-   * setting.
+   * Returns whether the requested events are among those in effect, or reported while the setting
+   * is unset. CONFIG SET then succeeds even for a client that may not change the setting.
    */
   public boolean covers(EventFlags requested) {
     return requested.isEnabled()

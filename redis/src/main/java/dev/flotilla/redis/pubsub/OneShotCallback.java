@@ -3,15 +3,9 @@ package dev.flotilla.redis.pubsub;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A callback that forwards only the first of several competing results, such as a success and a
- * timeout.
- */
+/** A callback that forwards only the first of competing results, such as success and timeout. */
 final class OneShotCallback {
-  /**
-   * The target callback. The first result clears this field, because a timer may retain this object
-   * for a long time.
-   */
+  /** Cleared by the first result, because a timer may retain this object for a long time. */
   private @Nullable Consumer<Boolean> delegate;
 
   OneShotCallback(Consumer<Boolean> delegate) {

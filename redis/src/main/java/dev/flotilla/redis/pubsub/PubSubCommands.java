@@ -29,20 +29,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Redis's pub/sub commands. Commands registered without a handler are executed by the connection's
- * {@link Subscriber}. A {@code BARRIER} command waits for the connection's earlier commands, and
- * later ones wait for it. A {@link SessionAction} names the special handling that the connection
- * gives a command. PUBLISH is {@code MAY_WRITE}, because it writes the message to an internal key,
- * which the balancers with subscribers watch.
+ * Redis's pub/sub commands. Those registered without a handler are executed by the connection's
+ * {@link Subscriber}. PUBLISH is {@code MAY_WRITE}, because it writes to the {@link MessageLog}.
  */
 public final class PubSubCommands {
   public static final String NO_PERMISSION =
       "NOPERM this user has no permissions to access one of the channels used as arguments";
 
-  /**
-   * The feature level (the cluster-wide version that enables new formats) that sharded channels
-   * require.
-   */
+  /** The feature level that sharded channels require. */
   private static final CommandTrait SHARDED_LEVEL = new CommandTrait.RequiredLevel(Levels.V0_5);
 
   private PubSubCommands() {}

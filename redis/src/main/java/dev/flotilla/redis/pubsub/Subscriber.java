@@ -23,9 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The pub/sub subscriptions of one connection. Before a subscription starts or ends, the {@link
- * Broker} catches up: it delivers all previously published messages, which are stored in Raft
- * groups. A subscriber is confined to the engine loop (the one event loop that owns the state
- * shared by all Redis connections).
+ * Broker} catches up: it delivers all earlier messages. Confined to the engine loop.
  */
 public final class Subscriber {
   public static final long MAX_UNREAD_BYTES = 32 << 20;
@@ -63,10 +61,7 @@ public final class Subscriber {
     /** Returns the user or anonymous address that the subscriptions are charged to. */
     String callerName();
 
-    /**
-     * Reports that the oldest unfinished {@link Change} is waiting for a Raft group, possibly for a
-     * long time.
-     */
+    /** Reports that the oldest unfinished {@link Change} waits for a group, possibly for long. */
     void onWaiting();
 
     /** Closes the connection. Unfinished subscription changes get no reply. */
@@ -128,10 +123,7 @@ public final class Subscriber {
    */
   private long caughtUpThrough;
 
-  /**
-   * Creates a subscriber. Any thread may call this constructor, because it does not modify the
-   * broker.
-   */
+  /** Creates a subscriber, on any thread, because this does not modify the broker. */
   public Subscriber(Broker broker, Connection connection, LimitListener limits) {
     this.limits = limits;
     this.broker = broker;
@@ -217,8 +209,7 @@ public final class Subscriber {
           if (caughtUp) {
 
             Reply lateError =
-                // other clients may have reached the balancer's memory limit for subscriptions
-                // meanwhile
+                // other clients may have reached the memory limit for subscriptions meanwhile
                 validate(requested);
             onReply.accept(
                 lateError != null ? lateError : confirm(commandName, requested, this::add));
@@ -236,8 +227,6 @@ public final class Subscriber {
    * Waits for the broker to catch up, which costs a read from the cluster. Commands that arrived
    * together share one read: Celery pipelines hundreds of them, and would miss a task result if its
    * SUBSCRIBE had to wait for one read per command.
-   *
-   * @param withKeyEvents whether to catch up on keyspace notifications too
    */
   private void catchUp(List<Topic> changing, boolean withKeyEvents, Consumer<Boolean> callback) {
     if (changing.getFirst().isSharded()) {
@@ -303,9 +292,7 @@ public final class Subscriber {
     }
   }
 
-  /**
-   * Applies a change to each topic. Pushes all confirmations except the last, which is returned.
-   */
+  /** Applies a change to each topic. Pushes all confirmations but the last, which it returns. */
   private Reply confirm(Reply commandName, List<Topic> requested, Consumer<Topic> change) {
     List<Reply> confirmations = new ArrayList<>(requested.size());
     for (Topic topic : requested) {
@@ -343,10 +330,8 @@ public final class Subscriber {
   }
 
   /**
-   * Delivers a message, or disconnects the client if it has lost permission for the channel.
-   *
-   * @param revealedKey the key that a keyspace notification names, or null for other messages; a
-   *     client that may not read this key does not get the message
+   * Delivers a message, or disconnects the client if it has lost permission for the channel. A
+   * client that may not read a keyspace notification's {@code revealedKey} does not get it.
    */
   void receive(
       Reply message,

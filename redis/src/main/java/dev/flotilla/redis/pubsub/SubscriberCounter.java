@@ -34,23 +34,18 @@ public final class SubscriberCounter {
 
   private static final int MAX_BALANCERS = 256;
 
-  /**
-   * The TTL of the stored counts, which is how long the subscribers of a dead balancer are still
-   * counted.
-   */
+  /** The TTL of the stored counts, for which a dead balancer's subscribers are still counted. */
   private static final long TTL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final long CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final CallOptions CALL_OPTIONS =
       new CallOptions(TimeUnit.SECONDS.toNanos(1), null);
 
-  /** Sends each request to its group's leader. */
   private final KvService router;
 
   private final TaskLoop loop;
   private final Subscriptions local;
 
-  /** Lists a key range across all groups. */
   private final MergingScan scan;
 
   /** The key for this balancer's counts. Empty until another balancer is known. */
@@ -77,14 +72,11 @@ public final class SubscriberCounter {
 
   /**
    * Stores this balancer's counts if they have changed or will soon expire. Must be called once per
-   * second.
-   *
-   * @param othersExist whether any other balancer is known
+   * second. {@code othersExist} means that another balancer is known.
    */
   public synchronized void publishCounts(boolean othersExist) {
     long now = loop.nanoTime();
-    // Sharing the counts requires the feature level (the cluster-wide format version) of release
-    // 0.5.
+    // Sharing the counts requires the feature level of release 0.5.
     hasPeers = othersExist && router.layout().level() >= Levels.V0_5;
     if (now - readNanos > TTL_NANOS) {
       remoteCounts = Map.of();

@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The index from channels and patterns to their subscribers at this balancer. Only the engine loop
- * (the one event loop that owns the state shared by all Redis connections) modifies the index.
- * Scripts count subscribers on other threads, so modifications and counts are synchronized.
+ * modifies it, but scripts count on other threads, so both operations are synchronized.
  */
 final class Subscriptions implements Channels {
   private static final Reply MESSAGE = Reply.bulk("message");
@@ -27,10 +26,7 @@ final class Subscriptions implements Channels {
 
   private static final Reply SHARDED_MESSAGE = Reply.bulk("smessage");
 
-  /**
-   * The maximum encoded size of one of the {@link #counts}, including the length prefixes of the
-   * count and of its channel name.
-   */
+  /** The maximum encoded size of one of the {@link #counts}, with both length prefixes. */
   private static final int COUNT_BYTES = 12;
 
   /**
@@ -45,23 +41,14 @@ final class Subscriptions implements Channels {
   private final Map<ByteString, SubscriberSet> patterns = new LinkedHashMap<>();
   private final Map<ByteString, SubscriberSet> sharded = new LinkedHashMap<>();
 
-  /**
-   * The number of subscriptions per head: the stored key to which a channel's messages are written,
-   * and which the balancers watch.
-   */
+  /** The number of subscriptions per head of a {@link MessageLog}. */
   private final Map<ByteString, Integer> countByHead = new LinkedHashMap<>();
 
-  /**
-   * Counts the subscribers at the other balancers, using the router (which sends each request to
-   * its group's leader).
-   */
   final SubscriberCounter counter;
 
   private final MessageBatch batch = new MessageBatch();
 
-  /**
-   * The number of subscriptions whose topic (channel or pattern) can match a keyspace notification.
-   */
+  /** The number of subscriptions whose topic can match a keyspace notification. */
   private int keyEventSubscriptions;
 
   Subscriptions(KvService router, TaskLoop loop) {
@@ -69,9 +56,8 @@ final class Subscriptions implements Channels {
   }
 
   /**
-   * Returns the number of subscribers per channel, for sharing with the other balancers, limited to
-   * an encoded size of {@code maxBytes}. Ordinary and sharded channels each get half of that size,
-   * oldest channels first.
+   * Returns the number of subscribers per channel for the other balancers, in up to {@code
+   * maxBytes} when encoded. Ordinary and sharded channels each get half, oldest first.
    */
   synchronized Map<Topic, Integer> counts(int maxBytes) {
     Map<Topic, Integer> counts = new LinkedHashMap<>();
@@ -147,10 +133,7 @@ final class Subscriptions implements Channels {
     return countByHead.containsKey(head);
   }
 
-  /**
-   * Returns the subscribers of sharded channels if {@code isSharded} is true, and otherwise those
-   * of ordinary channels and patterns.
-   */
+  /** Returns the subscribers of sharded channels, or those of ordinary channels and patterns. */
   List<Subscriber> all(boolean isSharded) {
     Set<Subscriber> all = new LinkedHashSet<>();
     (isSharded ? List.of(sharded) : List.of(channels, patterns))
@@ -175,10 +158,8 @@ final class Subscriptions implements Channels {
   }
 
   /**
-   * Delivers a message to the subscribers of the channel and of all matching patterns.
-   *
-   * @param revealedKey the key that a keyspace notification names, which a subscriber must be
-   *     permitted to read; otherwise null
+   * Delivers a message to the subscribers of the channel and of all matching patterns. They must be
+   * permitted to read the {@code revealedKey} of a keyspace notification, unless it is null.
    */
   void deliver(ByteString channel, ByteString message, @Nullable ByteString revealedKey) {
     SubscriberSet direct = channels.get(channel);
@@ -186,8 +167,7 @@ final class Subscriptions implements Channels {
       send(
           direct, channel, revealedKey, List.of(MESSAGE, Reply.bulk(channel), Reply.bulk(message)));
     }
-    // Collect the matches first, because delivery may disconnect a subscriber, which modifies the
-    // maps.
+    // Collect the matches first: delivery may disconnect a subscriber, which modifies the maps.
     List<Map.Entry<ByteString, SubscriberSet>> matches = new ArrayList<>(0);
     for (Map.Entry<ByteString, SubscriberSet> pattern : patterns.entrySet()) {
       if (pattern.getValue().matcher.test(channel)) {

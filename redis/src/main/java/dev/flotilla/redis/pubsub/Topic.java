@@ -5,10 +5,7 @@ import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.syntax.Glob;
 import java.util.function.Predicate;
 
-/**
- * What a client subscribes to: a channel (SUBSCRIBE), a pattern (PSUBSCRIBE) or a sharded channel
- * (SSUBSCRIBE).
- */
+/** What a client subscribes to: a channel, a pattern or a sharded channel. */
 record Topic(ByteString name, Kind kind) {
 
   enum Kind {
@@ -38,10 +35,7 @@ record Topic(ByteString name, Kind kind) {
     return kind == Kind.SHARDED_CHANNEL;
   }
 
-  /**
-   * Returns the stored key to which this topic's messages are written, and which the balancers
-   * watch to deliver them.
-   */
+  /** Returns the head of the {@link MessageLog} that has this topic's messages. */
   ByteString head() {
     return isSharded() ? MessageLog.shardedHead(name) : MessageLog.HEAD;
   }

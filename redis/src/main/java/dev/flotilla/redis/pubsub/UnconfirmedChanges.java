@@ -45,10 +45,7 @@ final class UnconfirmedChanges {
     };
   }
 
-  /**
-   * Returns a future that completes when the changes currently pending for a channel have finished,
-   * or null if there are none.
-   */
+  /** Returns a future for the end of a channel's currently pending changes, or null if none. */
   @Nullable CompletableFuture<?> pendingFor(ByteString channel) {
     Pending direct = channels.get(channel);
     CompletableFuture<?> all = direct == null ? null : direct.done;

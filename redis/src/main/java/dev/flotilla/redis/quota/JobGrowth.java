@@ -55,16 +55,10 @@ public final class JobGrowth {
   /** The streams whose consumer groups have changed. */
   private final Set<ByteString> consumedStreams = new LinkedHashSet<>();
 
-  /**
-   * The storage overhead that reordering has added to each key, as when rotating a list splits a
-   * B+tree page.
-   */
+  /** The storage overhead that reordering has added to each key, as by splitting a page. */
   private final Map<ByteString, Long> reorderedBytes = new LinkedHashMap<>();
 
-  /**
-   * Whether the job has deleted a short string with a TTL, as a worker does to release the lock on
-   * its task.
-   */
+  /** Whether the job has deleted a short string with a TTL, as a worker releases a task's lock. */
   private boolean releasesLock;
 
   /** The changes, indexed by the quota's key prefix and then by key. */
@@ -83,17 +77,13 @@ public final class JobGrowth {
     }
   }
 
-  /**
-   * Records the effect on a key of a command that can free space. An item is the key's type, value
-   * and expiry, or null if the key is absent.
-   */
+  /** Records the effect on a key of a command that can free space. A null item is absent. */
   public void recordRemoval(
       CommandSpec command, ByteString key, @Nullable Item before, @Nullable Item after) {
     if (Objects.equals(valueOf(before), valueOf(after))) {
       return;
     }
-    // Setting a hash field's TTL removes nothing, so it must not permit growth by the rest of the
-    // job.
+    // Setting a field's TTL removes nothing, so it must not permit growth by the rest of the job.
     hasRemovals |= command.group() != CommandGroup.HASH || lengthOf(after) < lengthOf(before);
     releasesLock |= after == null && isLock(before);
     if (before == null || WHOLE_KEY_GROUPS.contains(command.group())) {
@@ -109,19 +99,14 @@ public final class JobGrowth {
     }
   }
 
-  /**
-   * Returns whether the job has removed any key or element, in which case only an overfull quota
-   * can reject it.
-   */
+  /** Returns whether the job has removed anything, so that only an overfull quota rejects it. */
   public boolean hasRemovals() {
     return hasRemovals;
   }
 
   /**
-   * Records the job's net change to a key under the full quota with the given prefix.
-   *
-   * @param unreadBytes the size of the previous value, if that is a large string that was not
-   *     loaded into {@code before}
+   * Records the job's net change to a key under the full quota with the given prefix. {@code
+   * unreadBytes} is the size of a large string that was not loaded into {@code before}.
    */
   public void add(
       ByteString prefix,
@@ -137,9 +122,7 @@ public final class JobGrowth {
         .put(key, new Change(after, keys, bytes, lengthOf(after) - lengthOf(before)));
   }
 
-  /**
-   * Returns the key prefix of the first quota that rejects the job, or null if the job is accepted.
-   */
+  /** Returns the prefix of the first quota that rejects the job, or null if it is accepted. */
   public @Nullable ByteString rejectingQuota(QueueFlows flows) {
     for (var quota : changes.entrySet()) {
       Map<ByteString, Change> keyChanges = quota.getValue();
@@ -180,10 +163,7 @@ public final class JobGrowth {
     return sum.build();
   }
 
-  /**
-   * Returns whether the job drains a queue, or adds only bookkeeping data while it moves elements
-   * within a cycle of queues.
-   */
+  /** Returns whether the job drains a queue, or adds only bookkeeping data within a cycle. */
   private boolean isWorkerStep(
       Map<ByteString, Change> keyChanges, QuotaGrowth growth, QueueFlows flows) {
     Set<ByteString> targets = new LinkedHashSet<>();
@@ -199,7 +179,6 @@ public final class JobGrowth {
       Change change = entry.getValue();
       boolean isShorter = change.elements < 0 && shortened.contains(entry.getKey());
       if ((isShorter || consumedStreams.contains(entry.getKey())) && sources++ < MAX_SOURCES) {
-        // Record the move. The source drains if its elements cannot come back to it.
         drains |= !flows.addAndFindCycle(entry.getKey(), targets);
       }
       if (isShorter) {
@@ -208,8 +187,7 @@ public final class JobGrowth {
         allowedBytes -= BOOKKEEPING_BYTES * change.elements + 2 * change.bytes;
       }
     }
-    // A worker that finishes an attempt at a task stores a result or a stack trace, which may have
-    // any size.
+    // A worker that ends an attempt at a task stores a result or a stack trace of any size.
     boolean endsAttempt = releasesLock && shortened.stream().anyMatch(keyChanges::containsKey);
     boolean fits = endsAttempt || growth.getNameBytes() + growth.getContentBytes() <= allowedBytes;
     return drains || (fits && keyChanges.values().stream().noneMatch(Change::storesValue));

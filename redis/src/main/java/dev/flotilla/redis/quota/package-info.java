@@ -1,7 +1,4 @@
-/**
- * Storage quota enforcement for Redis commands: decides which commands may still run when a quota
- * is full.
- */
+/** Storage quotas for Redis commands: decides which may still run when a quota is full. */
 @NullMarked
 package dev.flotilla.redis.quota;
 

@@ -28,15 +28,10 @@ import java.util.List;
 
 /** The DUMP and RESTORE commands, which serialize and deserialize a value in Redis's RDB format. */
 public final class DumpCommands {
-  /**
-   * The fixed cost per element that is charged to the command's work budget (its CPU limit), in
-   * addition to the element's size.
-   */
+  /** The CPU cost per element, in addition to the element's size. */
   private static final int ELEMENT_WORK = 64;
 
-  /**
-   * The minimum storage overhead of an element in a page of the B+tree that stores a collection.
-   */
+  /** The minimum storage overhead of an element in a B+tree page. */
   private static final int ELEMENT_OVERHEAD_BYTES = 2;
 
   /**
@@ -66,8 +61,7 @@ public final class DumpCommands {
             CommandFlag.WRITE,
             CommandTrait.notifies(KeyEvent.RESTORE),
             CommandFlag.DENYOOM,
-            // A payload may contain consumer groups, which need this feature level (the
-            // cluster-wide format version).
+            // A payload may contain consumer groups, which need this feature level.
             new CommandTrait.RequiredLevel(Levels.V0_5));
   }
 
@@ -86,14 +80,12 @@ public final class DumpCommands {
       return Reply.NULL;
     }
     context.chargeWork(item.type() == KeyType.STRING ? 0 : StoredCollection.storedBytes(item));
-    // Load all elements, and the header: a stream's metadata, such as its last ID.
     WholeValue whole = WholeValue.read(context, key, item);
     if (context.isDiscarded() && item.type() != KeyType.STRING) {
       throw NotReadYet.INSTANCE;
     }
     if (context.limits().isLarge() && !item.type().isString()) {
-      // A large command (one that exceeded the normal size limits and is rerun with higher ones)
-      // must have enough memory left for the payload.
+      // A large job must have enough memory left for the payload.
       context.limits().checkWriteSize(StoredCollection.storedBytes(item));
     }
     try (RdbValueWriter value = new RdbValueWriter(whole.type(), limits(context), null)) {
@@ -133,8 +125,7 @@ public final class DumpCommands {
     }
     ByteString key = arguments.get(1);
     require(context.peek(key) == null || replaces, "BUSYKEY Target key name already exists.");
-    // If the key has not been fetched from its group yet, this run is discarded and repeated after
-    // the fetch. Skip decoding the payload until then.
+    // A discarded run is repeated after the key is fetched. Skip decoding until then.
     if (context.isDiscarded()) {
       throw NotReadYet.INSTANCE;
     }
@@ -164,7 +155,6 @@ public final class DumpCommands {
             .orElseThrow(() -> new CommandError("ERR DUMP payload version or checksum are wrong"));
     // largeBody() is the same body with a much higher limit on decompressed bytes.
     RdbInput in = context.limits().isLarge() ? payload.largeBody() : payload.body();
-    // Hash fields expire by the clock of the key's Raft group.
     RdbValueReader reader =
         new RdbValueReader(in, payload.version(), limits(context), context.clockOf(key));
     boolean[] isCopied = {false};

@@ -57,10 +57,7 @@ final class ElementSink {
     return rejectionReason != null;
   }
 
-  /**
-   * Returns a summary of the value. The header is a collection's metadata, such as a stream's last
-   * ID.
-   */
+  /** Returns a summary of the value. */
   RdbValue finish(@Nullable CollectionHeader header) {
     return new RdbValue(count, header, rejectionReason, hasExpiredFields);
   }

@@ -104,10 +104,7 @@ abstract class PackedElements {
     return in.formatError("a packed element has an unknown form");
   }
 
-  /**
-   * The encoding used since Redis 7.0, and by all streams. Each element ends with its own size, the
-   * backlen.
-   */
+  /** The encoding since Redis 7.0, and of all streams. Each element ends with its backlen. */
   private static final class Listpack extends PackedElements {
     Listpack(RdbInput outer) {
       super(outer);

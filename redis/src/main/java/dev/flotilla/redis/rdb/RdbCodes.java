@@ -70,9 +70,7 @@ final class RdbCodes {
   static final int ENTERPRISE_RAM_LRU = 107;
   static final int ENTERPRISE_HINT = 121;
 
-  /**
-   * Module metadata for the next key. Valkey uses this opcode for slots that are being imported.
-   */
+  /** Module metadata for the next key. Valkey uses this opcode for slots being imported. */
   static final int KEY_META = 243;
 
   static final int SLOT_INFO = 244;

@@ -1,13 +1,8 @@
 package dev.flotilla.redis.rdb;
 
-/**
- * The variant of the RDB format to write. Redis and Valkey encode the expiration times of hash
- * fields in mutually incompatible ways.
- */
+/** The variant of RDB to write. Redis and Valkey encode expiring hash fields incompatibly. */
 public enum RdbDialect {
-  /**
-   * Output that Redis 7.4 can load. If no hash field expires, Redis 7.0 and Valkey can load it too.
-   */
+  /** Output that Redis 7.4 can load, and also Redis 7.0 and Valkey if no hash field expires. */
   REDIS,
   /** Output that only Valkey 9.0 or later can load. */
   VALKEY

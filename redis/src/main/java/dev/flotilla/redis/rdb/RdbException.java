@@ -1,9 +1,6 @@
 package dev.flotilla.redis.rdb;
 
-/**
- * Thrown when input is not valid RDB data. The message includes the byte offset, and has no
- * trailing period.
- */
+/** Thrown for invalid RDB data. The message has the byte offset, and no trailing period. */
 public final class RdbException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -5,10 +5,7 @@ import java.nio.channels.SeekableByteChannel;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Collects the expiring fields of a hash, and writes the hash in an RDB encoding that stores an
- * expiration time per field.
- */
+/** Collects the expiring fields of a hash, and writes it with an expiration time per field. */
 final class RdbExpiringHashWriter implements AutoCloseable {
   private static final int NO_SIZE_LIMIT = Integer.MAX_VALUE - 1;
 
@@ -27,11 +24,8 @@ final class RdbExpiringHashWriter implements AutoCloseable {
   }
 
   /**
-   * Writes the whole hash.
-   *
-   * @param persistent the names and values of the fields that do not expire, which must be
-   *     re-encoded as well
-   * @param count the total number of fields
+   * Writes the whole hash of {@code count} fields. Those that do not expire ({@code persistent})
+   * must be re-encoded as well.
    */
   void writeTo(RdbOutput out, RdbSpool persistent, long count, RdbDialect dialect) {
     if (dialect == RdbDialect.REDIS) {

@@ -38,20 +38,14 @@ public final class RdbFileReader {
   public sealed interface Content {}
 
   /**
-   * A key, whose {@linkplain #value value} must be read next.
-   *
-   * @param name the key's name, truncated to one byte more than the maximum key size
-   * @param position the byte offset of the key's record in the file
+   * A key, whose {@linkplain #value value} must be read next. The name is truncated to one byte
+   * more than the maximum key size, and the position is the byte offset of the key's record.
    */
   public record Key(
       long database, ByteString name, KeyType type, OptionalLong expiresAtMillis, long position)
       implements Content {}
 
-  /**
-   * A library of Redis functions.
-   *
-   * @param source the source code, truncated to one byte more than the maximum element size
-   */
+  /** A function library, whose source is truncated to the maximum element size plus one byte. */
   public record Library(ByteString source) implements Content {}
 
   /** Module data that belongs to no key, such as the definition of a search index. */
@@ -83,11 +77,7 @@ public final class RdbFileReader {
   private int valueCode;
   private boolean lacksChecksum;
 
-  /**
-   * Creates a reader, and reads the file header.
-   *
-   * @param nowMillis the current time; hash fields that have already expired are skipped
-   */
+  /** Reads the file header. Hash fields that have expired by {@code nowMillis} are skipped. */
   public RdbFileReader(InputStream file, RdbLimits limits, long nowMillis) {
     this.in = RdbInput.of(file);
     this.limits = limits;
@@ -114,10 +104,7 @@ public final class RdbFileReader {
     return new RdbValueReader(in, version, limits, nowMillis);
   }
 
-  /**
-   * Returns the next item, or null at the end of the input, after which this method must not be
-   * called again.
-   */
+  /** Returns the next item, or null at the end, after which it must not be called again. */
   public @Nullable Content next() {
     OptionalLong expiry = OptionalLong.empty();
     while (true) {
@@ -133,7 +120,6 @@ public final class RdbFileReader {
         case RdbCodes.EXPIRETIME_MS -> expiry = OptionalLong.of(in.littleEndian(Long.BYTES));
         case RdbCodes.EXPIRETIME -> expiry = OptionalLong.of(1_000 * in.signed(Integer.BYTES));
         case RdbCodes.FREQ -> in.skip(1);
-        // The ENTERPRISE opcodes are Redis Enterprise's, and are not part of the data.
         case RdbCodes.IDLE, RdbCodes.ENTERPRISE_RAM_LRU, RdbCodes.ENTERPRISE_HINT -> skipNumbers(1);
         case RdbCodes.RESIZEDB -> skipNumbers(2);
         case RdbCodes.SLOT_INFO -> {
@@ -158,7 +144,6 @@ public final class RdbFileReader {
         }
         default -> {
           if (code == RdbCodes.HASH_TEMPLATE && version < RdbPayload.FIRST_VALKEY_VERSION) {
-            // A template is a list of field names that later hashes share.
             values.readTemplate();
             continue;
           }

@@ -49,10 +49,8 @@ public final class RdbFileWriter {
   }
 
   /**
-   * Writes a key and its value.
-   *
-   * @param expiresAtMillis the expiration time, or 0 if the key does not expire
-   * @param header a stream's metadata, such as its last ID, or null for other types
+   * Writes a key and its value. The expiration time is 0 if the key does not expire, and the header
+   * is null except for a stream.
    */
   public void writeKey(
       int database,

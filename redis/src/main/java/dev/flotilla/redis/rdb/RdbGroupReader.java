@@ -8,9 +8,8 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 
 /**
- * Reads one consumer group of a stream from RDB data. The group's pending entries come first,
- * without their owners, so they are buffered until all consumers have listed the entries that they
- * own.
+ * Reads one consumer group of a stream from RDB data. Its pending entries come first, without their
+ * owners, so they are buffered until all consumers have listed the entries that they own.
  */
 final class RdbGroupReader {
   private static final int ENTRIES_PER_CHUNK = 1_024;
@@ -26,18 +25,11 @@ final class RdbGroupReader {
   private final RdbInput in;
   private final int rdbType;
 
-  /**
-   * Receives the decoded elements. Once it has rejected the stream as impossible to store, reading
-   * continues only to reach the end of the value.
-   */
   private final ElementSink out;
 
   private final List<long[]> chunks = new ArrayList<>();
 
-  /**
-   * The consumer names. An entry's {@code OWNER} field is a 1-based index into this list, or 0 if
-   * unassigned.
-   */
+  /** The consumer names. An entry's {@code OWNER} is a 1-based index here, or 0 if unassigned. */
   private final List<ByteString> owners = new ArrayList<>();
 
   private int pendingCount;
@@ -50,10 +42,8 @@ final class RdbGroupReader {
   }
 
   /**
-   * Reads the group, and emits it with its consumers and pending entries.
-   *
-   * @param entriesUpTo estimates the group's entries-read counter from its last delivered ID,
-   *     because the oldest encoding does not store the counter
+   * Reads the group, and emits it with its consumers and pending entries. {@code entriesUpTo}
+   * estimates its entries-read counter, which the oldest encoding does not store, from an ID.
    */
   void read(ToLongFunction<TreeStream.Id> entriesUpTo) {
     ByteString group = out.readString(in);
@@ -71,8 +61,7 @@ final class RdbGroupReader {
       readOwned(name);
     }
     if (rdbType >= RdbCodes.STREAM_LISTPACKS_5) {
-      // Entries released by XNACK have no consumer. Redis also reports them with an empty consumer
-      // name.
+      // Entries released by XNACK have no consumer. Redis also reports them with an empty name.
       readOwned(ByteString.EMPTY);
     }
     for (int i = 0; i < pendingCount && !out.isRejected(); i++) {

@@ -22,7 +22,6 @@ public final class RdbInput {
   /** A bound that exceeds any real string length, yet keeps sums of lengths from overflowing. */
   private static final long MAX_LENGTH = 1L << 48;
 
-  /** The underlying source of bytes. */
   interface Source {
     /**
      * Reads up to {@code wanted} bytes into the start of the array. Returns their number, which is
@@ -59,11 +58,7 @@ public final class RdbInput {
     return new RdbInput((into, wanted) -> file.read(into, 0, wanted), Long.MAX_VALUE, null);
   }
 
-  /**
-   * Returns an input that reads the given bytes.
-   *
-   * @param decompressionBudget the limit on the total decompressed size of all compressed strings
-   */
+  /** Returns an input that reads the bytes, with a limit on all strings' decompressed size. */
   static RdbInput of(ByteString bytes, long decompressionBudget) {
     RdbInput in = of(bytes, null);
     in.decompressionBudget = decompressionBudget;
@@ -140,10 +135,7 @@ public final class RdbInput {
     };
   }
 
-  /**
-   * Reads a count of bytes or elements, and checks that the remaining input has at least one byte
-   * for each.
-   */
+  /** Reads a count of bytes or elements, and checks that at least one byte remains for each. */
   long length() {
     return checkLength(number());
   }
@@ -156,10 +148,8 @@ public final class RdbInput {
   }
 
   /**
-   * Reads a string in any encoding: raw, integer or LZF.
-   *
-   * @param maxBytes the size limit; a longer string is truncated to one byte more, so that the
-   *     caller can detect it
+   * Reads a string in any encoding: raw, integer or LZF. A string longer than {@code maxBytes} is
+   * truncated to one byte more, so that the caller can detect it.
    */
   public ByteString string(int maxBytes) {
     int first = peek();
@@ -174,10 +164,7 @@ public final class RdbInput {
     return decompressed.bytes(decompressed.size, maxBytes);
   }
 
-  /**
-   * Opens the next string as a nested input, which must be read to its end before this input is
-   * used again.
-   */
+  /** Opens the next string as a nested input, which must be read to its end before this one. */
   RdbInput openString() {
     int first = peek();
     if (first < 0xC0) {

@@ -14,10 +14,7 @@ public record RdbLimits(int maxElementBytes, long maxConsumerGroupBytes) {
   /** The bytes that a pending entry counts towards {@link #maxConsumerGroupBytes}. */
   static final int PENDING_BYTES = 40;
 
-  /**
-   * The bytes that a consumer counts towards {@link #maxConsumerGroupBytes}, in addition to its
-   * name.
-   */
+  /** What a consumer counts towards {@link #maxConsumerGroupBytes}, besides its name. */
   static final int CONSUMER_BYTES = 256;
 
   String tooLargeMessage() {

@@ -14,10 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Strings are never compressed.
  */
 public final class RdbOutput {
-  /**
-   * The size of the chunks in which output is kept if there is no sink. Chunks avoid copying a
-   * large payload as a whole.
-   */
+  /** Without a sink, output is kept in chunks, which avoids copying a large payload as a whole. */
   private static final int CHUNK_BYTES = 1 << 20;
 
   private final @Nullable OutputStream sink;
@@ -32,10 +29,8 @@ public final class RdbOutput {
   }
 
   /**
-   * Creates a buffered output.
-   *
-   * @param sink receives the bytes whenever the buffer is full. If the sink fails, the writing
-   *     method throws {@link UncheckedIOException}.
+   * Creates an output whose {@code sink} receives the bytes whenever the buffer is full. If the
+   * sink fails, the writing method throws {@link UncheckedIOException}.
    */
   RdbOutput(@Nullable OutputStream sink, int bufferLimit) {
     this.sink = sink;
@@ -100,10 +95,7 @@ public final class RdbOutput {
     return this;
   }
 
-  /**
-   * Returns the bytes that have not been flushed to a sink. The result is valid until the next
-   * write.
-   */
+  /** Returns the bytes that have not been flushed to a sink, valid until the next write. */
   ByteString buffered() {
     return chunks.concat(UnsafeByteOperations.unsafeWrap(buffer, 0, used));
   }

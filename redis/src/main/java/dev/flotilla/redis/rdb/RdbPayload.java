@@ -4,10 +4,7 @@ import com.google.protobuf.ByteString;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/**
- * The serialized value that DUMP returns and RESTORE accepts: a body, the RDB version, and a CRC-64
- * checksum.
- */
+/** The value that DUMP returns and RESTORE accepts: a body, the RDB version and a CRC-64. */
 public final class RdbPayload {
   /** The RDB version of Redis 7.0, which all later releases of Redis and Valkey can read. */
   static final int VERSION = 10;

@@ -22,10 +22,8 @@ final class RdbSpool implements AutoCloseable {
   private @Nullable SeekableByteChannel file;
 
   /**
-   * Creates an empty spool.
-   *
-   * @param tempFiles opens an empty file that is deleted on close, or is null to keep everything in
-   *     memory
+   * Creates an empty spool. {@code tempFiles} opens an empty file that is deleted on close, or is
+   * null to keep everything in memory.
    */
   RdbSpool(@Nullable Supplier<SeekableByteChannel> tempFiles) {
     out =

@@ -46,8 +46,6 @@ final class RdbStreamReader {
     require(header.lastId().compareTo(last) >= 0, "a stream's last id is below an entry");
     require(header.entriesAdded() >= 0, "a stream has counted too many entries");
     for (long left = in.length(); left > 0; left--) {
-      // The function counts the entries ever added up to an ID, for a consumer group's
-      // entries-read.
       new RdbGroupReader(in, rdbType, out).read(id -> header.entriesUpTo(id, length, first));
     }
     if (rdbType >= RdbCodes.STREAM_LISTPACKS_4) {
@@ -98,10 +96,8 @@ final class RdbStreamReader {
   }
 
   /**
-   * Reads one entry, and emits it unless it is marked as deleted.
-   *
-   * @param names the master entry's field names; fewer than {@code nameCount} if they exceeded the
-   *     size limit
+   * Reads one entry, and emits it unless it is marked as deleted. The master entry's {@code names}
+   * are fewer than {@code nameCount} if they exceeded the size limit.
    */
   private void readEntry(
       PackedElements node, TreeStream.Id masterId, long nameCount, List<ByteString> names) {
@@ -149,10 +145,7 @@ final class RdbStreamReader {
     return entryBytes <= (long) maxBytes + StoredCollection.ENTRY_EXTRA_BYTES;
   }
 
-  /**
-   * Skips the idempotent-producer state with which Redis 8.6 drops duplicate entries. Flotilla does
-   * not use it.
-   */
+  /** Skips the idempotent-producer state of Redis 8.6, which Flotilla does not use. */
   private void skipProducers() {
     in.number();
     in.number();

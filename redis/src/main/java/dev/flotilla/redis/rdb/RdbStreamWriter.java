@@ -14,11 +14,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a Redis stream in the RDB format: its entries in listpack nodes of Redis's default size,
- * then its metadata, then its consumer groups. {@link RdbStreamReader} describes the layout of a
- * node. The format puts each count before its elements, so they are buffered in an {@link
- * RdbSpool}, which spills to a temporary file. {@link TreeStream} is the stream as Flotilla stores
- * it.
+ * Writes a Redis stream in the RDB format, which {@link RdbStreamReader} describes, with nodes of
+ * Redis's default size. Each count precedes its elements, so they are buffered in a spool.
  */
 final class RdbStreamWriter implements AutoCloseable {
   private static final int NODE_BYTES = 4 << 10;
@@ -158,10 +155,7 @@ final class RdbStreamWriter implements AutoCloseable {
     bufferedBytes = 0;
   }
 
-  /**
-   * Returns whether a listpack element has a size whose trailing length field (backlen) is encoded
-   * differently by different Redis releases.
-   */
+  /** Returns whether an element's backlen is encoded differently by different Redis releases. */
   boolean hasAmbiguousBacklen() {
     return hasAmbiguousBacklen;
   }

@@ -4,13 +4,11 @@ import dev.flotilla.redis.tree.CollectionHeader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A summary of an RDB value, available once all its elements have been read and passed to a
- * consumer.
+ * A summary of an RDB value, available once all its elements have been passed to a consumer.
  *
- * @param elements the number of elements passed to the consumer
- * @param header a stream's metadata, such as its last ID, or null for other types
- * @param rejectionReason the reason why the value cannot be stored, in which case the consumer
- *     received only some elements; otherwise null
+ * @param header a stream's metadata, or null for other types
+ * @param rejectionReason why the value cannot be stored, in which case the consumer received only
+ *     some elements; otherwise null
  * @param hasExpiredFields whether expired hash fields were skipped
  */
 public record RdbValue(

@@ -39,11 +39,7 @@ final class RdbValueReader {
 
   private long templateBytes;
 
-  /**
-   * Creates a reader.
-   *
-   * @param nowMillis the current time; hash fields that have already expired are skipped
-   */
+  /** Creates a reader that skips the hash fields which have expired by {@code nowMillis}. */
   RdbValueReader(RdbInput in, int version, RdbLimits limits, long nowMillis) {
     this.in = in;
     this.isValkey = version >= RdbPayload.FIRST_VALKEY_VERSION;
@@ -51,10 +47,7 @@ final class RdbValueReader {
     this.nowMillis = nowMillis;
   }
 
-  /**
-   * Returns the key type for an RDB type code, or {@link KeyType#UNKNOWN} for an unsupported value
-   * that can only be skipped.
-   */
+  /** Returns a type code's key type, or {@link KeyType#UNKNOWN} if it can only be skipped. */
   KeyType typeOf(int code) {
     // HASH_2 is Valkey's hash with expiring fields. The higher codes are Redis's.
     if (isValkey ? code > RdbCodes.HASH_2 : code == RdbCodes.HASH_2) {
@@ -241,11 +234,7 @@ final class RdbValueReader {
     return new Element.Field(out.readPacked(elements), out.readPacked(elements));
   }
 
-  /**
-   * Emits a hash field unless it has expired.
-   *
-   * @param expiresAtMillis the expiration time, or 0 or less if the field does not expire
-   */
+  /** Emits a hash field unless it has expired. A time of 0 or less means that it never does. */
   private void add(Element.Field field, long expiresAtMillis, ElementSink out) {
     Element.Field expiring = field.withExpiry(expiresAtMillis);
     if (expiring.hasExpired(nowMillis)) {

@@ -22,17 +22,14 @@ public final class RdbValueWriter implements AutoCloseable {
   private long count;
 
   /**
-   * Creates a writer for one value.
-   *
-   * @param tempFiles opens an empty temporary file for data that is too large for memory, or is
-   *     null to keep everything in memory
+   * Creates a writer for one value. {@code tempFiles} opens an empty temporary file for data that
+   * is too large for memory, or is null to keep everything in memory.
    */
   public RdbValueWriter(
       KeyType type, RdbLimits limits, @Nullable Supplier<SeekableByteChannel> tempFiles) {
     this.type = type;
     this.tempFiles = tempFiles;
     this.elements = new RdbSpool(tempFiles);
-    // Only a stream has a header (metadata besides its elements).
     this.stream = type.hasHeader() ? new RdbStreamWriter(elements, limits, tempFiles) : null;
   }
 
@@ -77,10 +74,7 @@ public final class RdbValueWriter implements AutoCloseable {
     return stream != null && stream.hasAmbiguousBacklen();
   }
 
-  /**
-   * Returns whether the value is a hash with expiring fields, which Redis and Valkey encode
-   * differently.
-   */
+  /** Returns whether the value is a hash with expiring fields, whose encoding has dialects. */
   public boolean hasExpiringFields() {
     return expiringFields != null;
   }
@@ -100,10 +94,7 @@ public final class RdbValueWriter implements AutoCloseable {
     };
   }
 
-  /**
-   * Writes the encoded value. The caller must already have written the type code and, in a file,
-   * the key.
-   */
+  /** Writes the value. The caller must have written the type code and, in a file, the key. */
   void writeTo(RdbOutput out, @Nullable CollectionHeader header, RdbDialect dialect) {
     if (expiringFields != null) {
       expiringFields.writeTo(out, elements, count, dialect);

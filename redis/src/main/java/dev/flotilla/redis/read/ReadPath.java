@@ -18,25 +18,19 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves read-only commands from one event loop's record cache, bypassing the lanes (queues of
- * commands that share keys and run as one batch). {@link RollCalls} holds the cache, and keeps it
- * linearizable with roll calls (ReadIndex-style quorum checks that also return the changed keys).
+ * Serves read-only commands from one event loop's record cache ({@link RollCalls}), bypassing the
+ * lanes.
  */
 public final class ReadPath {
   /** Receives the outcome of reads that were started together, on their event loop. */
   public interface Listener {
     /**
-     * Called when the cache has served all the reads.
-     *
-     * @param replies one reply per command
-     * @param changeRevisions maps a key's index among the keys of all commands to the revision of
-     *     its last change
+     * Called with one reply per command when the cache has served all the reads. {@code
+     * changeRevisions} maps an index among all commands' keys to that key's change revision.
      */
     void onReplies(List<Reply> replies, IntToLongFunction changeRevisions);
 
-    /**
-     * Called when the cache cannot serve the reads. The listener must then submit them to a lane.
-     */
+    /** Called when the cache cannot serve the reads, which must then be submitted to a lane. */
     void onCacheMiss();
   }
 
@@ -45,11 +39,7 @@ public final class ReadPath {
   private final EngineEvents events;
   private final RandomGenerator random;
 
-  /**
-   * Creates the read path of one event loop.
-   *
-   * @param random a generator that is confined to that loop
-   */
+  /** Creates the read path of one event loop, to which {@code random} must be confined. */
   public ReadPath(RollCalls cache, LaneContext lanes, EngineEvents events, RandomGenerator random) {
     this.cache = cache;
     this.lanes = lanes;
@@ -59,10 +49,7 @@ public final class ReadPath {
 
   /**
    * Starts reads whose permissions have been checked. The listener may be called before this method
-   * returns.
-   *
-   * @param notBeforeNanos if present, allows slightly stale records, provided that they were
-   *     validated after this time
+   * returns. With {@code notBeforeNanos}, stale records validated after that time are allowed.
    */
   public void start(
       List<Invocation> commands, int database, OptionalLong notBeforeNanos, Listener listener) {
@@ -88,10 +75,7 @@ public final class ReadPath {
     return keys;
   }
 
-  /**
-   * A cache lookup of the commands' keys. The cache calls {@code onFound} once it has valid records
-   * for all of them, or {@code onFallback} if it cannot serve them.
-   */
+  /** A cache lookup of the commands' keys. */
   private final class Reads extends Lookup implements IntToLongFunction {
     private final List<Invocation> commands;
     private final int database;
@@ -109,7 +93,6 @@ public final class ReadPath {
     protected void onFound() {
       List<Reply> replies = plainGetReplies();
       if (replies == null) {
-        // Runs the commands' handlers on the cached records.
         replies = CachedRun.tryRun(lanes, commands, database, this, random);
       }
       if (replies == null) {
@@ -124,10 +107,7 @@ public final class ReadPath {
       return record(index).changeRevision();
     }
 
-    /**
-     * Returns the replies if all commands are GETs of strings, which need no command handler, and
-     * null otherwise.
-     */
+    /** Returns the replies if all commands are GETs of strings, which need no handler, or null. */
     private @Nullable List<Reply> plainGetReplies() {
       List<Reply> replies = new ArrayList<>(commands.size());
       int present = 0;
@@ -139,7 +119,6 @@ public final class ReadPath {
         present += record(i).isPresent() ? 1 : 0;
         replies.add(record(i).isPresent() ? Reply.bulk(record(i).value()) : Reply.NULL);
       }
-      // Count Redis's keyspace hits and misses.
       events.recordLookups(present, commands.size() - present);
       return replies;
     }

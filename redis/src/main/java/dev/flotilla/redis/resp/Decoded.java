@@ -5,20 +5,13 @@ import java.util.List;
 
 /** A result of {@link RespDecoder}: either a complete command or a kind of invalid input. */
 public sealed interface Decoded {
-  /**
-   * A complete command.
-   *
-   * @param arguments the command's name and arguments; never empty
-   * @param heapBytes the command's estimated memory
-   */
+  /** A complete command: its name and arguments, which are never empty, and estimated memory. */
   record Command(List<ByteString> arguments, int heapBytes) implements Decoded {}
 
   /**
-   * A command that exceeds a size limit. The command is rejected immediately, and the decoder skips
-   * the rest of it.
+   * A command that exceeds a size limit. It is rejected at once, and the decoder skips its rest.
    *
-   * @param firstArguments the first few arguments that have arrived, starting with the command's
-   *     name
+   * @param firstArguments the first few arguments that have arrived, starting with the name
    * @param argumentTooLong whether a single argument exceeds the fixed size limit, which more
    *     memory would not raise
    */

@@ -37,10 +37,7 @@ public final class DoubleText {
         : scientific(number, 1);
   }
 
-  /**
-   * Formats a double as Redis 7.0 does, with C's {@code %.17g}: {@code 0.10000000000000001} or
-   * {@code 1e+17}.
-   */
+  /** Formats a double as Redis 7.0 does, with {@code %.17g}: {@code 0.10000000000000001}. */
   public static String withAllDigits(double value) {
     if (value == 0 || !Double.isFinite(value)) {
       return formatZeroOrNonFinite(value);

@@ -7,10 +7,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Parses a Redis inline command: whitespace-separated arguments, with the quoting and escaping
- * rules of redis-cli.
- */
+/** Parses an inline command: whitespace-separated arguments, quoted as in redis-cli. */
 public final class InlineCommand {
   private final ByteString line;
   private final ByteArrayOutputStream argument = new ByteArrayOutputStream();
@@ -89,10 +86,7 @@ public final class InlineCommand {
     return character == ' ' || (character >= '\t' && character <= '\r');
   }
 
-  /**
-   * Returns the byte at the given offset from the current position, or -1 beyond the end of the
-   * line.
-   */
+  /** Returns the byte at this offset from the current position, or -1 beyond the line's end. */
   private int peek(int ahead) {
     return position + ahead < line.size() ? line.byteAt(position + ahead) & 0xff : -1;
   }

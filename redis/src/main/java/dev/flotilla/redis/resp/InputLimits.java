@@ -19,10 +19,7 @@ public record InputLimits(int maxBytes, int maxKeys, int maxValueBytes) {
   /** The minimum memory that a running job needs per key. */
   private static final int KEY_BYTES = 384;
 
-  /**
-   * Returns the limits for jobs that may use the given memory, a third of which is left for the
-   * data that they read and write.
-   */
+  /** Returns the limits for jobs with this memory, of which a third is left for their data. */
   public static InputLimits forJobMemory(long memoryBytes) {
     return new InputLimits(
         Math.clamp(memoryBytes / 3 * 2, MINIMUM.maxBytes, 1 << 30),
@@ -34,11 +31,7 @@ public record InputLimits(int maxBytes, int maxKeys, int maxValueBytes) {
     return new InputLimits(maxBytes, maxKeys, bytes);
   }
 
-  /**
-   * Returns the error message for exceeding {@link #maxBytes}.
-   *
-   * @param subject the start of the sentence, such as "a MULTI may queue"
-   */
+  /** Returns the error for exceeding {@link #maxBytes}, for a subject like "a MULTI may queue". */
   public String tooManyBytes(String subject) {
     return "ERR "
         + subject

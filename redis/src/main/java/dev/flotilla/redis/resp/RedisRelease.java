@@ -2,10 +2,7 @@ package dev.flotilla.redis.resp;
 
 import dev.flotilla.proto.level.Levels;
 
-/**
- * The Redis version that Flotilla reports to clients. Libraries and scripts use it to decide which
- * features are available.
- */
+/** The Redis version that Flotilla reports, by which libraries and scripts choose features. */
 public enum RedisRelease {
   V7_2("7.2.4", 0x07_02_04),
   V7_4("7.4.0", 0x07_04_00);
@@ -21,9 +18,8 @@ public enum RedisRelease {
   }
 
   /**
-   * Returns the version to report at a feature level (the cluster-wide version that enables new
-   * formats). Redis 7.4 implies expiring hash fields, which require the feature level of Flotilla
-   * 0.6.
+   * Returns the version to report at a feature level. Redis 7.4 implies expiring hash fields, which
+   * require the feature level of Flotilla 0.6.
    */
   public static RedisRelease atLevel(int level) {
     return level >= Levels.V0_6 ? V7_4 : V7_2;

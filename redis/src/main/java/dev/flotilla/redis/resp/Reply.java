@@ -23,28 +23,20 @@ public sealed interface Reply {
   /** A simple string such as {@code OK}. The encoder replaces line breaks with spaces. */
   record Status(ByteString text) implements Reply {}
 
-  /**
-   * An error. The text starts with the error code, as in {@code ERR syntax error}, and omits RESP's
-   * leading dash.
-   */
+  /** An error, such as {@code ERR syntax error}: the code comes first, without RESP's dash. */
   record Failure(ByteString text) implements Reply {}
 
-  /** An integer. */
   record Int(long value) implements Reply {}
 
   /** A binary-safe bulk string. */
   record Bulk(ByteString value) implements Reply {}
 
-  /**
-   * A null. RESP3 has a single null, while RESP2 distinguishes a null bulk string from a null
-   * array.
-   */
+  /** A null. RESP3 has only one, while RESP2 has a null bulk string and a null array. */
   enum Null implements Reply {
     BULK,
     ARRAY
   }
 
-  /** An array. */
   record Array(List<? extends Reply> items) implements Reply {}
 
   /** A map, stored as alternating keys and values. Sent as a flat array in RESP2. */
@@ -65,22 +57,13 @@ public sealed interface Reply {
   /** An integer of any size, in decimal digits. Sent as a bulk string in RESP2. */
   record BigNumber(ByteString digits) implements Reply {}
 
-  /**
-   * A verbatim string, whose format is three ASCII letters such as {@code txt}. Sent as a bulk
-   * string in RESP2.
-   */
+  /** A verbatim string with a three-letter ASCII format. Sent as a bulk string in RESP2. */
   record Verbatim(String format, ByteString text) implements Reply {}
 
-  /**
-   * A flattened list of pairs. Sent as a flat array in RESP2, and as an array of two-element arrays
-   * in RESP3.
-   */
+  /** A flattened list of pairs. Sent flat in RESP2, and as two-element arrays in RESP3. */
   record Pairs(List<? extends Reply> items) implements Reply {}
 
-  /**
-   * A reply with an explicit form for each protocol version, for differences that the other types
-   * cannot express.
-   */
+  /** A reply with a form for each version, for differences that no other type can express. */
   record Versioned(Reply resp2, Reply resp3) implements Reply {}
 
   /**
@@ -131,9 +114,7 @@ public sealed interface Reply {
     return new Int(value);
   }
 
-  /**
-   * Returns the integer 1 or 0, which unlike {@link Bool} is the same in both protocol versions.
-   */
+  /** Returns the integer 1 or 0, which unlike {@link Bool} is the same in both versions. */
   static Reply flag(boolean value) {
     return value ? ONE : ZERO;
   }

@@ -17,9 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RespDecoder {
   /**
-   * The maximum size of an argument, which is twice that of the largest value. The limit is needed
-   * because the copies that a command makes while parsing an argument count against no memory
-   * budget.
+   * The maximum size of an argument, twice that of the largest value. It is needed because the
+   * copies that a command makes while parsing an argument count against no memory budget.
    */
   static final int MAX_ARGUMENT_BYTES = 8 << 20;
 
@@ -77,9 +76,7 @@ public final class RespDecoder {
   private State state = State.BETWEEN_COMMANDS;
   private boolean authenticated = true;
 
-  /**
-   * The arguments decoded so far, or null between commands and while a command is being skipped.
-   */
+  /** The arguments decoded so far, or null between commands and while one is being skipped. */
   private @Nullable List<ByteString> arguments;
 
   private int argumentsLeft;
@@ -112,18 +109,12 @@ public final class RespDecoder {
     this.availableBytes = limits.maxBytes();
   }
 
-  /**
-   * Deducts the memory of an open MULTI and the watched keys from the size limit, but always leaves
-   * enough for EXEC.
-   */
+  /** Deducts an open MULTI and the watched keys from the size limit, but leaves room for EXEC. */
   public void setRetainedBytes(long bytes) {
     availableBytes = Math.max(MAX_ARGUMENT_BYTES, limits.maxBytes() - bytes);
   }
 
-  /**
-   * Sets whether the client has authenticated. An unauthenticated client may send only small
-   * commands.
-   */
+  /** Sets whether the client has authenticated. Until then it may send only small commands. */
   public void setAuthenticated(boolean value) {
     authenticated = value;
   }
@@ -133,10 +124,7 @@ public final class RespDecoder {
     return state != State.BETWEEN_COMMANDS && state != State.FAILED;
   }
 
-  /**
-   * Returns the complete arguments of the partially received array, or an empty list while a
-   * command is being skipped.
-   */
+  /** Returns the complete arguments so far, or none while a command is being skipped. */
   public List<ByteString> argumentsSoFar() {
     return arguments == null ? List.of() : Collections.unmodifiableList(arguments);
   }
@@ -147,9 +135,8 @@ public final class RespDecoder {
   }
 
   /**
-   * Discards the partially received command, and skips the rest of it.
-   *
-   * @return false, without any effect, unless the decoder is collecting the arguments of an array
+   * Discards the partially received command, and skips the rest of it. Returns false, without any
+   * effect, unless the decoder is collecting the arguments of an array.
    */
   public boolean skipCommand() {
     if (arguments == null) {
@@ -159,11 +146,7 @@ public final class RespDecoder {
     return true;
   }
 
-  /**
-   * Consumes bytes up to the end of the next command.
-   *
-   * @return the result, or null if all bytes were consumed and more are needed
-   */
+  /** Consumes bytes up to the end of the next command, or all and returns null if it needs more. */
   public @Nullable Decoded next(ByteBuffer in) {
     Decoded found = state == State.BETWEEN_COMMANDS ? tryFastPath(in) : null;
     while (found == null && in.hasRemaining()) {
@@ -282,9 +265,7 @@ public final class RespDecoder {
 
   // ---- arrays ----
 
-  /**
-   * Consumes the bytes of a number, and returns true once its line has ended or has become invalid.
-   */
+  /** Consumes a number's bytes, and returns true once its line has ended or become invalid. */
   private boolean readNumber(ByteBuffer in) {
     while (in.hasRemaining()) {
       byte next = in.get();

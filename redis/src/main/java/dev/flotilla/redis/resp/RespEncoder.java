@@ -14,10 +14,7 @@ import org.jspecify.annotations.Nullable;
  * as the socket accepts bytes, so values are not copied for a client that does not read.
  */
 public final class RespEncoder {
-  /**
-   * The free buffer space that {@link #fill} needs to make progress, which is enough for the
-   * longest line with a number.
-   */
+  /** The free buffer space that {@link #fill} needs: enough for the longest line with a number. */
   public static final int MIN_FREE_BYTES = 32;
 
   /**
@@ -28,11 +25,7 @@ public final class RespEncoder {
 
   private static final ByteString COLON = ByteString.copyFromUtf8(":");
 
-  /**
-   * A reply, or the messages of a broadcast.
-   *
-   * @param shared the reference to memory that other connections share, or null
-   */
+  /** A reply, or a broadcast's messages. {@code shared} is null unless others share the memory. */
   private record QueuedReply(
       RespVersion version,
       Object content,
@@ -47,9 +40,7 @@ public final class RespEncoder {
   /** The reply being encoded, or null if there is none. */
   private @Nullable QueuedReply current;
 
-  /**
-   * The unwritten rest of the string whose CRLF has not been written yet, or null if there is none.
-   */
+  /** The unwritten rest of a string whose CRLF is still to be written, or null. */
   private @Nullable ByteString remainingText;
 
   private long heapBytes;
@@ -73,9 +64,8 @@ public final class RespEncoder {
   }
 
   /**
-   * Queues the messages of a broadcast.
-   *
-   * @param shared a reference that is closed once they are encoded or dropped, or null
+   * Queues the messages of a broadcast. {@code shared}, if not null, is closed once they are
+   * encoded or dropped.
    */
   public void add(
       RespVersion version, Broadcast broadcast, SharedBuffers<Broadcast>.@Nullable Buffer shared) {
@@ -114,7 +104,6 @@ public final class RespEncoder {
     return heapBytes;
   }
 
-  /** Drops all replies. */
   public void clear() {
     queue.forEach(this::release);
     if (current != null) {
@@ -154,10 +143,7 @@ public final class RespEncoder {
     return bytes;
   }
 
-  /**
-   * Encodes until no reply is left, or the buffer has fewer than {@link #MIN_FREE_BYTES} bytes
-   * free.
-   */
+  /** Encodes until no reply is left, or fewer than {@link #MIN_FREE_BYTES} bytes are free. */
   public void fill(ByteBuffer out) {
     while (!isEmpty()) {
       QueuedReply reply = current;
@@ -198,8 +184,6 @@ public final class RespEncoder {
   }
 
   private void begin(RespVersion version, Reply reply, ByteBuffer out) {
-    // Pairs and Versioned have different forms in RESP2 and RESP3, to which forVersion converts
-    // them.
     switch (reply instanceof Reply.Bulk ? reply : Reply.forVersion(version, reply)) {
       case Reply.Bulk bulk -> beginString('$', bulk.value(), out);
       case Reply.Status status -> beginLine('+', status.text(), out);
@@ -245,10 +229,7 @@ public final class RespEncoder {
     openAggregates.push(items.iterator());
   }
 
-  /**
-   * Replaces CR and LF with spaces. Errors quote user input, which must not be mistaken for the
-   * next reply.
-   */
+  /** Replaces CR and LF with spaces, so that quoted user input cannot pass for the next reply. */
   private static ByteString withoutLineBreaks(ByteString line) {
     byte[] copy = null;
     for (int i = 0; i < line.size(); i++) {

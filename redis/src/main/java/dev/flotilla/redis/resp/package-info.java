@@ -1,7 +1,4 @@
-/**
- * The Redis serialization protocol (RESP2 and RESP3): the reply types, the command decoder and the
- * reply encoder.
- */
+/** The Redis protocol (RESP2 and RESP3): reply types, command decoder and reply encoder. */
 @NullMarked
 package dev.flotilla.redis.resp;
 

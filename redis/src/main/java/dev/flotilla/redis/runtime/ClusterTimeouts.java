@@ -4,18 +4,11 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvService;
 import java.util.concurrent.TimeUnit;
 
-/**
- * The timeouts for the requests that Redis commands send through the router (the client that
- * forwards each request to its group's leader). The timeouts grow with the round-trip time to
- * distant nodes.
- */
+/** The timeouts of Redis commands' requests, which grow with the distance to the nodes. */
 public final class ClusterTimeouts {
   private static final long BASE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /**
-   * The number of round trips to allow for: enough for a failover, followed by a transaction across
-   * several groups.
-   */
+  /** Enough round trips for a failover, followed by a transaction across several groups. */
   private static final int ROUND_TRIPS = 10;
 
   private ClusterTimeouts() {}

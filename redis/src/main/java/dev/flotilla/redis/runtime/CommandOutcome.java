@@ -8,9 +8,7 @@ public enum CommandOutcome {
   ANSWERED,
   /** The command may or may not take effect. */
   UNKNOWN,
-  /**
-   * A permanent rejection: the command was not allowed to run, and a retry would be rejected too.
-   */
+  /** A permanent rejection: the command was not allowed to run, and a retry would not be. */
   REJECTED,
   /**
    * A transient failure: neither the command nor the rest of its pipeline takes effect, so both may

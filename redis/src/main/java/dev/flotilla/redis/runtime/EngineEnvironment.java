@@ -11,22 +11,13 @@ import java.util.function.Supplier;
 
 /**
  * The clocks, randomness, threads and watches used by the engine that executes Redis commands.
- * Commands run in batches, each of which commits as one transaction.
  *
- * @param router the monotonic clock, timer and random generator of the router, which sends requests
- *     to group leaders
+ * @param router the monotonic clock, timer and random generator of the router
  * @param wallMillis the wall clock in epoch milliseconds, which decides across balancers which
- *     batch of commands is older, and so takes priority when both need the same key
- * @param loop the engine loop: the one event loop that owns command batches, blocked clients and
- *     subscriptions
- * @param workers the worker threads; a batch of commands that they keep rejecting fails with
- *     TRYAGAIN
- * @param watches creates the subscriptions to key changes, which wake blocked commands and feed
- *     Pub/Sub subscribers
- * @param release supplies the Redis version that is reported to scripts; may be called from any
- *     thread
- * @param memory the memory of the balancer
- * @param admission the queue in which batches wait for busy groups
+ *     batch is older, and so takes priority when both need the same key
+ * @param loop the engine loop
+ * @param workers the worker threads; a batch that they keep rejecting fails with TRYAGAIN
+ * @param release supplies the Redis version for scripts; may be called from any thread
  */
 public record EngineEnvironment(
     RouterEnvironment router,

@@ -8,10 +8,7 @@ import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.resp.Reply;
 import java.util.List;
 
-/**
- * The Redis error replies that do not come from a command's handler, such as those for missing
- * permissions, exceeded limits and cluster failures.
- */
+/** The Redis errors that come from no handler, as for permissions, limits and failures. */
 public final class EngineErrors {
   public static final String NO_PERMISSION =
       "NOPERM this user has no permissions to access one of the keys used as arguments";
@@ -43,9 +40,7 @@ public final class EngineErrors {
         + "' command; a role of the user is denied mass deletion";
   }
 
-  /**
-   * Returns whether the reply is an error after which client libraries retry: TRYAGAIN or LOADING.
-   */
+  /** Returns whether the reply is TRYAGAIN or LOADING, after which client libraries retry. */
   public static boolean isTransient(Reply reply) {
     return reply instanceof Reply.Failure failure
         && TRANSIENT_PREFIXES.stream().anyMatch(failure.text()::startsWith);
@@ -60,12 +55,7 @@ public final class EngineErrors {
     return (bytes >> 20) + ((bytes >> 19) % 2 == 0 ? " MiB" : ".5 MiB");
   }
 
-  /**
-   * Returns the error for a feature that needs a higher feature level (the cluster-wide version
-   * that enables new formats).
-   *
-   * @param subject the feature's description, such as "this command"
-   */
+  /** Returns the error for a {@code subject}, like "this command", that needs a higher level. */
   public static Reply needsLevel(String subject, int needed, int level) {
     return Reply.error(
         ("ERR %s needs level %d, and the cluster is at level %d; once all processes run release"
@@ -81,10 +71,7 @@ public final class EngineErrors {
     return Reply.error("TIMEOUT the command may or may not take effect: " + reason);
   }
 
-  /**
-   * Returns the text of an OOM error. Client libraries recognize its prefix, and do not retry the
-   * command.
-   */
+  /** Returns an OOM error's text. Client libraries recognize its prefix, and do not retry. */
   public static String outOfMemory(String cause) {
     return "OOM command not allowed when " + cause;
   }

@@ -3,10 +3,7 @@ package dev.flotilla.redis.runtime;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.view.RedisLimit;
 
-/**
- * A metrics listener for the execution of Redis commands, which run in batches under optimistic
- * concurrency control. Methods may be called from any thread, and must be fast.
- */
+/** A metrics listener for Redis commands. Methods are called on any thread, and must be fast. */
 public interface EngineEvents {
   EngineEvents NONE = new EngineEvents() {};
 
@@ -16,22 +13,13 @@ public interface EngineEvents {
   /** Called when a batch restarts because a key has changed since it was read. */
   default void conflict() {}
 
-  /**
-   * Called when a batch must wait, because another batch has reserved one of its keys to avoid
-   * starvation, or is about to write it.
-   */
+  /** Called when a batch waits for another that has reserved a key or is about to write it. */
   default void batchYielded() {}
 
-  /**
-   * Called when a Raft group has rejected a batch, which is then split into smaller ones for a
-   * retry.
-   */
+  /** Called when a group has rejected a batch, which is then split for a retry. */
   default void batchSplit() {}
 
-  /**
-   * Called when the balancer itself rejects commands because the storage quota of this key prefix
-   * is full.
-   */
+  /** Called when the balancer itself rejects commands because this prefix's quota is full. */
   default void refusedForQuota(ByteString prefix, int commands) {}
 
   /** Counts the keyspace hits and misses of read-only commands. */
@@ -45,9 +33,6 @@ public interface EngineEvents {
    */
   default void limitExceeded(RedisLimit limit, String command, ByteString key, String error) {}
 
-  /**
-   * Called when an attempt at a large transaction (one that uses two-phase locking because of its
-   * size) ends, after holding its locks for {@code nanos}.
-   */
+  /** Called when a large transaction's attempt ends, after holding its locks for {@code nanos}. */
   default void largeTransactionEnded(boolean succeeded, long nanos) {}
 }

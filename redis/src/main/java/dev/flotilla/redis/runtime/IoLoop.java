@@ -9,8 +9,7 @@ import java.util.concurrent.Executor;
 public interface IoLoop extends Executor {
   /**
    * Runs the task after the loop has processed the input that is already available, so that more
-   * writes share a Raft round (group commit). Never waits for further input. Must be called from
-   * the loop.
+   * writes share a Raft round. Never waits for further input. Must be called from the loop.
    */
   default void afterPendingInput(Runnable task) {
     execute(task);

@@ -30,10 +30,7 @@ public final class LoopFutures {
     return inLoop;
   }
 
-  /**
-   * Runs the work on the executor. The returned future completes even if the work throws an {@link
-   * Error}.
-   */
+  /** Runs the work on the executor. The future completes even after an {@link Error}. */
   public static CompletableFuture<Void> run(Runnable work, Executor executor) {
     CompletableFuture<Boolean> start = new CompletableFuture<>();
     CompletableFuture<Void> done = start.thenRun(work);

@@ -3,10 +3,7 @@ package dev.flotilla.redis.runtime;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/**
- * An event loop that serves connections, with its mailboxes to and from the engine loop (the one
- * event loop that owns command batches, blocked clients and subscriptions).
- */
+/** A connection loop, with its mailboxes to and from the engine loop. */
 public record LoopLink(IoLoop loop, Mailbox toEngine, Mailbox fromEngine) {
   public LoopLink(IoLoop loop, Executor engine) {
     this(loop, new Mailbox(loop, engine), new Mailbox(engine, loop));

@@ -11,14 +11,9 @@ public interface Workers {
   /** Returns the executor for scripts and large commands that take a fraction of a second. */
   Executor shortTasks();
 
-  /**
-   * Returns the executor for longer tasks, which is separate so that they do not delay the short
-   * ones.
-   */
+  /** Returns the executor for longer tasks, which must not delay the short ones. */
   Executor longTasks();
 
-  /**
-   * Blocks a task of the {@link #longTasks} executor until the event loop has completed the future.
-   */
+  /** Blocks a task of {@link #longTasks} until the event loop has completed the future. */
   void await(CompletableFuture<?> future);
 }

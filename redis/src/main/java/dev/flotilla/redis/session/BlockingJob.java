@@ -19,25 +19,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives one blocking command, such as BLPOP. The command alternates between running and being
- * parked in the wait queues of its keys. Each run is a {@link Job} in a lane, a queue of commands
- * that share keys and run as one batch. This class is confined to the engine loop, the event loop
- * that owns lanes and wait queues.
+ * Drives one blocking command, such as BLPOP, which alternates between running as a {@link Job} and
+ * being parked in the wait queues of its keys. Confined to the engine loop.
  *
- * <p>A command that will probably block first runs as a <i>probe</i>: a read-only job that the
- * balancer's read cache can usually serve, and that shares no lane with the writers of its keys.
- * Pops are <i>equivalent</i> if they have the same arguments, apart from the order of the keys. If
- * equivalent pops are already blocked, the keys are probably empty, so a new pop skips even the
- * probe and joins their group in {@link IdlePops}.
+ * <p>A command that will probably block first runs as a <i>probe</i>: a read-only job that the read
+ * cache can usually serve, and that shares no lane with the writers of its keys. If equivalent pops
+ * are already blocked, a new pop skips even the probe and joins their group in {@link IdlePops}.
  */
 final class BlockingJob implements Waiter.Command {
   static final Reply UNBLOCKED = Reply.error("UNBLOCKED client unblocked via CLIENT UNBLOCK");
   static final Reply TOO_MANY_BLOCKED = Reply.error("TRYAGAIN too many clients are waiting");
 
-  /**
-   * How long transient failures are retried before TRYAGAIN is returned. That error makes Celery
-   * and RQ workers exit.
-   */
+  /** How long failures are retried before TRYAGAIN, which makes Celery and RQ workers exit. */
   private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final ByteString LAST_ID = ByteString.copyFromUtf8("$");
@@ -45,7 +38,6 @@ final class BlockingJob implements Waiter.Command {
 
   private final SessionContext context;
 
-  /** The state of the connection that sent the command. */
   private final JobSource source;
 
   private final Supplier<KeyPermissions> permissions;
@@ -54,15 +46,10 @@ final class BlockingJob implements Waiter.Command {
   private final Runnable onBlocked;
   private final BiConsumer<JobResult, Reply> onReply;
 
-  /**
-   * Identifies equivalent pops. Cleared when the command blocks, because it may contain hundreds of
-   * keys.
-   */
+  /** Cleared when the command blocks, because it may contain hundreds of keys. */
   private IdlePops.@Nullable Signature signature;
 
-  /**
-   * The sequence number of the command's arrival, which determines its position in the wait queues.
-   */
+  /** The sequence number of the command's arrival, which orders the wait queues. */
   private long ticket;
 
   private IdlePops.@Nullable PopGroup popGroup;
@@ -85,10 +72,8 @@ final class BlockingJob implements Waiter.Command {
   private @Nullable Long failingSinceNanos;
 
   /**
-   * Creates a job whose callbacks both run on the connection's event loop, which is reached through
-   * the mailbox {@code link().fromEngine()}.
-   *
-   * @param onReply receives the result of the last run, and the reply to send
+   * Creates a job whose callbacks both run on the connection's event loop. {@code onReply} receives
+   * the result of the last run, and the reply to send.
    */
   BlockingJob(
       SessionContext context,
@@ -108,12 +93,7 @@ final class BlockingJob implements Waiter.Command {
     this.arguments = command.arguments();
   }
 
-  /**
-   * Starts the command.
-   *
-   * @param signature identifies equivalent pops, or is null if the command cannot reuse another
-   *     command's result
-   */
+  /** Starts the command. Without a signature, it cannot reuse another command's result. */
   void start(boolean expectsToBlock, IdlePops.@Nullable Signature signature) {
     ticket = context.waiters().newTicket();
     startNanos = context.environment().nanoTime();
@@ -128,10 +108,7 @@ final class BlockingJob implements Waiter.Command {
     }
   }
 
-  /**
-   * Joins a group of equivalent blocked pops, waits for the probe of an equivalent pop, or else
-   * runs the command.
-   */
+  /** Joins equivalent blocked pops, waits for the probe of one, or else runs the command. */
   private void joinOrRun(IdlePops.Signature signature, boolean sharesProbe) {
     IdlePops idle = context.idlePops();
     IdlePops.PopGroup existing = idle.find(signature);
@@ -194,8 +171,7 @@ final class BlockingJob implements Waiter.Command {
     } else if (unserved == null) {
       complete(result.reply());
     } else if (waiter != null) {
-      // The command was woken, but its keys are empty. It stays parked unless its timeout has
-      // passed.
+      // The woken command found its keys empty. It stays parked unless its timeout has passed.
       waiter.foundNothing();
     } else {
       arguments = unserved.retryArguments();
@@ -227,10 +203,7 @@ final class BlockingJob implements Waiter.Command {
     return waiter;
   }
 
-  /**
-   * Leaves the wait queues, so as not to delay other waiters, and runs the command again. The
-   * timeout keeps running.
-   */
+  /** Leaves the wait queues, so as not to delay others, and runs again under the same timeout. */
   private void retry() {
     leaveWaitQueues();
     hasRetried = true;

@@ -31,22 +31,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Routes each started command of one connection to where it runs, and records its reply in the
- * {@link CommandQueue}. Reads go to this event loop's cache, and a single SET with no option but EX
- * or PX goes directly to its group's leader. Everything else is sent as a {@link Job} (one command
- * or a whole MULTI block) to the engine loop, the event loop that owns the lanes (queues of
- * commands that share keys and run as one batch).
+ * {@link CommandQueue}. Reads go to this event loop's cache, and a single plain SET goes directly
+ * to its group's leader. Everything else is sent as a {@link Job} to the engine loop.
  */
 final class CommandDispatcher {
-  /**
-   * The services that this event loop's connections share. Its {@code link()} passes tasks to the
-   * engine loop, and results back.
-   */
   private final SessionContext context;
 
   private final SessionConnection connection;
   private final Supplier<KeyPermissions> permissions;
 
-  /** What the lanes know about this connection, such as whether it has closed. */
   private final JobSource source;
 
   private final CommandQueue queue;
@@ -55,9 +48,7 @@ final class CommandDispatcher {
   private @Nullable CachedReads unsentReads;
   private @Nullable BlockingJob blocking;
 
-  /**
-   * Whether the last blocking command had to wait, in which case the next one probably will too.
-   */
+  /** Whether the last blocking command had to wait, so that the next one probably will too. */
   private boolean expectsToBlock = true;
 
   /**
@@ -97,11 +88,8 @@ final class CommandDispatcher {
   }
 
   /**
-   * Starts a command. A command that is made a barrier keeps later commands from starting until its
-   * reply is sent.
-   *
-   * @param mayBypassLanes whether the connection has no other command that could be batched with
-   *     this one
+   * Starts a command. {@code mayBypassLanes} means that the connection has no other command that
+   * could be batched with this one.
    */
   void start(PendingCommand command, CommandSpec spec, boolean mayBypassLanes) {
     try {
@@ -121,7 +109,6 @@ final class CommandDispatcher {
       }
     } catch (CommandError e) {
       multi.recordFailure(spec);
-      // REJECTED means that the command was not allowed to run. Any other error is a final reply.
       boolean denied = EngineErrors.isPermissionDenied(e.reply());
       queue.complete(
           command, e.reply(), denied ? CommandOutcome.REJECTED : CommandOutcome.ANSWERED);
@@ -174,41 +161,27 @@ final class CommandDispatcher {
   private void send(PendingCommand command, Job job) {
     CommandSpec spec = Objects.requireNonNull(command.spec);
     if (spec.needsCluster()) {
-      // Tells the lanes the job's place in the client's pipeline, so that they skip it if an
-      // earlier command has failed transiently.
       job.inPipeline(queue.pipeline.firstCommand, command.number);
     }
-    // The broker is the balancer's Pub/Sub component. It makes PUBLISH wait for unfinished
-    // subscription changes on its channel, and a command that counts subscribers wait for the other
-    // balancers' counts.
     Runnable add =
         () -> context.lanes().add(job, context.broker().prerequisiteOf(spec, command.arguments));
     context.link().toEngine().execute(add);
   }
 
   /**
-   * Records the reply of a finished job.
-   *
-   * @param reply the reply to send, which differs from the result's if a blocked command was
-   *     unblocked or timed out
-   * @param sentAlone true for a blocking command or a MULTI, which client libraries do not pipeline
-   *     with other commands
+   * Records a finished job's reply, which differs from the result's if a blocked command was
+   * unblocked or timed out. {@link PipelineState#shouldReconnect} explains {@code sentAlone}.
    */
   private void complete(PendingCommand command, JobResult result, Reply reply, boolean sentAlone) {
-    // ANSWERED means a final reply. unlessTransient() changes that for a retryable error.
     boolean isResultReply = reply.equals(result.reply());
     CommandOutcome outcome =
         isResultReply ? result.outcome() : CommandOutcome.ANSWERED.unlessTransient(reply);
-    // The error LOADING makes Celery and RQ workers reconnect, whereas TRYAGAIN makes them exit.
-    // After LOADING they resend the whole pipeline, so its completed commands would run twice.
-    // shouldReconnect therefore requires that none of them has accessed a key (see
-    // recordKeyAccess).
+    // LOADING makes Celery and RQ workers reconnect, whereas TRYAGAIN makes them exit.
     boolean loading =
         outcome == CommandOutcome.GROUP_DOWN
             && queue.size() == 1
             && queue.pipeline.shouldReconnect(sentAlone);
-    // After a transient failure the client may resend its whole pipeline. The later commands must
-    // fail too, or they would run both now and after the resend.
+    // The client may resend its whole pipeline, so the later commands must fail too.
     if (isResultReply && result.endsPipeline(source)) {
       queue.pipeline.refuse();
     }
@@ -254,7 +227,6 @@ final class CommandDispatcher {
       return;
     }
     queue.pipeline.recordKeyAccess();
-    // The listing component scans and deletes the keys of whole databases.
     completeAsync(command, context.callOnEngine(() -> context.listing().delete(ranges)));
   }
 
@@ -263,7 +235,6 @@ final class CommandDispatcher {
   private void block(PendingCommand command, Invocation call) {
     Runnable onBlocked =
         () -> {
-          // Counts the connection as blocked, unless too many connections already are.
           if (!queue.block()) {
             unblock(BlockingJob.TOO_MANY_BLOCKED);
           }
@@ -277,8 +248,6 @@ final class CommandDispatcher {
     BlockingJob job =
         new BlockingJob(context, source, permissions, call, database, onBlocked, onReply);
     boolean likelyToBlock = expectsToBlock;
-    // If a pop with the same signature (keys and other arguments) is already blocked, the keys are
-    // probably empty, so this one can block without reading them first.
     IdlePops.Signature signature = IdlePops.Signature.of(call);
     blocking = job;
     context.link().toEngine().execute(() -> job.start(likelyToBlock, signature));
@@ -314,7 +283,6 @@ final class CommandDispatcher {
 
   void addToMulti(PendingCommand command, CommandSpec spec, boolean local) {
     try {
-      // FEEDS_CONNECTION marks a command whose reply is followed by unsolicited messages.
       if (spec.has(CommandFlag.NO_MULTI)
           || spec.has(CommandFlag.FEEDS_CONNECTION)
           || command.changesSubscriptions()) {
@@ -354,10 +322,7 @@ final class CommandDispatcher {
         command, new Job(source, calls, database, exec.watched(), context.link().onLoop(onResult)));
   }
 
-  /**
-   * Runs a local command, such as INFO, which the connection executes itself after the MULTI has
-   * committed.
-   */
+  /** Runs a local command after the MULTI has committed. */
   private CompletableFuture<Reply> runLocal(Invocation call) {
     return source.isClosed()
         ? new CompletableFuture<>()
@@ -401,20 +366,14 @@ final class CommandDispatcher {
     return true;
   }
 
-  /**
-   * Records that a reply is being sent, to keep stale reads monotonic: later reads must see
-   * everything that this reply reflects.
-   */
+  /** Records that a reply is being sent, so that later stale reads see all that it reflects. */
   void recordReply(PendingCommand command) {
     if (allowStaleReads && !command.isFromCache) {
       lastUncachedReplyNanos = context.environment().nanoTime();
     }
   }
 
-  /**
-   * A batch of cached reads. The reads take effect at a single instant, which preserves their
-   * order.
-   */
+  /** A batch of cached reads. They take effect at one instant, which preserves their order. */
   private final class CachedReads implements ReadPath.Listener {
     final List<PendingCommand> commands = new ArrayList<>(Math.min(queue.size(), 64));
     final List<Invocation> calls = new ArrayList<>(Math.min(queue.size(), 64));
@@ -445,7 +404,6 @@ final class CommandDispatcher {
             job(
                 calls.get(i),
                 result -> complete(read, result, result.reply(), /* sentAlone= */ false));
-        // Flags the job, so that its batch does not try the cache again.
         send(read, job.afterCacheMiss());
       }
     }

@@ -11,16 +11,9 @@ import org.jspecify.annotations.Nullable;
  * until it has been removed.
  */
 final class CommandQueue {
-  /**
-   * The maximum number of started commands. Commands are executed in batches, and this is enough to
-   * fill one batch while another is in flight.
-   */
+  /** Enough started commands to fill one batch while another is in flight. */
   private static final int MAX_STARTED = 512;
 
-  /**
-   * Tracks whether a transient error has hit the client's current pipeline, whose remaining
-   * commands must then be refused.
-   */
   final PipelineState pipeline = new PipelineState();
 
   private final SessionConnection connection;
@@ -34,11 +27,7 @@ final class CommandQueue {
   private int barriers;
   private boolean headIsBlocked;
 
-  /**
-   * Creates an empty queue.
-   *
-   * @param onProgress runs whenever a reply may have become ready to send
-   */
+  /** Creates an empty queue. {@code onProgress} runs whenever a reply may have become ready. */
   CommandQueue(SessionConnection connection, Runnable onProgress) {
     this.connection = connection;
     this.onProgress = onProgress;
@@ -72,10 +61,7 @@ final class CommandQueue {
     size++;
   }
 
-  /**
-   * Returns the first command that has not started, or null if there is none or it must wait. A
-   * command is paused while it waits out a rate limit, for example.
-   */
+  /** Returns the first command that has not started, or null if there is none or it must wait. */
   @Nullable PendingCommand nextToStart() {
     PendingCommand next = firstUnstarted;
     boolean waits =
@@ -110,10 +96,7 @@ final class CommandQueue {
     barriers++;
   }
 
-  /**
-   * Counts the connection as blocked, as by BLPOP, until its next reply. Returns false if too many
-   * connections are blocked.
-   */
+  /** Counts the connection as blocked until its next reply, or returns false if too many are. */
   boolean block() {
     headIsBlocked = headIsBlocked || (head != null && connection.beginWaiting());
     return headIsBlocked;
@@ -137,8 +120,7 @@ final class CommandQueue {
   void complete(PendingCommand command, Reply reply, CommandOutcome outcome) {
     command.reply = reply;
     command.outcome = outcome;
-    // After a transient error the client may resend its whole pipeline, so the remaining commands
-    // must fail too, or they would run twice.
+    // The client may resend its whole pipeline, so the remaining commands must fail too.
     if (outcome.isTransientFailure()) {
       pipeline.refuse();
     }

@@ -24,14 +24,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a blocking pop, such as BRPOP, block without reading its keys if an equivalent pop is
- * already blocked, as is typical of a task queue's idle workers. This class is confined to the
- * engine loop, the event loop that owns the blocked commands and the lanes (queues of commands that
- * share keys and run as one batch).
+ * already blocked, as is typical of a task queue's idle workers. Confined to the engine loop.
  *
  * <p>The keys may nevertheless hold an element, because a balancer sees other balancers' pushes
  * with a delay. A timeout would then wrongly report them as empty. So such a pop is
  * <i>unconfirmed</i>, and must not time out, until a later read has found its keys empty. One probe
- * (a read-only run of the command) confirms all equivalent pops together.
+ * confirms all equivalent pops together.
  */
 public final class IdlePops {
   private static final long CONFIRM_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -109,9 +107,8 @@ public final class IdlePops {
       Consumer<JobResult> onResult =
           result -> {
             confirming = false;
-            // A blocked result means that the probe found the keys empty. needsRegularRun means
-            // that it was inconclusive, for example because it would have popped an element. Any
-            // other result is an error.
+            // A blocked result means that the probe found the keys empty, and needsRegularRun that
+            // it was inconclusive. Any other result is an error.
             if (result.blocked() != null) {
 
               covered.stream().filter(pop -> !pop.isExpired()).forEach(unconfirmed::remove);
@@ -122,8 +119,7 @@ public final class IdlePops {
             }
             scheduleConfirmation();
           };
-      // A job is a lane's unit of work, and a JobSource stands for the connection that sent it. The
-      // probe belongs to no connection, so it gets a new one.
+      // The probe belongs to no connection, so it gets a new source.
       Job probe = new Job(new JobSource(), List.of(command), database, null, onResult);
       lanes.add(probe.blocking(/* probe= */ true, /* blockedBefore= */ false), null);
     }
@@ -133,10 +129,7 @@ public final class IdlePops {
   private final LaneScheduler lanes;
   private final Map<Signature, PopGroup> groups = new LinkedHashMap<>();
 
-  /**
-   * The pops that are waiting for the first probe of an equivalent pop, so that a burst of pops
-   * needs only one probe.
-   */
+  /** The pops that wait for an equivalent pop's first probe, so that a burst needs only one. */
   final Map<Signature, List<Runnable>> probeWaiters = new LinkedHashMap<>();
 
   public IdlePops(EngineEnvironment environment, LaneScheduler lanes) {
@@ -148,10 +141,7 @@ public final class IdlePops {
     return groups.get(signature);
   }
 
-  /**
-   * Returns the group for a signature, creating it if necessary. The group exists until {@link
-   * PopGroup#remove} removes its last pop.
-   */
+  /** Returns a signature's group, which is created on demand and ends with its last pop. */
   PopGroup getOrCreate(Signature signature, Invocation pop, int database) {
     return groups.computeIfAbsent(
         signature, _ -> new PopGroup(signature, pop.withPermissions(KeyPermissions.ALL), database));

@@ -11,15 +11,13 @@ import java.util.function.Function;
 
 /**
  * Runs the local commands of a committed MULTI in order, and inserts their replies into EXEC's
- * reply. A local command, such as INFO, is executed by the connection itself, outside the
- * transaction.
+ * reply.
  */
 final class LocalReplies {
   private final List<Invocation> commands;
   private final List<Reply> replies;
   private final Function<Invocation, CompletableFuture<Reply>> runner;
 
-  /** Limits the total size of the replies. A reply beyond the limit is replaced by an error. */
   private final MultiReplies sizeLimit = new MultiReplies();
 
   private LocalReplies(

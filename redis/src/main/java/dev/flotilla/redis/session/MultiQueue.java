@@ -76,11 +76,7 @@ final class MultiQueue {
     return abortError;
   }
 
-  /**
-   * Returns whether the MULTI may change connection state on which later commands depend: whether
-   * it contains a SELECT, or a local command, which the connection's handler runs itself after the
-   * MULTI has committed.
-   */
+  /** Returns whether the MULTI has a SELECT or a local command, which later ones may depend on. */
   boolean changesSession() {
     return changesSession;
   }

@@ -19,18 +19,14 @@ final class MultiState {
       Reply.error("EXECABORT Transaction discarded because of previous errors.");
 
   /**
-   * The transaction that an EXEC submits.
-   *
-   * @param watched the revision of each watched key's last change, which must still be current at
-   *     commit
-   * @param abortReply the reply to send instead of running the transaction, or null to run it
+   * The transaction that an EXEC submits. The {@code watched} revisions must still be current at
+   * commit. An {@code abortReply}, unless null, is sent instead of running the transaction.
    */
   record Exec(MultiQueue queue, Map<ByteString, Long> watched, @Nullable Reply abortReply) {}
 
   private final WatchedKeys watched = new WatchedKeys();
   private final InputLimits limits;
 
-  /** The metrics listener. */
   private final EngineEvents events;
 
   private @Nullable MultiQueue queue;
@@ -112,10 +108,7 @@ final class MultiState {
     watched.clear();
   }
 
-  /**
-   * Validates a WATCH. Throws {@link CommandError} if it is inside a MULTI or exceeds the limits on
-   * watched keys.
-   */
+  /** Throws {@link CommandError} if a WATCH is inside a MULTI or exceeds the limits. */
   void checkWatch(Invocation watch) {
     if (queue != null) {
       throw new CommandError("ERR WATCH inside MULTI is not allowed");
@@ -142,11 +135,7 @@ final class MultiState {
     }
   }
 
-  /**
-   * Returns the reply to a rejected command, and makes an open MULTI fail.
-   *
-   * @param spec the rejected command, or null if it is unknown
-   */
+  /** Returns the reply to a rejected command (null if unknown), and makes an open MULTI fail. */
   Reply reject(@Nullable CommandSpec spec, Reply error) {
     if (spec != null
         && spec.sessionHandling() == SessionAction.EXEC

@@ -16,10 +16,7 @@ import org.jspecify.annotations.Nullable;
  * a command, for example an oversized one: it discards the arguments, and queues only an error.
  */
 public class PendingCommand {
-  /**
-   * The command's definition, or null if the command is unknown or was dropped before its name
-   * arrived.
-   */
+  /** The command's definition, or null if it is unknown or was dropped before its name arrived. */
   public final @Nullable CommandSpec spec;
 
   /** The command's name and arguments, or empty if the connection has dropped the command. */
@@ -43,10 +40,7 @@ public class PendingCommand {
 
   boolean isOversized;
 
-  /**
-   * The reads that CLIENT TRACKING must register before the reply is sent, or null if there are
-   * none left.
-   */
+  /** The reads that CLIENT TRACKING must register before the reply, or null if none are left. */
   SessionTracking.@Nullable Reads trackedReads;
 
   @Nullable Reply reply;
@@ -58,10 +52,7 @@ public class PendingCommand {
     this.arguments = arguments;
   }
 
-  /**
-   * Makes the command fail with the given error instead of starting, which also aborts an open
-   * MULTI.
-   */
+  /** Makes the command fail with this error instead of starting, which aborts an open MULTI. */
   public final PendingCommand markDropped(Reply error, boolean oversized) {
     dropError = error;
     isOversized = oversized;
@@ -72,18 +63,12 @@ public class PendingCommand {
     return Objects.requireNonNull(reply);
   }
 
-  /**
-   * Returns whether the command took effect, and whether its client may retry it. {@code ANSWERED}
-   * means that its reply is final.
-   */
+  /** Returns whether the command took effect, and whether its client may retry it. */
   public final CommandOutcome commandOutcome() {
     return outcome;
   }
 
-  /**
-   * Returns the result of the job (the execution of this command or MULTI), or null if the command
-   * was served from the balancer's read cache or did not need the cluster.
-   */
+  /** Returns the job's result, or null if the command was cached or did not need the cluster. */
   public final @Nullable JobResult result() {
     return result;
   }

@@ -71,9 +71,7 @@ final class PipelineState {
   /**
    * Returns whether a rate-limited command should be retried after a pause instead of failing, and
    * if so records the pause. Task queue workers exit when a pop or a MULTI fails, and subscribers
-   * stop listening.
-   *
-   * @param queued the number of commands in the open MULTI, or -1 if there is none
+   * stop listening. {@code queued} counts the open MULTI's commands, or is -1.
    */
   boolean tryPause(CommandSpec command, int queued) {
     boolean expectsToWait =

@@ -12,17 +12,12 @@ import dev.flotilla.redis.view.KeyPermissions;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
-/**
- * A proxy for a connection, used by the engine loop (the event loop that owns subscriptions and key
- * tracking). Calls are forwarded as messages to the connection's own event loop.
- */
+/** The engine loop's proxy for a connection, which forwards calls to that connection's loop. */
 final class PushChannel implements Subscriber.Connection {
-  /** The mailboxes between the engine loop and the connection's event loop. */
   private final LoopLink link;
 
   private final SessionConnection connection;
 
-  /** The connection's commands whose replies have not been sent yet. */
   private final CommandQueue queue;
 
   private final Supplier<KeyPermissions> permissions;
@@ -31,9 +26,7 @@ final class PushChannel implements Subscriber.Connection {
   /** Whether arriving messages are dropped. Confined to the connection's event loop. */
   private boolean closed;
 
-  /**
-   * Whether the undelivered messages have exceeded their size limit. Confined to the engine loop.
-   */
+  /** Whether the undelivered messages have exceeded their limit. Confined to the engine loop. */
   private boolean overflowed;
 
   PushChannel(
@@ -75,10 +68,7 @@ final class PushChannel implements Subscriber.Connection {
     return connection.callerName();
   }
 
-  /**
-   * Runs a write of this size on the connection's event loop. Disconnects a client that has too
-   * much unread output.
-   */
+  /** Runs a write on the connection's loop. Disconnects a client with too much unread output. */
   void push(long bytes, Runnable write) {
     if (overflowed) {
       return;
@@ -105,10 +95,7 @@ final class PushChannel implements Subscriber.Connection {
     send(() -> connection.onDenied(key, /* write= */ false));
   }
 
-  /**
-   * Called while a SUBSCRIBE waits for the Raft group through which published messages pass. Counts
-   * the connection as blocked, or disconnects it if too many connections are blocked.
-   */
+  /** Counts the connection as blocked, or disconnects it if too many connections are blocked. */
   @Override
   public void onWaiting() {
     send(() -> {

@@ -16,19 +16,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Starts the commands of one connection and sends their replies, both in arrival order. Most
- * commands start immediately. A <i>barrier</i>, such as WATCH or BLPOP, waits for all earlier
- * commands, and later commands wait for it. Once a command is <i>refused</i> with a transient
- * error, so is the rest of its pipeline (see {@link PipelineState}). A session is confined to its
- * connection's event loop.
+ * commands start immediately, but a barrier, such as WATCH or BLPOP, waits for all earlier
+ * commands, and later ones wait for it. {@link PipelineState} decides which are refused. A session
+ * is confined to its connection's event loop.
  */
 public final class RedisSession {
   private final SessionContext context;
   private final SessionConnection connection;
 
-  /**
-   * The connection's state that is shared with the event loop that executes its jobs. A job is a
-   * command or a MULTI block. Messages reach that loop through {@code context.link()}.
-   */
   private final JobSource source = new JobSource();
 
   private final MultiState multi;
@@ -40,17 +35,12 @@ public final class RedisSession {
   /** Prevents reentrant calls of {@link #advance}. */
   private boolean advancing;
 
-  /**
-   * The sequence number of the latest command that cannot be served from the balancer's read cache.
-   */
+  /** The sequence number of the latest command that the read cache cannot serve. */
   private long lastUncacheable;
 
   /**
-   * Creates a session.
-   *
-   * @param permissions supplies the client's current permissions; may be called from any thread
-   * @param allowStaleReads whether the port that the client connected to allows slightly stale
-   *     reads
+   * Creates a session. {@code permissions} may be called from any thread. {@code allowStaleReads}
+   * is a setting of the port that the client connected to.
    */
   public RedisSession(
       SessionContext context,
@@ -122,10 +112,7 @@ public final class RedisSession {
     return queue.pipeline.isRefused() && continuesPipeline();
   }
 
-  /**
-   * Returns whether the next command belongs to the current pipeline: the commands that the client
-   * sent before it could have read a reply.
-   */
+  /** Returns whether the next command belongs to the current pipeline. */
   private boolean continuesPipeline() {
     return queue.size() > 0
         || connection.continuesPipeline()
@@ -149,10 +136,7 @@ public final class RedisSession {
     tracking.turnOff();
   }
 
-  /**
-   * Ends a blocked command as if it had timed out, or with an error. Returns false if no command is
-   * blocked.
-   */
+  /** Ends a blocked command as if timed out, or with an error. Returns false if there is none. */
   public boolean unblock(boolean asError) {
     return queue.isBlocked() && dispatcher.unblock(asError ? BlockingJob.UNBLOCKED : null);
   }
@@ -165,9 +149,7 @@ public final class RedisSession {
     return subscriptions.counts;
   }
 
-  /**
-   * Returns the database for the next command, taking the SELECTs queued in a MULTI into account.
-   */
+  /** Returns the database for the next command, taking queued SELECTs into account. */
   public int database() {
     return dispatcher.database();
   }
@@ -182,9 +164,7 @@ public final class RedisSession {
     return multi.heapBytes();
   }
 
-  /**
-   * Says how much of the connection's input is reserved already, so that no job reserves it again.
-   */
+  /** Says how much of the input is reserved already, so that no job reserves it again. */
   public void setLargeInputBytes(long bytes) {
     if (source.largeInputBytes != bytes) {
       source.largeInputBytes = bytes;
@@ -221,11 +201,9 @@ public final class RedisSession {
   }
 
   private boolean sendReply() {
-    // Register the keys that completed commands have read for CLIENT TRACKING.
     tracking.registerCompleted(queue);
     PendingCommand completed = queue.poll();
     if (completed != null) {
-      // Later stale reads must see everything that this reply reflects.
       dispatcher.recordReply(completed);
       connection.reply(completed);
     }
@@ -238,8 +216,6 @@ public final class RedisSession {
       return false;
     }
     CommandSpec spec = command.spec;
-    // The error is set if the connection has already discarded the command, for example as too
-    // large.
     Reply dropError = command.dropError;
     if (dropError == null && spec != null && spec.accepts(command.arguments.size())) {
       return tryToStart(command, spec);
@@ -269,16 +245,13 @@ public final class RedisSession {
         lastUncacheable < command.number
             && !multi.isOpen()
             && (queue.started() == 0 || dispatcher.hasUnsentReads());
-    // A local command, such as AUTH, is executed by the connection itself.
     boolean local = !cached && connection.isLocal(spec);
-    // A NOT_QUEUED_IN_MULTI command, such as EXEC, runs immediately instead of being queued.
     boolean joinsMulti = multi.isOpen() && !spec.has(CommandFlag.NOT_QUEUED_IN_MULTI);
     boolean barrier = !joinsMulti && (local || spec.has(CommandFlag.BARRIER));
     if ((!cached && dispatcher.hasUnsentReads())
         || (barrier && !queue.mayStartAsBarrier(command))) {
       return false;
     }
-    // admit() applies admission control, and returns null or the error to reply with.
     Reply refusal =
         queue.pipeline.mustRefuse(spec)
             ? EngineErrors.PIPELINE_REFUSED
@@ -296,7 +269,6 @@ public final class RedisSession {
       refusal = PubSubCommands.replyWhileSubscribed(spec, command.arguments);
     }
     if (refusal != null) {
-      // A failed WATCH makes the next EXEC fail.
       multi.recordFailure(spec);
       reject(command, spec, refusal);
     } else if (cached) {
@@ -311,8 +283,7 @@ public final class RedisSession {
       // The last argument lets the connection's only command bypass batching.
       dispatcher.start(command, spec, queue.size() == 1 && tracking.mode() == null);
     }
-    // Prepare to track the command's reads. The last argument keeps a preceding CLIENT CACHING in
-    // effect.
+    // The last argument keeps a preceding CLIENT CACHING in effect.
     tracking.onStarted(command, spec, local || multi.isOpen());
     return true;
   }

@@ -20,22 +20,14 @@ import dev.flotilla.redis.view.CommandContext;
 import java.util.List;
 
 /**
- * The commands that change the state of a {@link RedisSession}. The session executes most of them
- * itself, without a handler, as their {@link SessionAction} specifies.
- *
- * <p>MULTI and DISCARD do not need the cluster, so they never fail with a transient error. If MULTI
- * failed, the following commands could run non-atomically, and if DISCARD failed, the connection
- * would remain in its MULTI.
+ * The commands that change the state of a {@link RedisSession}, which executes most of them itself,
+ * as their {@link SessionAction} specifies. MULTI and DISCARD do not need the cluster, so they
+ * never fail with a transient error. If MULTI failed, the following commands could run
+ * non-atomically, and if DISCARD failed, the connection would remain in its MULTI.
  */
 public final class SessionCommands {
   private SessionCommands() {}
 
-  /**
-   * Registers the commands. A {@code BARRIER} command waits for the connection's earlier commands,
-   * and later ones wait for it. {@code CHANGES_CONNECTION} marks a command that affects the meaning
-   * of later ones, {@code NOT_QUEUED_IN_MULTI} one that a MULTI does not queue, and {@code
-   * RUNS_LOCALLY} one that does not need the cluster.
-   */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.CONNECTION)

@@ -10,17 +10,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The client connection, as seen by its {@link RedisSession}. All methods are called on the
- * connection's event loop.
- */
+/** The client connection as its {@link RedisSession} sees it, called on its event loop. */
 public interface SessionConnection {
   /**
-   * Applies admission control. Called before each command starts or is queued in a MULTI, and again
-   * for each retry. The session retries a blocking command, MULTI or subscription change that gets
-   * TRYAGAIN, because that error would make task queue workers and subscribers stop.
-   *
-   * @return null to admit the command, or the error to reply with
+   * Applies admission control, and returns null to admit the command, or the error to reply with.
+   * Called before each command starts or is queued in a MULTI, and again for each retry. The
+   * session retries a blocking command, MULTI or subscription change that gets TRYAGAIN.
    */
   @Nullable Reply admit(CommandSpec spec, PendingCommand command);
 
@@ -29,15 +24,12 @@ public interface SessionConnection {
 
   /**
    * Runs a local command. All earlier commands have completed, and later ones wait for the result.
-   * Local commands in a MULTI run after its commit.
-   *
-   * @return a future that always completes normally, on any thread
+   * Local commands in a MULTI run after its commit. The future always completes normally, on any
+   * thread.
    */
   CompletableFuture<Reply> runLocal(CommandSpec spec, List<ByteString> command);
 
-  /**
-   * Sends the reply of the oldest command, which has just been removed from the session's queue.
-   */
+  /** Sends the reply of the oldest command, which has just left the session's queue. */
   void reply(PendingCommand command);
 
   /** Sends an out-of-band push message. */

@@ -9,9 +9,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards a connection's SUBSCRIBE and UNSUBSCRIBE commands to its {@link Subscriber}, which runs
- * on the engine loop (the one event loop that owns all subscriptions). Replies and messages return
- * through a {@link PushChannel}, which is a proxy for the connection, not a pub/sub channel.
+ * Forwards a connection's SUBSCRIBE and UNSUBSCRIBE commands to its {@link Subscriber} on the
+ * engine loop. Replies and messages return through a {@link PushChannel}.
  */
 final class SessionSubscriptions {
   private record EngineSide(PushChannel channel, Subscriber subscriber) {}
@@ -39,7 +38,8 @@ final class SessionSubscriptions {
     if (engineSide == null) {
       PushChannel channel = channelFactory.get();
       engineSide =
-          new EngineSide(channel, new Subscriber(context.broker(), channel, context.events()::limitExceeded));
+          new EngineSide(
+              channel, new Subscriber(context.broker(), channel, context.events()::limitExceeded));
     }
     EngineSide target = engineSide;
     Consumer<Reply> onReply =
@@ -47,9 +47,8 @@ final class SessionSubscriptions {
           Subscriber.Counts newCounts = target.subscriber.counts();
           target.channel.send(() -> confirm(command, reply, newCounts));
         };
-    // Before a subscription changes, the subscriber waits until the messages published before the
-    // command have been delivered. One such wait also covers the pipelined commands that had
-    // arrived when it began, so pass the sequence number of the last one.
+    // One catch-up also covers the pipelined commands that had arrived when it began, so pass the
+    // sequence number of the last one.
     var change =
         new Subscriber.Change(spec, command.arguments, command.number, queue.lastNumber(), onReply);
     context.link().toEngine().execute(() -> target.subscriber.submit(change));
@@ -57,8 +56,6 @@ final class SessionSubscriptions {
 
   private void confirm(PendingCommand command, Reply reply, Subscriber.Counts newCounts) {
     counts = newCounts;
-    // The outcome classifies the reply as a success, a permanent error or a transient error.
-    // "Unexecuted" means that the command accessed no keys.
     queue.complete(command, reply, CommandOutcome.ofUnexecuted(reply));
   }
 

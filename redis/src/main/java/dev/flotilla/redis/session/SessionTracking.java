@@ -22,23 +22,18 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The per-connection side of CLIENT TRACKING. The table of tracked keys belongs to the engine loop
- * (the one event loop that owns the state shared by all connections), so a reply is delayed until
- * that loop has registered the keys that were read. If such a key has changed meanwhile, its
- * invalidation directly follows the reply, because both pass through one ordered {@link
- * PushChannel}.
- *
- * <p>The methods of {@link InvalidationInbox} are called on the engine loop, and all others on the
- * connection's event loop.
+ * The per-connection side of CLIENT TRACKING. The table of tracked keys belongs to the engine loop,
+ * so a reply is delayed until that loop has registered the keys that were read. If such a key has
+ * changed meanwhile, its invalidation directly follows the reply, because both pass through one
+ * ordered {@link PushChannel}. The methods of {@link InvalidationInbox} are called on the engine
+ * loop, and all others on the connection's event loop.
  */
 public final class SessionTracking implements InvalidationInbox {
   /**
    * The information needed to register a command's reads.
    *
-   * @param clock the number of key changes that the table of tracked keys had seen when the command
-   *     started
-   * @param fromCache collects the keys served from the balancer's read cache, each with the
-   *     revision of its last change
+   * @param clock the {@code TrackedKeys#clock} when the command started
+   * @param fromCache collects the keys served from the read cache, with their change revisions
    * @param cachingOverride whether CLIENT CACHING preceded the command
    */
   record Reads(
@@ -50,28 +45,20 @@ public final class SessionTracking implements InvalidationInbox {
   private static final Reply REDIRECT_BROKEN = Reply.bulk("tracking-redir-broken");
 
   /**
-   * The clock value for a MULTI that started with tracking off, and may turn it on. Changes to the
-   * keys that it read may have gone unnoticed, so the client's whole cache is invalidated
-   * afterwards.
+   * The clock value for a MULTI that started with tracking off, and may turn it on. Changes to its
+   * keys may have gone unnoticed, so the client's whole cache is invalidated afterwards.
    */
   private static final long UNTRACKED = -1;
 
   private final SessionContext context;
   private final SessionConnection connection;
 
-  /**
-   * The connection's state that is shared with the engine loop. The connection is a source of jobs:
-   * the commands and MULTI blocks that the engine loop executes.
-   */
   private final JobSource source;
 
   private final PushChannel channel;
   private final BooleanSupplier isSubscriber;
 
-  /**
-   * The engine loop's record of the keys that this client may have cached, or null if tracking is
-   * off.
-   */
+  /** The engine loop's side of the tracking, or null if tracking is off. */
   private @Nullable Tracker tracker;
 
   private @Nullable TrackingMode mode;
@@ -104,9 +91,8 @@ public final class SessionTracking implements InvalidationInbox {
   }
 
   /**
-   * Turns tracking on, or changes its mode. The balancer learns of key changes by watching the
-   * cluster. The future completes with true once that watch is running, or with false after a
-   * timeout.
+   * Turns tracking on, or changes its mode. The future completes with true once the watch on key
+   * changes is running, or with false after a timeout.
    */
   public CompletableFuture<Boolean> turnOn(
       TrackingMode newMode, Tracker.@Nullable Redirect newRedirect) {
@@ -120,7 +106,6 @@ public final class SessionTracking implements InvalidationInbox {
     redirect = newRedirect;
     return context.callOnEngine(() -> {
       activeTracker.start(newMode, newRedirect);
-      // The origin tag marks this connection's own writes, so that NOLOOP can skip them.
       source.setTracking(/* enabled= */ true, activeTracker.originTag());
       return context.trackedKeys().awaitWatch();
     });
@@ -143,10 +128,7 @@ public final class SessionTracking implements InvalidationInbox {
     cachingOverride = false;
   }
 
-  /**
-   * Implements CLIENT CACHING: overrides the default of OPTIN or OPTOUT for the next command or
-   * MULTI.
-   */
+  /** Implements CLIENT CACHING, which overrides OPTIN or OPTOUT for the next command or MULTI. */
   public void setCachingOverride() {
     cachingOverride = true;
   }
@@ -156,15 +138,12 @@ public final class SessionTracking implements InvalidationInbox {
   }
 
   /**
-   * Prepares to track the reads of a command that has just started.
-   *
-   * @param keepsOverride whether a preceding CLIENT CACHING stays in effect, because the command
-   *     only concerns the connection or leaves a MULTI open
+   * Prepares to track the reads of a command that has just started. With {@code keepsOverride}, a
+   * preceding CLIENT CACHING stays in effect, as for a local command or in an open MULTI.
    */
   void onStarted(PendingCommand command, CommandSpec spec, boolean keepsOverride) {
     boolean isExec = spec.sessionHandling() == SessionAction.EXEC;
-    // An EXEC is a barrier (later commands wait for it) if its MULTI may change connection state,
-    // such as tracking.
+    // An EXEC is a barrier if its MULTI may change connection state, such as tracking.
     if (tracker != null || (isExec && command.isBarrier)) {
       long clock = tracker == null ? UNTRACKED : context.trackedKeys().clock();
       command.trackedReads = new Reads(clock, new LinkedHashMap<>(), cachingOverride, isExec);
@@ -215,7 +194,6 @@ public final class SessionTracking implements InvalidationInbox {
           if (reads.clock == UNTRACKED) {
             activeTracker.invalidateAll();
           } else {
-            // Starts tracking the keys that the command read, and invalidates those that it wrote.
             activeTracker.onReply(reads.clock, shouldTrack ? read : Map.of(), changed);
           }
         };

@@ -7,9 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The keys that a connection has passed to WATCH, with the revisions that its next EXEC validates.
- */
+/** The keys that a connection has watched, with the revisions that its next EXEC validates. */
 final class WatchedKeys {
   /** The approximate heap overhead of one key. */
   private static final long KEY_BYTES = 128;
@@ -18,10 +16,7 @@ final class WatchedKeys {
   private long nameBytes;
   private boolean failed;
 
-  /**
-   * Returns the error message if this WATCH would exceed the limits on watched keys, and null
-   * otherwise.
-   */
+  /** Returns the error message if this WATCH would exceed the limits, and null otherwise. */
   @Nullable String rejectionReason(Invocation watch, InputLimits limits) {
     if (revisions.size() + watch.keys().size() > limits.maxKeys()) {
       return limits.tooManyKeys("a connection may watch");
@@ -40,10 +35,7 @@ final class WatchedKeys {
     }
   }
 
-  /**
-   * Records a failed WATCH. The client may ignore the error, so its next EXEC must fail rather than
-   * run unprotected.
-   */
+  /** Makes the next EXEC fail, because the client may ignore a failed WATCH's error. */
   void recordFailedWatch() {
     failed = true;
   }

@@ -23,11 +23,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/**
- * The commands that compute unions, intersections and differences of sets. A set is a B+tree whose
- * pages are loaded on demand: a run of a command that needs an unloaded page is discarded, and
- * repeated once the page has been fetched.
- */
+/** The commands that compute unions, intersections and differences of sets. */
 final class SetAlgebra {
   /**
    * The minimum number of members that an intersection with a limit examines in its first step.

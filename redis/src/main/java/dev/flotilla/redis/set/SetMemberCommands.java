@@ -24,17 +24,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/**
- * Registers all set commands, and implements those that work on individual members. A set is stored
- * as a B+tree ({@link TreeMembers}) whose pages are fetched on demand.
- */
+/** Registers all set commands, and implements those that work on individual members. */
 public final class SetMemberCommands {
   private SetMemberCommands() {}
 
-  /**
-   * Registers the commands. Each has a syntax, an arity as in Redis, and the positions of its keys
-   * among the arguments, such as {@code FIRST}.
-   */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.SET)
@@ -160,8 +153,7 @@ public final class SetMemberCommands {
       return Reply.flag(source.contains(member));
     }
     TreeMembers destination = TreeMembers.open(context, arguments.get(2));
-    // If a B+tree page of the source is not loaded, the command will be rerun. Continue anyway, so
-    // that the destination's missing pages are fetched too.
+    // If a page of the source is missing, continue, so that the destination's are fetched too.
     if (!source.remove(member) && !source.hasMissingPages()) {
       return Reply.ZERO;
     }
@@ -210,8 +202,7 @@ public final class SetMemberCommands {
   private static Reply sscan(CommandContext context, List<ByteString> arguments) {
     CollectionScan scan = new CollectionScan(arguments);
     TreeMembers set = open(context, arguments);
-    // Like Redis, ordered() sorts a small set of integers. The null means that members have no
-    // values.
+    // The null means that members have no values.
     return scan.reply(
         set,
         (cursor, count) -> SetReplies.ordered(set.scan(cursor, count)),

@@ -18,10 +18,6 @@ public final class SortCommands {
 
   private SortCommands() {}
 
-  /**
-   * Registers both commands. Their keys are the first argument and any STORE destination, and their
-   * options begin at index 2.
-   */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.GENERIC)

@@ -21,10 +21,7 @@ final class SortPattern {
   private final ByteString text;
   private final boolean isElement;
 
-  /**
-   * The index of the first {@code *}, or -1 if there is none, in which case the pattern refers to
-   * no key.
-   */
+  /** The index of the first {@code *}, or -1 if the pattern has none and refers to no key. */
   private final int starIndex;
 
   private final int keyEnd;
@@ -43,10 +40,8 @@ final class SortPattern {
   }
 
   /**
-   * Returns the value that this pattern selects for an element, or null if the key or field is
-   * absent or the key has the wrong type.
-   *
-   * @throws CommandError if the client may not read the key
+   * Returns the value that this pattern selects for an element, or null if it is absent or the key
+   * has the wrong type. Throws a {@code CommandError} if the client may not read the key.
    */
   @Nullable ByteString valueFor(CommandContext context, ByteString element) {
     if (!referencesKeys()) {
@@ -61,11 +56,7 @@ final class SortPattern {
     if (keyEnd == text.size()) {
       return StoredString.valueOf(context, key, context.get(key));
     }
-    // Counts the cost of the field lookup towards the limit on the work of one command, which is
-    // measured in bytes.
     context.chargeWork(text.size());
-    // Unlike get, peek returns only the key's metadata. openHash first expires the fields whose TTL
-    // has passed.
     ItemSummary found = context.peek(key);
     return found != null && found.type().requireKnown() == KeyType.HASH
         ? LazyFieldExpiry.openHash(context, key).get(text.substring(keyEnd + 2))

@@ -23,16 +23,9 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Parses and executes one SORT or SORT_RO command. Collections are stored as B+trees whose pages
- * are fetched on demand.
- */
+/** Parses and executes one SORT or SORT_RO command. */
 final class Sorting {
-  /**
-   * The CPU cost of sorting one element or looking up one value, as an equivalent number of bytes
-   * processed. The balancer sums a command's costs, and moves an expensive command off the threads
-   * that short commands share.
-   */
+  /** The CPU cost of sorting one element or looking up one value, in equivalent bytes. */
   private static final int ELEMENT_COST = 64;
 
   private static final Comparator<ByteString> BYTE_ORDER =
@@ -48,7 +41,6 @@ final class Sorting {
   private final CommandContext context;
   private final List<SortPattern> getPatterns = new ArrayList<>();
 
-  /** The BY pattern. {@code ELEMENT} is Redis's {@code #}, which denotes the element itself. */
   private SortPattern byPattern = SortPattern.ELEMENT;
 
   private @Nullable ByteString destination;

@@ -20,13 +20,7 @@ import dev.flotilla.redis.view.JobLimits;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The XCLAIM and XAUTOCLAIM commands, with which a consumer takes over pending stream entries. A
- * stream's B+tree pages are loaded on demand: an entry on an unloaded page appears absent, and the
- * command is rerun once the page has been fetched. {@link JobLimits} are the memory limits of the
- * running job (the command, or its enclosing MULTI or script), and {@code REQUIRED_FEATURE_LEVEL}
- * is the cluster-wide format version that consumer groups need.
- */
+/** The XCLAIM and XAUTOCLAIM commands, with which a consumer takes over pending entries. */
 final class ClaimCommands {
   private static final long DEFAULT_COUNT = 100;
   private static final long MAX_COUNT = Long.MAX_VALUE / 16;
@@ -66,10 +60,7 @@ final class ClaimCommands {
     final List<Reply> claimed = new ArrayList<>();
     long deliveredAtMillis;
 
-    /**
-     * The delivery count set by RETRYCOUNT, or negative to derive it from each entry's previous
-     * count.
-     */
+    /** The delivery count set by RETRYCOUNT, or negative to derive it from each entry's count. */
     long deliveries = -1;
 
     boolean onlyIds;
@@ -136,7 +127,6 @@ final class ClaimCommands {
     // The client's clock may be wrong.
     claim.deliveredAtMillis = time < 0 || time > claim.now ? claim.now : time;
     if (lastId.compareTo(group.group().lastId()) > 0) {
-      // Advance the consumer group's last delivered ID.
       group.setPosition(lastId, group.group().entriesRead());
     }
     Consumer consumer =
@@ -175,8 +165,6 @@ final class ClaimCommands {
     long attempts = ATTEMPTS_FACTOR * count;
     Id next = Id.MIN;
     for (Pending pending : group.pending.between(start, Id.MAX, attempts + 1)) {
-      // requestedLeafBytes() is the size of the pages, loaded or not, that hold the entries looked
-      // up so far.
       if (attempts-- == 0
           || claim.claimed.size() + deleted.size() == count
           || group.stream.requestedLeafBytes() >= StreamReplyBuilder.MAX_DELIVERED_BYTES) {

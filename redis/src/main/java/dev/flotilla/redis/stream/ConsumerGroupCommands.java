@@ -23,17 +23,12 @@ import dev.flotilla.redis.view.KeyEvent;
 import java.util.List;
 
 /**
- * The subcommands of XGROUP, which manage a stream's consumer groups and their consumers. {@code
- * REQUIRED_FEATURE_LEVEL} is the cluster-wide format version that consumer groups need. A destroyed
- * group may be too large to delete in one write, so later writes purge its leftover data.
+ * The subcommands of XGROUP, which manage a stream's consumer groups and their consumers. A
+ * destroyed group may be too large to delete in one write, so later writes purge its leftovers.
  */
 final class ConsumerGroupCommands {
   private ConsumerGroupCommands() {}
 
-  /**
-   * Adds each subcommand with its syntax and arity. As in Redis, an arity of -N means at least N
-   * arguments.
-   */
   static void register(CommandTable.Builder table) {
     table
         .container("XGROUP", "Manages a stream's consumer groups.")
@@ -140,7 +135,6 @@ final class ConsumerGroupCommands {
             // Unlike CREATE, SETID also accepts the bounds - and +. A missing sequence number is 0.
             ? group.header.lastId()
             : StreamIds.parseBound(idArgument, 0);
-    // The position is the group's last delivered id and its count of entries read.
     group.setPosition(id, options.entriesRead);
     group.stream.purgeDestroyedGroupsAndSave();
     return Reply.OK;

@@ -20,11 +20,7 @@ import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The commands that delete stream entries by ID: XDEL, XDELEX and XACKDEL. An instance executes one
- * command. {@code REQUIRED_FEATURE_LEVEL} is the cluster-wide format version that consumer groups
- * need.
- */
+/** Executes one XDEL, XDELEX or XACKDEL, which delete stream entries by ID. */
 final class EntryDeletions {
   private static final String SYNTAX = GroupReferences.SYNTAX + " IDS numids id [id ...]";
   private static final Reply NOT_FOUND = Reply.integer(-1);
@@ -71,10 +67,6 @@ final class EntryDeletions {
     this.stream = TreeStream.open(context, key);
   }
 
-  /**
-   * Registers each command with its syntax, Redis arity and key position ({@code FIRST}: the first
-   * argument).
-   */
   static void register(CommandTable.Builder table) {
     table
         .add(
@@ -104,10 +96,7 @@ final class EntryDeletions {
             OpenConsumerGroup.REQUIRED_FEATURE_LEVEL);
   }
 
-  /**
-   * Executes XDEL. As in the other two commands, an ID without a sequence number has the sequence
-   * number 0.
-   */
+  /** Executes XDEL. As in the other two commands, a missing sequence number is 0. */
   private Reply xdel(List<ByteString> arguments) {
     if (stream.exists()) {
       arguments
@@ -145,10 +134,7 @@ final class EntryDeletions {
     return save(Reply.array(replies));
   }
 
-  /**
-   * Deletes one entry. KEEPREF leaves it in the consumer groups' pending lists, DELREF removes it
-   * from them, and ACKED deletes it only if all groups have acknowledged it.
-   */
+  /** Deletes one entry, as far as the policy allows. */
   private Reply delete(Id id, Policy policy) {
     if (policy == Policy.ACKED && references().isReferenced(id)) {
       return STILL_REFERENCED;

@@ -15,8 +15,7 @@ import java.util.List;
 
 /**
  * Builds the descriptions of consumer groups and consumers for one XINFO reply, and checks their
- * total size against the command's memory limits ({@link JobLimits}). An {@link OpenConsumerGroup}
- * gives the command access to a group's stored record, consumers and pending entries.
+ * total size against the {@link JobLimits}.
  */
 final class GroupInfo {
   private long elements;
@@ -52,9 +51,8 @@ final class GroupInfo {
   }
 
   /**
-   * Describes a group for XINFO STREAM FULL.
-   *
-   * @param count the maximum number of pending entries to list for the group and for each consumer
+   * Describes a group for XINFO STREAM FULL, with up to {@code count} pending entries for the group
+   * and for each consumer.
    */
   Reply describeFully(OpenConsumerGroup group, long count) {
     List<Reply> pending = new ArrayList<>();

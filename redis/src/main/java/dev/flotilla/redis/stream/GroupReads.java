@@ -18,11 +18,7 @@ import dev.flotilla.redis.view.KeyType;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The XREADGROUP command. An instance executes the command once. A stream is stored as a B+tree
- * whose pages are fetched on demand; a run that misses a page is discarded and repeated. {@code
- * REQUIRED_FEATURE_LEVEL} is the cluster-wide format version that consumer groups need.
- */
+/** Executes one XREADGROUP command. */
 final class GroupReads {
   private final CommandContext context;
   private final ReadOptions options;
@@ -76,8 +72,7 @@ final class GroupReads {
     TreeStream stream = TreeStream.open(context, key);
     OpenConsumerGroup group = OpenConsumerGroup.find(stream, member.group());
     if (group == null && context.isDiscarded()) {
-      // Some data is not loaded yet, so the command will be rerun. Continue with the other streams,
-      // so that their missing B+tree pages are fetched too.
+      // The command will be rerun. Continue, so that the other streams' pages are fetched too.
       return;
     }
     if (group == null) {
@@ -111,10 +106,7 @@ final class GroupReads {
         : (int) Math.min(options.count(), replyBuilder.remainingEntries());
   }
 
-  /**
-   * Delivers new entries. The result is {@code PENDING_ENTRIES} if the consumer became their owner,
-   * and {@code ENTRIES} if it only received them.
-   */
+  /** Delivers new entries. */
   private Delivery deliver(ByteString key, OpenConsumerGroup group, Consumer consumer, long now) {
     Id last = group.group().lastId();
     if (last.compareTo(group.header.lastId()) >= 0 || replyBuilder.remainingBytes() <= 0) {

@@ -68,13 +68,11 @@ final class GroupReferences {
   }
 
   /**
-   * Finds the oldest unreferenced entries. These are the gaps between the pending entries, so the
-   * entries themselves need not be read.
+   * Finds up to {@code count} of the oldest unreferenced entries before {@code endRank}. These are
+   * the gaps between the pending entries, so the entries themselves need not be read.
    *
-   * @param endRank the rank (0-based position in the stream) before which the search ends
    * @param maxSkipped the approximate number of pending entries after which the search ends
-   * @return ascending ranges of ranks, with at most {@code count} entries in total; empty if a
-   *     B+tree page is not loaded yet, in which case the command is rerun
+   * @return ascending ranges of ranks; empty if a page is not loaded yet
    */
   List<IndexRange> unreferenced(long count, long endRank, long maxSkipped) {
     long end = Math.min(endRank, stream.countBelow(lastReadByAll, /* orEqual= */ true));

@@ -19,10 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A consumer group of a stream, opened for reading and modification by one command. */
 final class OpenConsumerGroup {
-  /**
-   * The feature level (the cluster-wide version that enables new formats) that introduced the
-   * storage format of consumer groups.
-   */
+  /** The feature level that introduced the storage format of consumer groups. */
   static final CommandTrait REQUIRED_FEATURE_LEVEL = new CommandTrait.RequiredLevel(Levels.V0_5);
 
   /**
@@ -33,10 +30,6 @@ final class OpenConsumerGroup {
 
   final TreeStream stream;
 
-  /**
-   * The stream's metadata. Its {@code entriesUpTo} counts the entries ever added up to an ID, or
-   * returns {@code UNKNOWN} if that cannot be determined.
-   */
   final StreamHeader header;
 
   final GroupConsumers consumers;
@@ -71,10 +64,7 @@ final class OpenConsumerGroup {
     return noGroup("No such key '", key, "' or consumer group '", name, "'" + suffix);
   }
 
-  /**
-   * Opens the group named by an XGROUP or XINFO subcommand, or throws NOGROUP. The stream must
-   * exist.
-   */
+  /** Opens the group that XGROUP or XINFO names, or throws NOGROUP. The stream must exist. */
   static OpenConsumerGroup ofSubcommand(TreeStream stream, List<ByteString> arguments) {
     ByteString name = arguments.get(3);
     OpenConsumerGroup group = find(stream, name);

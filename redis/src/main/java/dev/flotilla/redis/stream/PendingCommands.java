@@ -20,15 +20,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The XACK and XPENDING commands, which acknowledge and list a consumer group's pending entries. An
- * {@link OpenConsumerGroup} is one command's handle on a group. {@link JobLimits} are the memory
- * limits of the running command, and {@code REQUIRED_FEATURE_LEVEL} is the cluster-wide format
- * version that consumer groups need.
- */
+/** XACK and XPENDING, which acknowledge and list a consumer group's pending entries. */
 final class PendingCommands {
-  // A search for idle entries examines batches of growing size, because each batch may cost a read
-  // from the cluster.
+  // A search for idle entries examines growing batches, because each may cost a read.
   private static final long INITIAL_BATCH_SIZE = 256;
   private static final long MAX_BATCH_SIZE = 65_536;
 
@@ -65,7 +59,6 @@ final class PendingCommands {
     for (ByteString argument : arguments.subList(3, arguments.size())) {
       removed += group.pending.remove(StreamIds.parse(argument, 0)) ? 1 : 0;
     }
-    // The write also deletes some leftover data of groups that XGROUP DESTROY has removed.
     group.stream.purgeDestroyedGroupsAndSave();
     return Reply.integer(removed);
   }

@@ -9,10 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parsed arguments of XREAD or XREADGROUP.
- *
- * @param count the COUNT option, or 0 if it is absent
- * @param member the GROUP option, or null for XREAD
+ * The parsed arguments of XREAD or XREADGROUP. The {@code count} is 0 without COUNT, and the {@code
+ * member} is null for XREAD.
  */
 record ReadOptions(
     long count,
@@ -32,7 +30,6 @@ record ReadOptions(
     Member member = null;
     boolean noAck = false;
     Options options = new Options(arguments, 1);
-    // take() consumes a keyword if it is next, and at least the given number of arguments follow.
     while (!options.take("STREAMS", 1)) {
       if (options.take("BLOCK", 1)) {
         if (inScript) {

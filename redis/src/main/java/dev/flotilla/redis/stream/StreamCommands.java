@@ -28,7 +28,6 @@ import org.jspecify.annotations.Nullable;
  * fields and values, encoded by {@link PackedStrings}.
  */
 public final class StreamCommands {
-  /** The trimming options. {@link GroupReferences} adds KEEPREF, DELREF and ACKED. */
   private static final String TRIM_SYNTAX =
       "(MAXLEN | MINID) [= | ~] threshold [LIMIT count] " + GroupReferences.SYNTAX;
 
@@ -36,7 +35,6 @@ public final class StreamCommands {
 
   private StreamCommands() {}
 
-  /** Adds each command with its syntax, Redis arity and key position ({@code FIRST} argument). */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.STREAM)
@@ -78,10 +76,8 @@ public final class StreamCommands {
   }
 
   /**
-   * The ID argument of XADD.
-   *
-   * @param given the specified ID, or null for {@code *}
-   * @param exact false if the sequence number must be generated
+   * The ID argument of XADD, which is null for {@code *}, and not {@code exact} if the sequence
+   * number must be generated.
    */
   private record RequestedId(TreeStream.@Nullable Id given, boolean exact) {
     static RequestedId parse(ByteString argument) {
@@ -147,7 +143,6 @@ public final class StreamCommands {
     if (trimming.apply(stream, added) > 0) {
       context.notifyKeyEvent(arguments.get(1), KeyEvent.XTRIM);
     }
-    // The write also deletes some leftover data of groups that XGROUP DESTROY has removed.
     stream.purgeDestroyedGroupsAndSave();
     return StreamIds.reply(id);
   }
@@ -193,10 +188,7 @@ public final class StreamCommands {
     return Reply.OK;
   }
 
-  /**
-   * Parses the arguments of XSETID. ENTRIESADDED defaults to -1, and MAXDELETEDID to the minimum
-   * ID.
-   */
+  /** Parses XSETID's arguments. ENTRIESADDED defaults to -1, and MAXDELETEDID to the minimum. */
   private static StreamHeader parseHeader(List<ByteString> arguments) {
     Id last = StreamIds.parse(arguments.get(2), 0);
     long added = -1;

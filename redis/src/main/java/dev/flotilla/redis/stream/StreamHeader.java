@@ -20,11 +20,8 @@ public record StreamHeader(Id lastId, long entriesAdded, Id maxDeletedId)
   private static final int BYTES = 5 * Long.BYTES;
 
   /**
-   * Decodes a header.
-   *
-   * @param stored the encoded header, or empty for a new stream
-   * @throws CommandError if the length is unexpected, because rewriting the header would lose any
-   *     additional bytes
+   * Decodes a header, which is empty for a new stream. Throws a {@link CommandError} if the length
+   * is unexpected, because rewriting the header would lose any additional bytes.
    */
   public static StreamHeader decode(ByteString stored) {
     if (stored.isEmpty()) {
@@ -39,11 +36,9 @@ public record StreamHeader(Id lastId, long entriesAdded, Id maxDeletedId)
   }
 
   /**
-   * Returns how many of the entries ever added have an ID up to {@code id}. As in Redis, this can
-   * be determined only at either end of the stream.
-   *
-   * @param firstId the ID of the first entry that is still in the stream
-   * @return the count, or {@link StreamGroups#UNKNOWN} if it cannot be determined
+   * Returns how many of the entries ever added have an ID up to {@code id}, or {@link
+   * StreamGroups#UNKNOWN}. As in Redis, this can be determined only at either end of the stream.
+   * {@code firstId} is that of the first entry that is still in the stream.
    */
   public long entriesUpTo(Id id, long length, Id firstId) {
     int comparedToLast = id.compareTo(lastId);

@@ -15,11 +15,7 @@ final class StreamIds {
 
   private StreamIds() {}
 
-  /**
-   * Parses an ID.
-   *
-   * @param defaultSequence the sequence number to use if the argument has only the milliseconds
-   */
+  /** Parses an ID, with {@code defaultSequence} if the argument has only the milliseconds. */
   static Id parse(ByteString argument, long defaultSequence) {
     if (argument.size() > MAX_BYTES) {
       throw invalid();
@@ -52,9 +48,7 @@ final class StreamIds {
     return argument.size() == 1 && argument.byteAt(0) == symbol;
   }
 
-  /**
-   * Parses the start of a range. An exclusive bound, prefixed with {@code (}, yields the next ID.
-   */
+  /** Parses the start of a range. An exclusive bound, after {@code (}, yields the next ID. */
   static Id parseStart(ByteString argument) {
     if (!isExclusive(argument)) {
       return parseBound(argument, 0);
@@ -66,9 +60,7 @@ final class StreamIds {
     return id.next();
   }
 
-  /**
-   * Parses the end of a range. An exclusive bound, prefixed with {@code (}, yields the previous ID.
-   */
+  /** Parses the end of a range. An exclusive bound, after {@code (}, yields the previous ID. */
   static Id parseEnd(ByteString argument) {
     if (!isExclusive(argument)) {
       return parseBound(argument, MAX_SEQUENCE);

@@ -16,11 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/**
- * The subcommands of XINFO, which describe a stream, its consumer groups and their consumers. A
- * {@link TreeStream} is a stream stored as a B+tree, whose {@code range} selects entries by 0-based
- * index.
- */
+/** The subcommands of XINFO, which describe a stream, its groups and their consumers. */
 final class StreamInfo {
   static final KeyPositions KEY_AFTER_SUBCOMMAND =
       new KeyPositions.Range(/* first= */ 2, /* last= */ 2, /* step= */ 1);
@@ -135,9 +131,6 @@ final class StreamInfo {
     return stream;
   }
 
-  /**
-   * Returns the first entry or nil. {@code ORDINARY} holds the default limits on a reply's size.
-   */
   private static Reply entryOrNull(List<TreeStream.Item> items) {
     return items.isEmpty()
         ? Reply.NULL

@@ -31,7 +31,6 @@ final class StreamReads {
 
   static void register(CommandTable.Builder table) {
     table
-        // FIRST and STREAMS locate the keys: the first argument, or those after the word STREAMS.
         .add("XLEN key", 2, FIRST, "Counts the entries.", StreamReads::xlen, READONLY, FAST)
         .add(
             "XRANGE key start end [COUNT count]",
@@ -54,7 +53,6 @@ final class StreamReads {
             "Returns the entries after the given ids, or the last entry for `+`, and may wait for one.",
             StreamReads::xread,
             READONLY,
-            // The command may block on keys of this type.
             new CommandTrait.WaitsFor(KeyType.STREAM));
   }
 
@@ -85,8 +83,7 @@ final class StreamReads {
                 stream.countBelow(start, /* orEqual= */ false),
                 stream.countBelow(end, /* orEqual= */ true))
             .take(count, fromEnd);
-    // If a B+tree page is not loaded yet, the positions are only estimates, and the command will be
-    // rerun.
+    // If a page is missing, the positions are only estimates, and the command will be rerun.
     return stream.hasMissingPages() ? List.of() : stream.range(range.from(), range.to());
   }
 
@@ -96,15 +93,13 @@ final class StreamReads {
     List<ByteString> keys = options.keys();
     long count =
         options.count() > 0 ? options.count() : context.isRetry() ? COUNT_AFTER_WAITING : NO_LIMIT;
-    // A command that blocks is retried when one of its keys changes. The retry gets these
-    // arguments, in which $ and + are replaced by IDs.
+    // The retry of a blocked command gets these arguments, in which $ and + are replaced by IDs.
     List<ByteString> retryArguments =
         new ArrayList<>(arguments.subList(0, arguments.size() - keys.size()));
     StreamReplyBuilder replyBuilder = new StreamReplyBuilder(context.limits());
     for (int i = 0; i < keys.size(); i++) {
       ByteString key = keys.get(i);
-      // A key of another type is an error before the command has blocked, and counts as absent
-      // afterwards.
+      // A key of another type is an error before the command has blocked, and absent afterwards.
       TreeStream stream =
           Pops.isPresent(context, key, KeyType.STREAM) ? TreeStream.open(context, key) : null;
       Id last = StreamHeader.decode(stream == null ? ByteString.EMPTY : stream.header()).lastId();

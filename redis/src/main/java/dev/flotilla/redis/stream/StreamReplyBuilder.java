@@ -8,10 +8,7 @@ import dev.flotilla.redis.view.JobLimits;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Builds one reply from the entries of one or more streams, and checks their total size against the
- * memory limits of the job (the running command, MULTI or script).
- */
+/** Builds one reply from the entries of one or more streams, within the job's memory limits. */
 final class StreamReplyBuilder {
   /**
    * The maximum number of entries that one command delivers to a consumer. At this limit, or at
@@ -57,10 +54,7 @@ final class StreamReplyBuilder {
     return Reply.array(entries);
   }
 
-  /**
-   * Returns how many more entries may be delivered. The result is at least 1, so that no stream is
-   * starved.
-   */
+  /** Returns how many more entries may be delivered: at least 1, so that no stream starves. */
   int remainingEntries() {
     return (int) Math.max(1, MAX_DELIVERED - entryCount);
   }
@@ -79,10 +73,7 @@ final class StreamReplyBuilder {
     return resp3MapItems.isEmpty();
   }
 
-  /**
-   * Returns the reply with all {@linkplain #add added} entries, grouped by stream, in both its
-   * RESP2 and RESP3 forms.
-   */
+  /** Returns the reply with all {@linkplain #add added} entries, grouped by stream. */
   Reply build() {
     return new Reply.Versioned(Reply.array(resp2Pairs), Reply.map(resp3MapItems));
   }

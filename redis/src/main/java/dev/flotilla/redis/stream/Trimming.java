@@ -24,10 +24,6 @@ final class Trimming {
   private long maxLength = NOT_GIVEN;
   private @Nullable Id minId;
 
-  /**
-   * How to treat entries that consumer groups still reference: KEEPREF leaves them pending, DELREF
-   * drops the references, and ACKED removes only entries that all groups have acknowledged.
-   */
   private @Nullable Policy policy;
 
   private boolean approximate;
@@ -35,7 +31,6 @@ final class Trimming {
 
   /** Consumes the next option if it is a trimming option, and returns whether it was. */
   boolean tryParseOption(Options options) {
-    // A keyword matches only if at least the given number of arguments follow it.
     if (options.take("LIMIT", 1)) {
       limit = parseNonNegative(options.next(), "LIMIT");
     } else if (options.take("MAXLEN", 1)) {
@@ -61,11 +56,7 @@ final class Trimming {
     return options.next();
   }
 
-  /**
-   * Rejects invalid combinations of options.
-   *
-   * @param required whether MAXLEN or MINID must be given, as for XTRIM
-   */
+  /** Rejects invalid combinations of options, and a missing MAXLEN or MINID if required. */
   void validate(boolean required) {
     if (!hasStrategy() && limit > 0) {
       throw syntaxError("LIMIT cannot be used without specifying a trimming strategy");
@@ -79,10 +70,8 @@ final class Trimming {
   }
 
   /**
-   * Trims the stream, and returns the number of removed entries. If a B+tree page that is needed to
-   * count them is not loaded yet, nothing is removed, and the command is rerun.
-   *
-   * @param entriesAdded the number of entries ever added to the stream
+   * Trims the stream, and returns the number of removed entries. If a page that is needed to count
+   * them is not loaded yet, nothing is removed, and the command is rerun.
    */
   long apply(TreeStream stream, long entriesAdded) {
     if (!hasStrategy()) {
@@ -100,7 +89,6 @@ final class Trimming {
       // consumer groups.
       boolean inBlocks = policy == null || policy == Policy.KEEPREF;
       if (inBlocks && count > 0 && count < stream.size() && !stream.hasMissingPages()) {
-        // Round down to a block boundary.
         count = stream.startOfBlock(count, entriesAdded);
       }
     }
@@ -111,7 +99,6 @@ final class Trimming {
       return removeAcknowledged(stream, count);
     }
     if (policy == Policy.DELREF) {
-      // Remove the oldest entries from the consumer groups' pending lists.
       new GroupReferences(stream).removeForOldest(count);
     }
     stream.removeRange(0, count);

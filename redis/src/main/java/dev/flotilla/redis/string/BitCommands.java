@@ -24,11 +24,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Predicate;
 
-/**
- * The commands that treat a string as a bitmap. Bit 0 is the most significant bit of the first
- * byte. Before running a command, the balancer fetches its keys from the nodes. It omits large
- * values unless the command has the flag {@code READS_STRINGS}.
- */
+/** The commands that treat a string as a bitmap. Bit 0 is the first byte's most significant. */
 public final class BitCommands {
   private static final String BAD_OFFSET = "ERR bit offset is not an integer or out of range";
 

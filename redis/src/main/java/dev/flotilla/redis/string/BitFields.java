@@ -12,9 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
-/**
- * The BITFIELD and BITFIELD_RO commands, which access integers of arbitrary width within a string.
- */
+/** BITFIELD and BITFIELD_RO, which access integers of arbitrary width within a string. */
 final class BitFields {
   private static final String BAD_ENCODING =
       "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.";

@@ -24,10 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * The BITOP command. Shorter or absent strings are treated as padded with zeros. {@code
- * READS_STRINGS} makes the balancer prefetch even large values for the command.
- */
+/** The BITOP command. Shorter or absent strings are treated as padded with zeros. */
 public final class BitOperations {
   private enum Operation {
     AND,
@@ -65,8 +62,7 @@ public final class BitOperations {
     if (operation == Operation.NOT && options.remaining() > 1) {
       throw new CommandError("ERR BITOP NOT must be called with a single source key.");
     }
-    // Each distinct key is processed once. For XOR, a key that occurs an even number of times
-    // cancels out.
+    // Each distinct key is processed once. For XOR, an even number of occurrences cancels out.
     Map<ByteString, Boolean> hasOddCount = new LinkedHashMap<>();
     options.rest().forEach(key -> hasOddCount.merge(key, true, Boolean::logicalXor));
     List<StoredString> sources = new ArrayList<>();

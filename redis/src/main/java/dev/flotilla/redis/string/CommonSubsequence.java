@@ -60,14 +60,11 @@ public final class CommonSubsequence {
     this.second = second.toByteArray();
     this.rowWords = Math.ceilDiv(second.size(), Long.SIZE);
     int words = (first.size() + 1) * rowWords;
-    // Report the cost, so that an expensive call is moved off the threads that short commands
-    // share.
     context.chargeWork((long) words * Long.BYTES);
     this.rows = new long[words];
     fill();
   }
 
-  /** Registers the command. {@code READS_STRINGS} makes the balancer prefetch even large values. */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.STRING)
@@ -112,7 +109,6 @@ public final class CommonSubsequence {
 
   private static ByteString string(CommandContext context, ByteString key) {
     Item item = context.get(key);
-    // knownType() throws if this release does not know the key's type.
     if (item != null && !item.knownType().isString()) {
       throw new CommandError("ERR The specified keys must contain string values");
     }
@@ -146,8 +142,7 @@ public final class CommonSubsequence {
   }
 
   private void fill() {
-    // Build a bit mask for each byte value of the first string, which marks its positions in the
-    // second string.
+    // For each byte value of the first string, build a mask of its positions in the second.
     long[][] matchMasks = new long[256][];
     for (byte value : first) {
       if (matchMasks[value & 0xff] == null) {

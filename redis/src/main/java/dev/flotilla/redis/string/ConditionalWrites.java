@@ -29,10 +29,6 @@ import java.util.List;
 public final class ConditionalWrites {
   private ConditionalWrites() {}
 
-  /**
-   * Adds the commands. {@code FIRST} means that the first argument is the only key, and {@code
-   * READS_STRINGS} makes the balancer prefetch even large values.
-   */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.STRING)
@@ -86,7 +82,6 @@ public final class ConditionalWrites {
     if (item == null) {
       return Reply.ZERO;
     }
-    // knownType() throws if this release does not know the key's type.
     if (!item.knownType().isString()) {
       throw new CommandError("ERR Key should be of string type if conditions are specified");
     }
@@ -123,7 +118,6 @@ public final class ConditionalWrites {
         options.expiryArgument == null
             ? 0
             : options.expiry.expiresAtMillis(context, options.expiryArgument, "msetex");
-    // Unlike get, peek reads only a key's metadata, without its value.
     boolean conditionFailed = false;
     for (int i = 0; options.condition != SetOptions.Condition.ALWAYS && i < pairs.size(); i += 2) {
       conditionFailed |= options.forbidsWrite(context.peek(pairs.get(i)));

@@ -45,13 +45,6 @@ public final class StringCommands {
 
   private StringCommands() {}
 
-  /**
-   * Registers the commands. Before a handler runs, the balancer prefetches the command's keys, but
-   * omits large values unless the command has {@code READS_STRINGS}. {@code PLAIN_GET} lets the
-   * balancer reply from its cache without the handler. A SET with no option but a TTL goes to the
-   * key's Raft group without any read, and its {@code PlainSet.Form} says which arguments are the
-   * value and the TTL.
-   */
   public static void register(CommandTable.Builder table) {
     KeyPositions key = KeyPositions.FIRST;
     table
@@ -281,7 +274,6 @@ public final class StringCommands {
       if (options.returnsOld) {
         reply = get(context, arguments);
       }
-      // Unlike get, peek reads only the key's metadata, without its value.
       ItemSummary old = context.peek(key);
       if (options.forbidsWrite(old)
           || (options.comparison != null

@@ -8,10 +8,7 @@ import dev.flotilla.redis.view.CommandError;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The conditions of SET and DELEX, which compare a key's current string or its digest with an
- * operand.
- */
+/** The conditions of SET and DELEX, which compare a string or its digest with an operand. */
 enum ValueComparison {
   IFEQ,
   IFNE,
@@ -33,10 +30,7 @@ enum ValueComparison {
     return HexFormat.of().toHexDigits(hash.getAsLong());
   }
 
-  /**
-   * Returns whether the condition is met. An absent key, for which {@code current} is null, differs
-   * from every operand.
-   */
+  /** Returns whether the condition is met. An absent key (null) differs from every operand. */
   boolean isMet(@Nullable ByteString current, ByteString operand) {
     return (current != null && matches(current, operand)) == (this == IFEQ || this == IFDEQ);
   }

@@ -7,10 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A parsed floating-point literal: any text that C's {@code strtod} consumes completely, except
- * "nan".
- *
- * @param digits the digits of the mantissa, without the point and without leading zeros
- * @param exponent the exponent, with base 2 if the digits are hexadecimal and base 10 otherwise
+ * "nan". The {@code digits} are the mantissa's, without the point and leading zeros. The exponent
+ * has base 2 if they are hexadecimal, and base 10 otherwise.
  */
 record FloatLiteral(boolean negative, boolean infinite, boolean hex, String digits, int exponent) {
   /**

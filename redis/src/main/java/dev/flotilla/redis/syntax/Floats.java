@@ -34,10 +34,7 @@ public final class Floats {
     return literal == null ? OptionalDouble.empty() : OptionalDouble.of(literal.toDouble());
   }
 
-  /**
-   * Parses a weight for SORT. The rules are those of {@link #parseBound}, except that overflow and
-   * underflow are errors.
-   */
+  /** Parses a SORT weight like {@link #parseBound}, but overflow and underflow are errors. */
   public static OptionalDouble parseWeight(ByteString text) {
     return text.isEmpty() ? OptionalDouble.of(0) : parse(withoutLeadingSpaces(text));
   }

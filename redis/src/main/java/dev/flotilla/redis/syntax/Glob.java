@@ -37,10 +37,7 @@ public final class Glob {
     return prefix.toByteString();
   }
 
-  /**
-   * Returns the longest run of literal bytes after the first wildcard. Every match contains this
-   * run.
-   */
+  /** Returns the longest literal run after the first wildcard, which every match contains. */
   public ByteString literalInfix() {
     ByteString longest = ByteString.EMPTY;
     ByteString.Output run = ByteString.newOutput();

@@ -12,10 +12,7 @@ public final class Integers {
 
   private Integers() {}
 
-  /**
-   * Parses an integer. Returns an empty result unless the text is exactly what {@link #format}
-   * produces for it.
-   */
+  /** Parses an integer, or returns empty unless {@link #format} would produce this very text. */
   public static OptionalLong parse(ByteString text) {
     int length = text.size();
     if (length == 0 || length > MAX_LENGTH) {

@@ -65,8 +65,7 @@ public final class LongDouble {
   private static LongDouble quotient(BigInteger dividend, BigInteger divisor) {
     int shift = divisor.bitLength() + MANTISSA_BITS + 2;
     BigInteger[] result = dividend.shiftLeft(shift).divideAndRemainder(divisor);
-    // Append a sticky bit for a nonzero remainder, so that rounding does not mistake the result for
-    // a tie.
+    // A sticky bit for a nonzero remainder keeps rounding from mistaking the result for a tie.
     BigInteger stickyBit = BigInteger.valueOf(result[1].signum());
     return round(result[0].shiftLeft(1).add(stickyBit), -shift - 1);
   }
@@ -90,9 +89,7 @@ public final class LongDouble {
     return new LongDouble(exact.signum() < 0 ? kept.negate() : kept, power + droppedBits);
   }
 
-  /**
-   * Returns whether this number is infinite. Every sum with an infinite operand counts as infinite.
-   */
+  /** Returns whether this number is infinite, as every sum with an infinite operand is. */
   public boolean isInfinite() {
     return exponent == MAX_EXPONENT;
   }
@@ -108,9 +105,7 @@ public final class LongDouble {
         power);
   }
 
-  /**
-   * Formats this finite number as Redis stores it: with up to 17 decimal places and no exponent.
-   */
+  /** Formats this finite number as Redis stores it: up to 17 decimal places, and no exponent. */
   public ByteString format() {
     BigDecimal value =
         exponent >= 0

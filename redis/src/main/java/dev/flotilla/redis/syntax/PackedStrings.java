@@ -9,10 +9,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Encodes a list of byte strings as one, each prefixed with its length as a varint. This format is
- * persisted.
- */
+/** The persisted encoding of a list of byte strings, each prefixed with a varint length. */
 public final class PackedStrings {
   /** The size above which a string is shared instead of copied. */
   private static final int MAX_COPIED_BYTES = 4 << 20;
@@ -53,11 +50,7 @@ public final class PackedStrings {
     return UnsafeByteOperations.unsafeWrap(packed);
   }
 
-  /**
-   * Decodes the output of {@link #pack}.
-   *
-   * @throws IllegalArgumentException if the bytes are malformed
-   */
+  /** Decodes the output of {@link #pack}, or throws {@code IllegalArgumentException}. */
   public static List<ByteString> unpack(ByteString packed) {
     List<ByteString> strings = new ArrayList<>();
     CodedInputStream in = packed.newCodedInput();

@@ -24,11 +24,7 @@ final class RecentChanges {
   /** The arrival time of the last evicted change. Changes up to this time are no longer known. */
   private long lastEvictedArrival;
 
-  /**
-   * Records a change.
-   *
-   * @param arrival the arrival time, which must increase with each call
-   */
+  /** Records a change. The {@code arrival} time must increase with each call. */
   void add(ByteString key, long revision, long arrival) {
     if (byKey.putLast(key, new Change(arrival, revision)) == null) {
       bytes += ENTRY_BYTES + key.size();
@@ -40,10 +36,7 @@ final class RecentChanges {
     }
   }
 
-  /**
-   * Returns whether a change to the key that is newer than {@code revision} may have arrived after
-   * the time {@code since}.
-   */
+  /** Returns whether a change after {@code revision} may have arrived after {@code since}. */
   boolean mayHaveChanged(ByteString key, long revision, long since) {
     Change last = byKey.get(key);
     return last == null

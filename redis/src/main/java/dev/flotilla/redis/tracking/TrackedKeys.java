@@ -27,19 +27,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
- * The tracking table of CLIENT TRACKING: records which connections of one balancer, each
- * represented by a {@link Tracker}, may have cached which keys. The table runs a watch (a
- * subscription to all key changes in the cluster), and sends invalidations for its events. Unless
- * documented otherwise, this class is confined to the engine loop (the one event loop that owns the
- * state shared by all Redis connections).
+ * The tracking table of CLIENT TRACKING: records which {@linkplain Tracker connections} of one
+ * balancer may have cached which keys. The table watches all key changes in the cluster, and sends
+ * invalidations for them. Confined to the engine loop, unless documented otherwise.
  */
 public final class TrackedKeys implements OnDemandWatch.Listener {
 
-  /**
-   * Statistics about the table.
-   *
-   * @param items the number of pairs of a key and a connection that tracks it
-   */
+  /** Statistics. The {@code items} are the pairs of a key and a connection that tracks it. */
   public record Counts(int clients, int keys, long items, long prefixes) {}
 
   /**
@@ -76,15 +70,12 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
   /** The invalidations of the current events, which clients in broadcast mode share. */
   private final Map<List<ByteString>, Broadcast> broadcasts = new LinkedHashMap<>();
 
-  /**
-   * Redis's {@code tracking-table-max-keys}, with its default. With 0, only the memory is limited.
-   */
+  /** Redis's {@code tracking-table-max-keys} and its default. With 0, only memory is limited. */
   private volatile long maxKeys = 1_000_000;
 
   /** A logical clock that advances with every change that arrives. */
   private final AtomicLong clock = new AtomicLong();
 
-  /** Detects the changes that raced with a read in flight. */
   private final RecentChanges recent = new RecentChanges();
 
   /** Whether changes may currently be missing, because the watch is down or lagging. */
@@ -98,15 +89,11 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
   public TrackedKeys(Watches watches, TaskLoop loop, MemoryPool pool) {
     this.loop = loop;
     this.memory = pool.caches().open(Account.TRACKING_CACHE, loop, this::shrink);
-    // NOTES selects all events, without values but with each write's note, an attachment that
-    // identifies the writing connection.
+    // NOTES selects all events, without values but with the notes that identify their writers.
     this.watch = new OnDemandWatch(watches, loop, RedisKeys.ALL_DATABASES, EventFilter.NOTES, this);
   }
 
-  /**
-   * Registers a tracker, and returns a random nonzero origin ID with which its connection can tag
-   * its writes for NOLOOP.
-   */
+  /** Registers a tracker, and returns a random nonzero ID that can tag its writes for NOLOOP. */
   long add(Tracker tracker) {
     trackers.add(tracker);
     if (tracker.isBroadcast()) {
@@ -173,18 +160,12 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
     trackersToFlush.remove(tracker);
   }
 
-  /**
-   * Returns the logical clock, which a connection samples before a tracked read. May be called from
-   * any thread.
-   */
+  /** Returns the logical clock, which a connection samples before a tracked read. Thread-safe. */
   public long clock() {
     return clock.get();
   }
 
-  /**
-   * Returns whether a read may be outdated, given the key's revision that it saw and the clock
-   * value at which it started.
-   */
+  /** Returns whether a read that saw this revision, and started at this clock, may be outdated. */
   boolean mayHaveChanged(ByteString key, long revision, long since) {
     return mayMissChanges
         || !watch.isLive()
@@ -239,9 +220,7 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
     return isShared ? broadcasts.computeIfAbsent(names, create) : create.apply(names);
   }
 
-  /**
-   * Stops tracking a key for one connection. Returns false if that connection was not tracking it.
-   */
+  /** Stops tracking a key for one connection. Returns false if it was not tracking the key. */
   boolean untrack(ByteString key, Tracker tracker) {
     if (tracker.keys.remove(key) == null) {
       return false;
@@ -305,9 +284,8 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
   }
 
   /**
-   * Invalidates the changed keys. A write may have a note (an attachment that identifies the
-   * writing connection), and then yields two events: one flagged {@code noted}, which is skipped,
-   * and one that carries the note.
+   * Invalidates the changed keys. A write with a note yields two events: one flagged {@code noted},
+   * which is skipped, and one that carries the note.
    */
   @Override
   public void onEvents(List<Event> events) {
@@ -343,8 +321,7 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
   /** Returns the lowest revision at which a read reflects the event. */
   private static long revisionOf(Event event) {
     long version = event.getKv().getVersion();
-    // The version field holds the key's revision, which for an expiry event is that of the expired
-    // value.
+    // The version field holds the key's revision, which for an expiry is the expired value's.
     return version == 0 ? MAX_REVISION : version + (event.getExpired() ? 1 : 0);
   }
 

@@ -14,8 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The CLIENT TRACKING state of one connection: the keys that its client may have cached, and its
- * unsent invalidations. A tracker is confined to the engine loop, the event loop that owns the
- * balancer's {@link TrackedKeys}.
+ * unsent invalidations. Confined to the engine loop.
  */
 public final class Tracker {
 
@@ -31,27 +30,18 @@ public final class Tracker {
   /** The random ID that {@link #originTag} returns, or 0 before {@link #start}. */
   private long origin;
 
-  /**
-   * The tracked keys of all connections. Its {@code flush} calls {@link #send()} on the trackers
-   * that were passed to {@code markForFlush}.
-   */
   private final TrackedKeys table;
 
   private final InvalidationInbox ownInbox;
   private TrackingMode mode;
   private @Nullable Redirect redirect;
 
-  /**
-   * The invalidated key names that have not been sent yet, grouped by broadcast prefix, or by name
-   * in the other modes.
-   */
+  /** The invalidated names not sent yet, by broadcast prefix, or by name in the other modes. */
   private Map<ByteString, Set<ByteString>> unsent = new LinkedHashMap<>();
 
   private boolean mustInvalidateAll;
 
-  /**
-   * Creates a tracker, which has no effect before {@link #start}. May be called from any thread.
-   */
+  /** Creates a tracker, on any thread. It has no effect before {@link #start}. */
   public Tracker(TrackedKeys table, InvalidationInbox ownInbox, TrackingMode mode) {
     this.table = table;
     this.ownInbox = ownInbox;
@@ -85,10 +75,9 @@ public final class Tracker {
   /**
    * Registers the keys of a reply that is being sent to the client.
    *
-   * @param since the value of {@link TrackedKeys#clock}, a logical clock that advances with each
-   *     key change, when the command started
+   * @param since the {@link TrackedKeys#clock} when the command started
    * @param read the keys that the client may cache, with the revisions that it has seen
-   * @param changed the keys that the command has written, with their new revisions. These keys are
+   * @param changed the keys that the command has written, with their new revisions. They are
    *     invalidated immediately, so that the client reads its own writes
    */
   public void onReply(long since, Map<ByteString, Long> read, Map<ByteString, Long> changed) {
@@ -139,8 +128,7 @@ public final class Tracker {
         && (redirect == null || redirect.inbox.isClosed() || redirect.inbox.mayRead(keyRange))) {
       unsent.computeIfAbsent(prefix, _ -> new LinkedHashSet<>()).add(name);
     } else if (mayRead || !isBroadcast()) {
-      // The client may have cached the key, but the connection that receives the invalidations is
-      // not permitted to see its name.
+      // The connection that receives the invalidations is not permitted to see the key's name.
       mustInvalidateAll = true;
     }
     table.markForFlush(this);

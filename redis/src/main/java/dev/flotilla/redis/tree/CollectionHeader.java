@@ -2,10 +2,7 @@ package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
 
-/**
- * The metadata that a collection stores in addition to its elements, such as a stream's last ID.
- * Exports include this metadata.
- */
+/** The metadata that a collection stores and exports besides its elements, like a last ID. */
 public interface CollectionHeader {
   ByteString encode();
 }

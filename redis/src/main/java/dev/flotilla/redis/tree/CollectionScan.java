@@ -13,10 +13,7 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The shared implementation of HSCAN, SSCAN and ZSCAN, whose arguments are {@code key cursor [MATCH
- * pattern] [COUNT count]}.
- */
+/** The shared implementation of HSCAN, SSCAN and ZSCAN. */
 public final class CollectionScan {
   private static final long DEFAULT_COUNT = 10;
 
@@ -29,10 +26,7 @@ public final class CollectionScan {
   private final List<ByteString> arguments;
   private final long cursor;
 
-  /**
-   * Parses the cursor immediately, because an invalid cursor must be reported before a wrong key
-   * type.
-   */
+  /** Parses the cursor at once, because an invalid one must be reported before a wrong type. */
   public CollectionScan(List<ByteString> arguments) {
     this.arguments = arguments;
     this.cursor = parseCursor(arguments.get(2));
@@ -51,11 +45,8 @@ public final class CollectionScan {
   }
 
   /**
-   * Runs one step of the scan, and returns its reply.
-   *
-   * @param name extracts the name that MATCH is applied to
-   * @param value extracts the value that follows each name in the reply, or is null if elements
-   *     have none
+   * Runs one step of the scan, and returns its reply. {@code name} extracts what MATCH is applied
+   * to, and {@code value} what follows each name, or is null if elements have no value.
    */
   public <T> Reply reply(
       StoredCollection<T> collection,

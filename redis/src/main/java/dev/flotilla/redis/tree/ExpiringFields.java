@@ -14,15 +14,11 @@ import org.jspecify.annotations.Nullable;
  * can be skipped by rank without being read.
  */
 final class ExpiringFields {
-  /**
-   * The number of expired fields whose pages are prefetched when a removal needs a page that has
-   * not been fetched from the cluster. The following commands on this hash are likely to need them.
-   */
+  /** The expired fields whose pages are prefetched on a miss, for the following commands. */
   private static final int REMOVAL_READ_AHEAD = 64;
 
   private record Deadline(long atMillis, ByteString name) {}
 
-  /** The hash's B+tree pages that the running command has loaded or changed. */
   private final PageStore store;
 
   private final Tree byName;
@@ -82,9 +78,7 @@ final class ExpiringFields {
     return field != null && isLive(field) ? field : null;
   }
 
-  /**
-   * Stores a field whose deadline is above the watermark. Returns whether it replaces a live one.
-   */
+  /** Stores a field whose deadline is above the watermark. Returns whether one was live. */
   boolean put(HashField field) {
     byte[] name = field.name().toByteArray();
     TreePath path = byName.find(name);
@@ -114,20 +108,14 @@ final class ExpiringFields {
     return isLive(field);
   }
 
-  /**
-   * Expires all fields that are due by raising the watermark, which takes logarithmic time for any
-   * number of fields.
-   */
+  /** Expires all fields that are due by raising the watermark, in logarithmic time. */
   void expireUpTo(long nowMillis) {
     watermark = nowMillis;
     expiredCount = byDeadline.find(key(nowMillis + 1, ByteString.EMPTY)).rank();
     store.markRootChanged();
   }
 
-  /**
-   * Removes up to {@code count} expired fields, or fewer if their leaves exceed the normal page
-   * size.
-   */
+  /** Removes up to {@code count} expired fields, or fewer if their leaves are oversized. */
   void removeExpired(int count) {
     long bytesLeft = (long) count * store.sizes.pageBytes();
     long removed = 0;
@@ -182,10 +170,7 @@ final class ExpiringFields {
     return new Slice<>(slice.cursor(), slice.items().stream().filter(this::isLive).toList());
   }
 
-  /**
-   * Looks up the fields for these deadlines, and stops once the leaves visited exceed {@code
-   * maxLeafBytes}.
-   */
+  /** Looks up these deadlines' fields, until the leaves visited exceed {@code maxLeafBytes}. */
   private List<HashField> lookUp(List<Deadline> deadlines, long maxLeafBytes) {
     List<HashField> found = new ArrayList<>(deadlines.size());
     long leafBytes = 0;

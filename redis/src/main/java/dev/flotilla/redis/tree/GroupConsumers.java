@@ -19,10 +19,8 @@ public final class GroupConsumers {
   public static final long NEVER = -1;
 
   /**
-   * A consumer.
-   *
-   * @param seenAtMillis the time of its last attempt to read or claim entries
-   * @param activeAtMillis the time when it last became the owner of an entry, or {@link #NEVER}
+   * A consumer, with the time of its last attempt to read or claim entries (seen), and the time
+   * when it last became the owner of an entry (active), or {@link #NEVER}.
    */
   public record Consumer(ByteString name, long number, long seenAtMillis, long activeAtMillis) {
     public Consumer withTimes(long seen, long active) {
@@ -30,11 +28,6 @@ public final class GroupConsumers {
     }
   }
 
-  /**
-   * The trees of all consumer groups of the stream. Each key begins with its group's number: {@code
-   * key(bytes, number)} encodes the number followed by the bytes, and {@code firstRankOf(number)}
-   * counts the keys of all lower numbers.
-   */
   private final StreamGroups trees;
 
   private final long group;
@@ -58,11 +51,7 @@ public final class GroupConsumers {
     return after(null, Long.MAX_VALUE);
   }
 
-  /**
-   * Returns up to {@code count} consumers, ordered by name.
-   *
-   * @param name the exclusive lower bound, or null to start with the first consumer
-   */
+  /** Returns up to {@code count} consumers by name, after {@code name} unless that is null. */
   public List<Consumer> after(@Nullable ByteString name, long count) {
     long from =
         name == null
@@ -71,10 +60,7 @@ public final class GroupConsumers {
     return trees.consumers.range(from, trees.consumers.firstRankOf(group + 1), count);
   }
 
-  /**
-   * Returns a consumer's name, or an empty string if its B+tree page is not loaded yet. The calling
-   * Redis command is then discarded, and rerun once the page has been fetched.
-   */
+  /** Returns a consumer's name, or an empty string if its page is not loaded yet. */
   public ByteString nameOf(long number) {
     return nameCache.computeIfAbsent(
         number,
@@ -87,12 +73,7 @@ public final class GroupConsumers {
         });
   }
 
-  /**
-   * Creates a consumer.
-   *
-   * @param name a name that no consumer of the group has
-   * @throws LimitExceeded if the name is too long
-   */
+  /** Creates a consumer with an unused name. Throws {@link LimitExceeded} if it is too long. */
   public Consumer create(ByteString name, long nowMillis) {
     Consumer consumer = new Consumer(name, trees.allocateNumber(name), nowMillis, NEVER);
     trees.consumerNames.put(key(group, consumer.number), name.toByteArray());

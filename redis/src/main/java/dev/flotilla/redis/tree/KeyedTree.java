@@ -14,7 +14,6 @@ final class KeyedTree<T> {
 
   private final Tree tree;
 
-  /** Decodes a leaf's key and value into an element. */
   private final PageEntryReader<T> entries;
 
   KeyedTree(Tree tree, PageEntryReader<T> entries) {
@@ -73,18 +72,14 @@ final class KeyedTree<T> {
 
   /** Returns at most {@code count} of the elements between two ranks. */
   List<T> range(long from, long to, long count) {
-    // Pages are fetched on demand. If one was missing, the ranks are only estimates, and the
-    // calling Redis command is rerun once the page has arrived.
+    // If a page was missing, the ranks are only estimates, and the command is rerun.
     return tree.store.hasMissingPages()
         ? List.of()
         : new TreeReader<>(tree, entries)
             .range(from, from + Math.min(count, to - from), PagePrefetch.RANGE);
   }
 
-  /**
-   * Removes up to {@code count} of the keys that begin with this number, and returns how many were
-   * removed.
-   */
+  /** Removes up to {@code count} keys that begin with this number, and returns how many. */
   long removeFirst(long number, long count) {
     long from = firstRankOf(number);
     long removed = Math.min(count, firstRankOf(number + 1) - from);

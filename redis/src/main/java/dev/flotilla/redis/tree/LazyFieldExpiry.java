@@ -7,14 +7,10 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Opens hashes for commands, with lazy expiration of the fields that are due. Expiration only
- * raises the hash's <i>watermark</i>, the time up to which fields count as expired. The expired
- * fields are physically removed later. A hash keeps the fields that have a deadline (expiration
- * time) in its {@link ExpiringFields}.
- *
- * <p>Expiration is a write that commits with the command. No reply therefore shows a field as
- * expired before that is durable, and neither a slower clock nor a racing HPERSIST can bring the
- * field back.
+ * Opens hashes for commands, with lazy expiration of the fields that are due, which only raises the
+ * watermark of their {@link ExpiringFields}. Expiration is a write that commits with the command.
+ * No reply therefore shows a field as expired before that is durable, and neither a slower clock
+ * nor a racing HPERSIST can bring the field back.
  */
 public final class LazyFieldExpiry {
   /** The number of stored expired fields above which writers may have to help remove them. */
@@ -51,9 +47,8 @@ public final class LazyFieldExpiry {
 
   /**
    * Returns the current time for computing new expiration times, which is never before the
-   * watermark. After a key has migrated from a Raft group with a faster clock, its watermark may be
-   * ahead of its new group's clock, and a deadline computed from that clock could count as already
-   * expired.
+   * watermark. After a key has migrated from a group with a faster clock, a deadline computed from
+   * its new group's clock could otherwise count as already expired.
    */
   public static long now(CommandContext context, ByteString key, TreeHash hash) {
     ExpiringFields fields = hash.expiring();
@@ -69,8 +64,7 @@ public final class LazyFieldExpiry {
   private static TreeHash expire(CommandContext context, ByteString key, TreeHash hash) {
     ExpiringFields fields = Objects.requireNonNull(hash.expiring());
     fields.expireUpTo(context.clockOf(key));
-    // Fields that are stored inline in the key's value can be removed without reading any B+tree
-    // page.
+    // Fields that are inline in the key's value can be removed without reading any page.
     if (fields.isInRoot()) {
       fields.removeExpired(Integer.MAX_VALUE);
     }
@@ -103,8 +97,7 @@ public final class LazyFieldExpiry {
     if (fields == null || fields.expiredCount() == 0 || hash.hasMissingPages()) {
       return false;
     }
-    // If few fields are live, rewriting the hash from them is cheaper than removing the expired
-    // ones.
+    // If few fields are live, rewriting the hash is cheaper than removing the expired ones.
     boolean isRebuilt =
         fields.expiredCount() > Math.max(count, hash.size())
             && fields.size() <= count

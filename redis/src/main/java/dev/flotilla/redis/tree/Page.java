@@ -102,10 +102,8 @@ final class Page {
   }
 
   /**
-   * Decodes a stored page.
-   *
-   * @param buffer a reusable buffer; a leaf that fits is decoded into it, and is valid only until
-   *     the buffer's next use
+   * Decodes a stored page. A leaf that fits is decoded into the reusable {@code buffer}, and is
+   * valid only until the buffer's next use.
    */
   static Page ofPart(TreeSchema schema, long number, long stamp, ByteString part, byte[] buffer) {
     if (part.size() <= HEADER_BYTES || part.byteAt(0) != PageBytes.FORMAT) {
@@ -240,10 +238,7 @@ final class Page {
         && Arrays.equals(data, keyStart(index), keyEnd(index), key, 0, length);
   }
 
-  /**
-   * Returns the index of the entry with this key, or -1. The search is linear, so the entries need
-   * not be sorted.
-   */
+  /** Returns the index of this key's entry, or -1. The entries need not be sorted. */
   int indexOf(byte[] key) {
     for (int i = 0; i < count; i++) {
       int end = keyEnd(i);

@@ -4,10 +4,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/**
- * The encoding primitives of B+tree pages: fixed-width big-endian integers, varints, and
- * length-prefixed fields.
- */
+/** The encoding primitives of pages: big-endian integers, varints and length-prefixed fields. */
 final class PageBytes {
   /** The format version with which each encoded page and each collection's root begins. */
   static final byte FORMAT = 1;
@@ -73,10 +70,7 @@ final class PageBytes {
     return at + 1;
   }
 
-  /**
-   * Returns the end offset of the length-prefixed field at {@code offset}, or -1 if the field
-   * extends beyond {@code limit}.
-   */
+  /** Returns the end of the field at {@code offset}, or -1 if it is beyond {@code limit}. */
   static int fieldEnd(byte[] bytes, int offset, int limit) {
     if (offset >= 0 && offset < limit && bytes[offset] >= 0) {
       int end = offset + 1 + bytes[offset];

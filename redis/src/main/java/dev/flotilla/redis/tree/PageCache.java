@@ -10,20 +10,15 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An LRU cache of the B+tree pages that a balancer has read or committed. Each page is stored as a
- * <i>part</i> (a numbered sub-record of its key), and the cache keeps one version of each. Lookups
- * specify a <i>stamp</i>, a random version tag that changes with each write, so no invalidation is
- * needed. Up to half of the capacity is reserved for inner pages, so that the leaves of a large
- * tree do not evict them.
+ * An LRU cache of the B+tree pages that a balancer has read or committed, with one version of each.
+ * Lookups specify a stamp, so no invalidation is needed. Up to half of the capacity is reserved for
+ * inner pages, so that the leaves of a large tree do not evict them.
  */
 public final class PageCache {
   /** The estimated object overhead of one entry. */
   private static final int ENTRY_OVERHEAD_BYTES = 160;
 
-  /**
-   * A page larger than the capacity divided by this number is not cached, because it would evict
-   * too many others.
-   */
+  /** A page above this fraction of the capacity is not cached, as it would evict too many. */
   private static final int MAX_ENTRY_DIVISOR = 8;
 
   private record PageId(ByteString key, long number) {}
@@ -87,10 +82,8 @@ public final class PageCache {
   }
 
   /**
-   * Caches a page, replacing any other version of it.
-   *
-   * @param part the encoded page; must not be a slice of a larger buffer, because only its own size
-   *     is counted
+   * Caches a page, replacing any other version of it. The page must not be a slice of a larger
+   * buffer, because only its own size is counted.
    */
   public synchronized void put(ByteString key, long number, ByteString part) {
     remove(key, number);

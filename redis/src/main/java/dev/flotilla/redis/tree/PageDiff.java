@@ -126,10 +126,8 @@ public final class PageDiff {
   }
 
   /**
-   * Adds one splice that covers everything from the first to the last differing byte.
-   *
-   * @return false, without adding a splice, if it would both remove and insert more than {@code
-   *     maxBytes} bytes
+   * Adds one splice from the first to the last differing byte. Returns false, without adding it, if
+   * it would both remove and insert more than {@code maxBytes} bytes.
    */
   private boolean replaceBytes(int oldFrom, int oldTo, int newFrom, int newTo, int maxBytes) {
     int head = Arrays.mismatch(before.bytes, oldFrom, oldTo, after.bytes, newFrom, newTo);

@@ -21,8 +21,7 @@ enum PagePrefetch {
   }
 
   void prefetchSiblings(PageStore store, Page parent, int index) {
-    // Only leaves are prefetched. An inner page covers a wide range, and its leaves are unknown
-    // until it has been read.
+    // Only leaves are prefetched, because an inner page's leaves are unknown until it is read.
     if (parent.height == 1) {
       prefetchInDirection(store, parent, index, 1);
       prefetchInDirection(store, parent, index, -1);

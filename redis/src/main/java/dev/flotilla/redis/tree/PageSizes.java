@@ -1,8 +1,7 @@
 package dev.flotilla.redis.tree;
 
 /**
- * The size thresholds of a collection's B+trees. Only tests use nonstandard sizes, to get deep
- * trees.
+ * The size thresholds of a collection's B+trees. Only tests change them, to get deep trees.
  *
  * @param pageBytes the size above which a page is split
  * @param hashRootBytes the size up to which a hash is stored entirely in its root. Such a hash

@@ -8,11 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/**
- * Splits an oversized page of a Redis collection's B+tree into several pages. A tree is ordered by
- * key, by position (for lists) or by the hashes of its keys. In hash order, the entries within a
- * leaf are in insertion order.
- */
+/** Splits an oversized page of a Redis collection's B+tree into several pages. */
 final class PageSplit {
   /**
    * The minimum number of children for splitting an inner page. With fewer, halves with a single
@@ -44,9 +40,7 @@ final class PageSplit {
       this.entries = entries;
     }
 
-    /**
-     * Returns this piece's size, excluding the entry that had the given index in the original page.
-     */
+    /** Returns this piece's size, without the entry that had this index in the original page. */
     int bytesWithout(int entry) {
       int index = Arrays.binarySearch(entries, entry);
       return page.length() - (index < 0 ? 0 : page.entryBytes(index));
@@ -137,8 +131,7 @@ final class PageSplit {
       halve(splitAt, to);
       return;
     }
-    // Keep the entries in their original order. A write sends only the differences from the stored
-    // page, which then consist only of removals.
+    // Keep the entries in their original order, so that the page's diff has only removals.
     int[] entries = Arrays.copyOfRange(sorted, from, to);
     Arrays.sort(entries);
     Page piece = new Page(page.height);

@@ -22,12 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The working set of one collection's B+tree pages during one command. Changes are buffered, and
- * written to the {@link KeyView} (the command's transactional view of the database) only by {@link
- * #save}. Every page except the root is stored as a <i>part</i> (a numbered sub-record of the key),
- * and has a <i>stamp</i> (a random version tag that its parent also stores).
- *
- * <p>Accessing a page that is not loaded requests it, and marks the store as incomplete. The
- * command is then rerun once the page has been fetched.
+ * written to the {@link KeyView} only by {@link #save}. Accessing a page that is not loaded
+ * requests it and marks the store as incomplete, and the command is rerun once it is fetched.
  */
 final class PageStore {
   /** The width of the seeded hash by which a tree can order its elements. */
@@ -37,16 +33,12 @@ final class PageStore {
   static final int HASH_BYTES = 7;
 
   /**
-   * The maximum page bytes that a command may visit at first. A command that needs more is rerun
-   * with raised limits. This limit also stops the traversal of a malformed imported tree whose
-   * pages point to the same children repeatedly.
+   * The maximum page bytes that an ordinary job's command may visit. This also stops the traversal
+   * of a malformed imported tree whose pages point to the same children repeatedly.
    */
   private static final long MAX_TOUCHED_BYTES = 256 << 20;
 
-  /**
-   * The corresponding limit for a large job: a command that has exceeded its initial limits, and is
-   * rerun with raised ones (see {@link JobLimits#isLarge}).
-   */
+  /** The corresponding limit for a {@linkplain JobLimits#isLarge large} job. */
   private static final long MAX_TOUCHED_BYTES_IF_LARGE = 64L << 30;
 
   private static final int MIN_TOUCHED_BYTES_PER_PAGE = 512;
@@ -59,9 +51,6 @@ final class PageStore {
   final KeyType type;
   final PageSizes sizes;
 
-  /**
-   * The decoded value of the key, which contains the root page of each of the collection's trees.
-   */
   final RootRecord root;
 
   final JobLimits limits;
@@ -146,10 +135,8 @@ final class PageStore {
   }
 
   /**
-   * Returns a child page for reading only, without retaining it, or null if it is not loaded yet.
-   *
-   * @param buffer a reusable buffer; a leaf that is decoded into it is valid only until the
-   *     buffer's next use
+   * Returns a child page for reading only, without retaining it, or null if it is not loaded yet. A
+   * leaf that is decoded into the {@code buffer} is valid only until the buffer's next use.
    */
   @Nullable Page peek(TreeSchema schema, Page parent, int index, byte[] buffer) {
     long number = parent.childNumber(index);
@@ -225,11 +212,8 @@ final class PageStore {
   }
 
   /**
-   * Lets a command that runs with raised limits wait for an unloaded child page instead of being
-   * rerun. The page is not retained.
-   *
-   * @param window supplies the numbers of the pages to load: this child and those that will be
-   *     needed next
+   * Lets a large job wait for an unloaded child page, which is not retained. The {@code window}
+   * supplies the numbers of the pages to load: this child and those that will be needed next.
    */
   void streamChild(Page parent, int index, Supplier<List<Long>> window) {
     if (!workingSet.containsKey(parent.childNumber(index))) {
@@ -288,9 +272,8 @@ final class PageStore {
   }
 
   /**
-   * Empties all of the collection's trees (a stream's consumer groups, for example, are stored
-   * apart from its entries) in constant time. The key's Raft group garbage-collects the old parts
-   * later.
+   * Empties all of the collection's trees in constant time. The key's Raft group garbage-collects
+   * the old parts later.
    */
   void clear() {
     for (int i = 0; i < root.rootPages.length; i++) {
@@ -310,7 +293,6 @@ final class PageStore {
     if (incomplete || !changed) {
       return;
     }
-    // A type with a header (metadata, as in a stream) keeps its key even when it is empty.
     if (root.elements() == 0 && !type.hasHeader()) {
       view.delete(key);
       clear();

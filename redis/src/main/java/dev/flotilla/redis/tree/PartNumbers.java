@@ -9,9 +9,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The free list of a collection's part numbers, which identify the sub-records that store its
- * B+tree pages. Reusing numbers lets a queue overwrite the same records, whereas new numbers would
- * leave many tombstones.
+ * The free list of a collection's part numbers. Reusing numbers lets a queue overwrite the same
+ * records, whereas new numbers would leave many tombstones.
  *
  * <p>Numbers are allocated in long consecutive runs, as in a ring buffer, so those that a queue
  * frees form few ranges. The tree's root stores only the largest ranges. Random removals may
@@ -20,9 +19,7 @@ import java.util.TreeMap;
 final class PartNumbers {
   private static final int MAX_STORED_RANGES = 16;
 
-  /**
-   * A new run starts only in a free range whose length is at least {@code next / LONG_RUN_DIVISOR}.
-   */
+  /** A new run starts only in a free range of at least {@code next / LONG_RUN_DIVISOR}. */
   private static final int LONG_RUN_DIVISOR = 4;
 
   private static final long MAX_NUMBER = (1L << 48) - 1;
@@ -117,10 +114,7 @@ final class PartNumbers {
     }
   }
 
-  /**
-   * Drops the smallest ranges if there are too many to store, and returns an upper bound on the
-   * encoded size.
-   */
+  /** Drops the smallest ranges if there are too many, and returns a bound on the encoded size. */
   int trim() {
     if (ranges.size() > MAX_STORED_RANGES) {
       ranges.entrySet().stream()

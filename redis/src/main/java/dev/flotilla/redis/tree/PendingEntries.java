@@ -13,15 +13,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The pending entries list (PEL) of one consumer group: the stream entries that have been delivered
  * but not acknowledged. Two B+trees, which the stream's groups share, index them by (group number,
- * ID) and by (group number, consumer number, ID). {@code firstRankOf} counts the keys that sort
- * before a given prefix. ID ranges include both ends.
+ * ID) and by (group number, consumer number, ID). ID ranges include both ends.
  */
 public final class PendingEntries {
-  /**
-   * A pending entry.
-   *
-   * @param consumer the number that identifies the owning consumer
-   */
+  /** A pending entry, with the number of the consumer that owns it. */
   public record Pending(Id id, long consumer, long deliveredAtMillis, long deliveries) {}
 
   private final StreamGroups trees;
@@ -60,10 +55,8 @@ public final class PendingEntries {
   }
 
   /**
-   * Returns up to {@code count} of one consumer's pending entries in an ID range. B+tree pages are
-   * fetched on demand, so an ID from the consumer's index may seem absent from the other index. The
-   * command is then rerun once the page has arrived. If no page is missing, such an ID means that
-   * the data is damaged.
+   * Returns up to {@code count} of one consumer's pending entries in an ID range. An ID from the
+   * consumer's index that is absent from the other index means a missing page, or else damage.
    */
   public List<Pending> between(Id first, Id last, long count, Consumer owner) {
     List<Pending> found = new ArrayList<>();
@@ -85,10 +78,7 @@ public final class PendingEntries {
         count);
   }
 
-  /**
-   * Prefetches from the cluster the B+tree pages into which the consumer's entries after this ID
-   * will be inserted.
-   */
+  /** Prefetches the pages into which the consumer's entries after this ID will be inserted. */
   public void prefetch(Consumer consumer, Id id) {
     var _ = get(id);
     var _ = trees.pendingByConsumer.get(keyOf(consumer.number(), id));

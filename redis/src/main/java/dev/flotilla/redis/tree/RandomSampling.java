@@ -15,11 +15,9 @@ public final class RandomSampling {
   private RandomSampling() {}
 
   /**
-   * Returns random ranks (0-based positions) in random order.
+   * Returns up to {@code count} distinct random ranks in random order. If the count is negative,
+   * exactly {@code -count} ranks are drawn with replacement.
    *
-   * @param count the maximum number of distinct ranks; if negative, exactly {@code -count} ranks
-   *     are drawn with replacement
-   * @param limits the memory limits of the running job (a command, MULTI block or script)
    * @throws dev.flotilla.redis.view.LimitExceeded if the sample exceeds the limits
    */
   public static long[] ranks(RandomGenerator random, long size, long count, JobLimits limits) {
@@ -45,8 +43,7 @@ public final class RandomSampling {
 
   /**
    * Parses the count of HRANDFIELD or ZRANDMEMBER, which may be followed only by {@code option}.
-   *
-   * @param arguments the command's name and at least two arguments
+   * There must be at least two arguments after the command's name.
    */
   public static long parseCount(List<ByteString> arguments, String option) {
     Options options = new Options(arguments, 2);
@@ -61,10 +58,9 @@ public final class RandomSampling {
   }
 
   /**
-   * Returns a random number below {@code bound}, by scaling rather than by a remainder. A command
-   * is rerun, with the same random numbers, after the B+tree pages that it needs have been fetched.
-   * If the collection's size has changed slightly in between, a remainder would select a completely
-   * different rank, whose page would need another fetch. Scaling selects nearly the same rank.
+   * Returns a random number below {@code bound}, by scaling. A rerun gets the same random numbers,
+   * but the collection's size may have changed slightly. A remainder would then select a completely
+   * different rank, whose page would need another fetch.
    */
   private static long nextBelow(RandomGenerator random, long bound) {
     return Math.unsignedMultiplyHigh(random.nextLong(), bound);

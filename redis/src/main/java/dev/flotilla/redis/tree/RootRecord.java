@@ -14,9 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The decoded value of a collection's key: the root page of each of its B+trees, and the metadata
- * that they share. All other pages are stored as <i>parts</i> (numbered sub-records of the key).
- * Optional <i>auxiliary trees</i> store a stream's consumer groups or a hash's expiring fields. The
- * package documentation describes the format.
+ * that they share. The package documentation describes the format.
  */
 final class RootRecord {
   /** The maximum size of a varint length plus the byte that precedes it. */
@@ -29,7 +27,6 @@ final class RootRecord {
 
   private final KeyType type;
 
-  /** The free list from which new pages get their part numbers. */
   final PartNumbers partNumbers = new PartNumbers();
 
   Page[] rootPages;
@@ -130,10 +127,7 @@ final class RootRecord {
     }
   }
 
-  /**
-   * Creates the type's auxiliary trees if they are absent. They are stored only if at least one is
-   * nonempty.
-   */
+  /** Creates any absent auxiliary trees. They are stored only if at least one is nonempty. */
   void addAuxiliaryTrees() {
     int existing = rootPages.length;
     rootPages = Arrays.copyOf(rootPages, type.trees().size() + type.auxiliaryTrees().size());
@@ -179,8 +173,6 @@ final class RootRecord {
       partNumbers.releaseAll();
       hasOverflow = false;
     }
-    // trim() forgets some free part numbers if there are too many to store, and returns an upper
-    // bound on the free list's encoded size.
     byte[] value = new byte[maxBytes + partNumbers.trim()];
     CodedOutputStream out = CodedOutputStream.newInstance(value);
     try {

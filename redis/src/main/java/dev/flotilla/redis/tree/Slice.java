@@ -3,8 +3,7 @@ package dev.flotilla.redis.tree;
 import java.util.List;
 
 /**
- * The result of one step of a cursor-based scan of a collection, as in HSCAN.
- *
- * @param cursor the cursor for the next step, which is below 2^53, or 0 if the scan is complete
+ * One step of a collection's scan, as in HSCAN. The next step's {@code cursor} is below 2^53, and
+ * is 0 if the scan is complete.
  */
 public record Slice<T>(long cursor, List<T> items) {}

@@ -24,26 +24,18 @@ import org.jspecify.annotations.Nullable;
  * holds the roots, and the other pages are loaded on demand. An absent key is an empty collection.
  * Changes are buffered until {@link #save}, so a command must not open the same key twice and
  * modify both instances. Optional <i>auxiliary trees</i> store a stream's consumer groups or a
- * hash's expiring fields.
- *
- * <p>An {@link Item} is a key's type and value. Ranks are 0-based positions. A range includes its
- * start but not its end, which may exceed the size.
- *
- * @param <T> the element type
+ * hash's expiring fields. Ranks are 0-based positions. A range includes its start but not its end,
+ * which may exceed the size.
  */
 public abstract sealed class StoredCollection<T>
     permits TreeList, TreeHash, TreeMembers, TreeZSet, TreeStream {
   /**
-   * The threshold for rebuilding: if a removal would delete more than this many pages and leave
-   * fewer than this many, the collection is cleared and the remaining elements are rewritten
-   * instead.
+   * If a removal would delete more than this many pages and leave fewer than this many, the
+   * collection is cleared and the remaining elements are rewritten instead.
    */
   private static final int REBUILD_PAGES = 256;
 
-  /**
-   * The bytes by which a stream entry may exceed the value size limit, to allow for its field names
-   * and other values.
-   */
+  /** The bytes by which a stream entry may exceed the value size limit, for its other fields. */
   public static final int ENTRY_EXTRA_BYTES = 64 << 10;
 
   /**
@@ -94,10 +86,7 @@ public abstract sealed class StoredCollection<T>
     return value;
   }
 
-  /**
-   * Checks the sizes of a stream entry's fields and values, and returns them packed into one
-   * payload.
-   */
+  /** Checks the sizes of a stream entry's fields and values, and packs them into one payload. */
   public static ByteString packEntry(CommandContext context, List<ByteString> fields) {
     long bytes = 0;
     for (ByteString text : fields) {
@@ -117,10 +106,7 @@ public abstract sealed class StoredCollection<T>
     }
   }
 
-  /**
-   * Returns the size of a collection's root and leaves. Inner pages add little, and are not
-   * counted.
-   */
+  /** Returns the size of a collection's root and leaves, but not of its few inner pages. */
   public static long storedBytes(Item item) {
     var _ = RootRecord.decode(item.knownType(), item.value()); // rejects an unknown format
     return KeyBytes.ofCollection(item.type().storedType(), item.value());
@@ -131,10 +117,7 @@ public abstract sealed class StoredCollection<T>
     return RootRecord.decode(item.knownType(), item.value()).elements();
   }
 
-  /**
-   * Returns the hash function that orders the collection's members or fields, or null if the
-   * collection has no hash seed yet.
-   */
+  /** Returns the hash function that orders the collection, or null if it has no seed yet. */
   public static @Nullable ToLongFunction<ByteString> hashFunctionOf(Item item) {
     long seed = RootRecord.decode(item.type(), item.value()).seed;
     if (seed == 0) {
@@ -185,9 +168,8 @@ public abstract sealed class StoredCollection<T>
   }
 
   /**
-   * Returns the elements in a range of ranks. Neighbouring leaves are prefetched.
-   *
-   * @throws LimitExceeded if the range exceeds the command's limits
+   * Returns the elements in a range of ranks, and prefetches neighbouring leaves. Throws {@link
+   * LimitExceeded} if the range exceeds the command's limits.
    */
   public List<T> range(long from, long to) {
     return reader.range(from, to, PagePrefetch.RANGE);
@@ -211,19 +193,14 @@ public abstract sealed class StoredCollection<T>
   }
 
   /**
-   * Returns random elements.
-   *
-   * @param count the maximum number of distinct elements; if negative, exactly {@code -count}
-   *     elements are drawn with replacement
+   * Returns up to {@code count} distinct random elements. If the count is negative, exactly {@code
+   * -count} elements are drawn with replacement.
    */
   public final List<T> sample(RandomGenerator random, long count) {
     return count >= size() ? all() : at(RandomSampling.ranks(random, size(), count, store.limits));
   }
 
-  /**
-   * Writes any changes. An empty collection's key is deleted, unless its type has a metadata
-   * header, as streams do.
-   */
+  /** Writes any changes. An empty collection's key is deleted, unless its type has a header. */
   public void save() {
     store.save();
   }
@@ -236,17 +213,12 @@ public abstract sealed class StoredCollection<T>
     }
   }
 
-  /**
-   * Adds an element while the collection is being rebuilt or imported. In an ordered collection,
-   * the element goes at the end.
-   */
+  /** Adds an element, at the end if order matters, during a rebuild or an import. */
   public abstract void restore(T element);
 
   /**
-   * Removes a range by rewriting the remaining elements, if that is cheaper. Trimming a collection
-   * of any size to a few elements thus stays within the size limit of a write.
-   *
-   * @return false if the caller still has to remove the range
+   * Removes a range by rewriting the remaining elements, or returns false if that is not cheaper.
+   * Trimming a collection of any size to a few elements thus stays within a write's size limit.
    */
   final boolean rebuildWithout(long from, long to) {
     long size = size();

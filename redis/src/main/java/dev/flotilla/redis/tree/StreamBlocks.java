@@ -60,15 +60,12 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
   }
 
   /**
-   * Returns the rank of the first entry of the block that contains the entry at {@code rank}. A
-   * rank is a zero-based position in the B+tree that stores the stream's entries.
-   *
-   * @param removedBefore the number of entries ever removed from the stream
+   * Returns the rank of the first entry of the block that contains the entry at {@code rank}.
+   * {@code removedBefore} is the number of entries ever removed from the stream.
    */
   static long startOfBlock(Tree tree, long rank, long removedBefore) {
     StreamBlocks blocks = new StreamBlocks(removedBefore);
-    // Each scan after the first at least halves the remaining distance. An unloaded B+tree page
-    // ends the loop, and the command is rerun once the page has been fetched.
+    // Each later scan at least halves the remaining distance. A missing page ends the loop.
     do {
       blocks.lastBlockEntries = 0;
       // Visit the entries in ascending order, until the visitor returns false.

@@ -27,20 +27,17 @@ public final class StreamGroups {
   private static final long MAX_REMOVED_PER_WRITE = 2_000;
 
   /**
-   * The size above which consumer names move from the root record (the value of the stream's key)
-   * into separate pages. The limit is low, because every write replicates the whole root record,
-   * and names rarely change.
+   * The size above which consumer names move from the root record into separate pages. It is low,
+   * because every write replicates the whole root record, and names rarely change.
    */
   private static final int NAMES_IN_ROOT_BYTES = 256;
 
   /**
    * A consumer group.
    *
-   * @param number the identifier that prefixes the tree keys of the group's consumers and pending
-   *     entries
+   * @param number prefixes the tree keys of the group's consumers and pending entries
    * @param lastId the ID of the last entry delivered to the group
-   * @param entriesRead how many of the entries ever added have an ID up to {@code lastId}, or
-   *     {@link #UNKNOWN}
+   * @param entriesRead how many entries were ever added up to {@code lastId}, or {@link #UNKNOWN}
    */
   public record Group(ByteString name, long number, Id lastId, long entriesRead) {
     public Group withPosition(Id id, long read) {
@@ -89,22 +86,13 @@ public final class StreamGroups {
     return groups.range(0, count(), Long.MAX_VALUE);
   }
 
-  /**
-   * Returns the next group in name order, or null if there is none.
-   *
-   * @param name the exclusive lower bound, or null for the first group
-   */
+  /** Returns the group after {@code name}, or the first if that is null, or null if none. */
   public @Nullable Group after(@Nullable ByteString name) {
     long rank = name == null ? 0 : groups.countBelow(name.toByteArray(), /* orEqual= */ true);
     return groups.range(rank, count(), 1).stream().findFirst().orElse(null);
   }
 
-  /**
-   * Creates a group.
-   *
-   * @param name a name that no group of the stream has
-   * @throws LimitExceeded if the name is too long
-   */
+  /** Creates a group with an unused name. Throws {@link LimitExceeded} if it is too long. */
   public Group create(ByteString name, Id lastId, long entriesRead) {
     Group group = new Group(name, allocateNumber(name), lastId, entriesRead);
     update(group);
@@ -114,7 +102,6 @@ public final class StreamGroups {
   public void update(Group group) {
     ByteBuffer rest = ByteBuffer.allocate(3 * Long.BYTES);
     rest.put(TreeStream.key(group.lastId)).putLong(group.entriesRead);
-    // KeyedTree.key concatenates the number and the bytes, in that order.
     groups.put(group.name.toByteArray(), KeyedTree.key(rest.array(), group.number));
   }
 
@@ -138,10 +125,7 @@ public final class StreamGroups {
     }
   }
 
-  /**
-   * Removes up to {@code maxEntries} of a group's tree entries, and returns true if none can
-   * remain.
-   */
+  /** Removes up to {@code maxEntries} of a group's entries, and returns true if none can remain. */
   private boolean removeContent(long number, long maxEntries) {
     long left = maxEntries;
     for (KeyedTree<?> tree : List.of(pending, pendingByConsumer, consumers, consumerNames)) {

@@ -10,10 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lookup, insertion and removal in one of the B+trees that store a Redis collection. Inner pages
- * count the elements below each child, which allows access by rank. The root page is stored in the
- * key's value, and every other page in a separate record that is loaded on demand. This code runs
- * in a balancer, which fetches the pages from the cluster and sends its changes back. A change
- * whose leaf is not loaded is skipped, because the command is rerun once the page has been fetched.
+ * count the elements below each child, which allows access by rank. A change whose leaf is not
+ * loaded is skipped, because the command is rerun once the page has been fetched.
  */
 final class Tree {
   /** The memory of an entry's length prefixes and of its offset in a decoded page. */
@@ -21,19 +19,14 @@ final class Tree {
 
   final PageStore store;
 
-  /**
-   * Describes the tree, including whether it is ordered by key, by the key's hash or by position.
-   */
   final TreeSchema schema;
 
   private final int treeIndex;
   private final int maxRootLeafBytes;
 
   /**
-   * Opens one of a collection's trees.
-   *
-   * @param treeIndex the tree's index within the collection
-   * @param maxRootLeafBytes the size up to which the whole tree is a single leaf in the key's value
+   * Opens one of a collection's trees, which is a single leaf in the key's value up to a size of
+   * {@code maxRootLeafBytes}.
    */
   Tree(PageStore store, int treeIndex, int maxRootLeafBytes) {
     this.store = store;
@@ -68,11 +61,7 @@ final class Tree {
     return root().leafBytes();
   }
 
-  /**
-   * Returns the path to the element at a rank.
-   *
-   * @param rank a 0-based position; the size or more denotes the position after the last element
-   */
+  /** Returns the path to the element at a rank, or to the end if the rank is the size or more. */
   TreePath at(long rank, PagePrefetch prefetch) {
     Page page = root();
     TreePath path = new TreePath(page);
@@ -161,10 +150,7 @@ final class Tree {
     return path.found;
   }
 
-  /**
-   * Removes a range of ranks. This reads the inner pages of the range, but only the leaves at its
-   * ends.
-   */
+  /** Removes a range of ranks. This reads its inner pages, but only the leaves at its ends. */
   void removeRange(long from, long to) {
     if (from < to) {
       removeRange(root(), from, to);
@@ -273,10 +259,7 @@ final class Tree {
     return low;
   }
 
-  /**
-   * Returns whether the path is at the front, at the back or in the middle of the whole tree, which
-   * determines where a full page is split.
-   */
+  /** Returns whether the path is at the front, at the back or in the middle of the whole tree. */
   private static Growth growth(TreePath path) {
     boolean front = true;
     boolean back = true;
@@ -287,10 +270,7 @@ final class Tree {
     return back ? Growth.BACK : front ? Growth.FRONT : Growth.MIDDLE;
   }
 
-  /**
-   * Propagates a change of the path's leaf up to the root, splitting oversized pages and removing
-   * empty ones.
-   */
+  /** Propagates a leaf's change to the root, splitting oversized pages and removing empty ones. */
   private void propagateChange(TreePath path, Growth growth) {
     for (int height = 1; height < path.pages.length; height++) {
       Page page = path.pages[height - 1];
@@ -310,10 +290,8 @@ final class Tree {
   }
 
   /**
-   * Splits a page, and links the resulting pages into its parent.
-   *
-   * @param added the index of the entry that was just inserted into the page, or -1 if there is
-   *     none
+   * Splits a page, and links the resulting pages into its parent. {@code added} is the index of the
+   * entry that was just inserted into the page, or -1 if there is none.
    */
   private void split(Page parent, int index, Page page, Growth growth, int added) {
     List<Piece> pieces = PageSplit.of(store, schema.order(), page, growth);

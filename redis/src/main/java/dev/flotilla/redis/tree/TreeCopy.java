@@ -10,11 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Copies a Redis key. A collection consists of one or more B+trees, whose root pages are in the
- * key's value. The other pages are stored as parts (numbered sub-records of the key), and loaded on
- * demand. The pages are copied byte for byte, and keep their numbers.
- */
+/** Copies a Redis key. A collection's pages are copied byte for byte, and keep their numbers. */
 public final class TreeCopy {
   private TreeCopy() {}
 
@@ -38,9 +34,7 @@ public final class TreeCopy {
       }
       boolean hasPages =
           Arrays.stream(store.root.rootPages).anyMatch(rootPage -> !rootPage.isLeaf());
-      // copyLazily defers reading the pages until the commit. Only a command that is too large for
-      // one log entry, and so commits in several steps, can do that. For any other command, the
-      // call returns false.
+      // Only a large job can defer reading the pages until the commit.
       if (hasPages && source.copyLazily(from, item, target, to)) {
         return true;
       }
@@ -58,11 +52,8 @@ public final class TreeCopy {
   }
 
   /**
-   * Requests all pages of a collection. The command is rerun while pages are missing, and each run
-   * loads one more level of the trees.
-   *
-   * @return whether all pages are loaded
-   * @throws LimitExceeded if the collection exceeds the command's limits
+   * Requests all pages of a collection, and returns whether they are loaded. Each run of the
+   * command loads one more level. Throws {@link LimitExceeded} if the collection is too large.
    */
   public static boolean readAll(KeyView view, ByteString key, KeyType type) {
     PageStore store = PageStore.open(view, key, type, PageSizes.STANDARD);

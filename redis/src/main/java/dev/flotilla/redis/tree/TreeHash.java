@@ -10,14 +10,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Redis hash, stored in B+trees ordered by the hash of the field name. Fields with a deadline
- * (expiration time) are kept in {@link ExpiringFields} and have the lowest ranks (positions in the
- * hash). All others are in the main tree, number 0. While a tree fits in its root page, its fields
- * keep their insertion order. Pages are loaded on demand: a command that needs an unloaded page is
- * rerun once the page has been fetched. The {@link PageStore} holds one command's pages.
+ * A Redis hash, stored in B+trees ordered by the hash of the field name. Fields with a deadline are
+ * kept in {@link ExpiringFields} and have the lowest ranks. All others are in the main tree. While
+ * a tree fits in its root page, its fields keep their insertion order.
  *
- * <p>This class reads no clock. Commands open a hash through {@link LazyFieldExpiry}, which expires
- * the fields that are due.
+ * <p>This class reads no clock. Commands open a hash through {@link LazyFieldExpiry}.
  */
 public final class TreeHash extends StoredCollection<HashField> {
   /** The fields that have a deadline, or null until there is one. */
@@ -70,12 +67,7 @@ public final class TreeHash extends StoredCollection<HashField> {
     return !path.found && !hadDeadline;
   }
 
-  /**
-   * Stores a field.
-   *
-   * @param expiresAtMillis a time after {@link LazyFieldExpiry#now}, or 0 if the field does not
-   *     expire
-   */
+  /** Stores a field with a deadline after {@link LazyFieldExpiry#now}, or with 0 for none. */
   public void put(ByteString name, ByteString value, long expiresAtMillis) {
     if (expiresAtMillis == 0) {
       put(name, value);
@@ -118,10 +110,7 @@ public final class TreeHash extends StoredCollection<HashField> {
     return tree.bytes() + (expiring == null ? 0 : expiring.bytes());
   }
 
-  /**
-   * Returns the fields in a range of ranks. If the range covers the whole hash, they may not be in
-   * rank order.
-   */
+  /** Returns the fields in a range of ranks, in any order if it covers the whole hash. */
   @Override
   public List<HashField> range(long from, long to) {
     if (expiring == null) {
@@ -178,12 +167,9 @@ public final class TreeHash extends StoredCollection<HashField> {
   }
 
   /**
-   * Returns one step of a scan. Expiring and persistent fields have the same hash order, and a step
-   * covers the same hash range in both trees. A scan therefore returns a field exactly once, even
-   * if it gains or loses a deadline meanwhile.
-   *
-   * @param cursor 0 to start, or the cursor returned by the previous step
-   * @param count a hint for the number of fields, at least 1
+   * Returns one step of a scan from {@code cursor}, which starts at 0, with about {@code count} (at
+   * least 1) fields. A step covers the same hash range in both trees, so a scan returns a field
+   * exactly once, even if it gains or loses a deadline meanwhile.
    */
   public Slice<HashField> scan(long cursor, long count) {
     Slice<HashField> persistent = reader.scan(cursor, count);
@@ -205,11 +191,8 @@ public final class TreeHash extends StoredCollection<HashField> {
   }
 
   /**
-   * Drops all expired fields by rewriting the live ones. The key's Raft group then garbage-collects
-   * the old pages.
-   *
-   * @return false if the live fields are too large to rewrite. If a page is not loaded yet, the
-   *     result is true, and the command is rerun
+   * Drops all expired fields by rewriting the live ones, or returns false if those are too large.
+   * If a page is not loaded yet, the result is true, and the command is rerun.
    */
   boolean rebuild() {
     List<HashField> live = sizeLimitedRange(0, size());
@@ -230,8 +213,6 @@ public final class TreeHash extends StoredCollection<HashField> {
   @Override
   public void save() {
     if (expiring != null && store.hasChanged()) {
-      // A header in the key's value summarizes the deadlines. If no field is persistent, it also
-      // says when the whole hash expires.
       store.root.fieldExpiry = expiring.header(tree.size() > 0);
     }
     super.save();

@@ -9,10 +9,8 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Redis list, stored as a counted B+tree. A collection's trees are numbered, and a list has only
- * tree 0. Entries are found by position, so their keys are empty. Pages are loaded on demand, and a
- * {@link PagePrefetch} selects how many neighbouring leaves are read ahead: a few for {@code
- * RANGE}, and many for {@code POP}.
+ * A Redis list, stored as one counted B+tree. Entries are found by position, so their keys are
+ * empty.
  */
 public final class TreeList extends StoredCollection<ByteString> {
   TreeList(PageStore store) {
@@ -77,10 +75,8 @@ public final class TreeList extends StoredCollection<ByteString> {
   }
 
   /**
-   * Searches a range for an element. The read-ahead grows as the search proceeds.
-   *
-   * @param onMatch receives the index of each match, and returns false to end the search; must not
-   *     modify the list
+   * Searches a range for an element, with growing read-ahead. {@code onMatch} receives the index of
+   * each match, and returns false to end the search. It must not modify the list.
    */
   public void find(
       ByteString element, long from, long to, boolean backwards, LongPredicate onMatch) {
@@ -98,7 +94,6 @@ public final class TreeList extends StoredCollection<ByteString> {
     new TreeWalk(tree, from, to, visitor).search(backwards);
   }
 
-  /** Appends an element while the list is being rebuilt or imported. */
   @Override
   public void restore(ByteString element) {
     addLast(element);

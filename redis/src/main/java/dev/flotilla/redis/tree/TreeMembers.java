@@ -10,7 +10,6 @@ import dev.flotilla.redis.view.KeyView;
  */
 public final class TreeMembers extends StoredCollection<ByteString> {
   TreeMembers(PageStore store) {
-    // A set has a single tree, with index 0, whose keys are the members.
     super(new Tree(store, 0), Page::key);
   }
 
@@ -47,16 +46,13 @@ public final class TreeMembers extends StoredCollection<ByteString> {
   }
 
   /**
-   * Returns one step of a scan.
-   *
-   * @param cursor 0 to start, or the cursor returned by the previous step
-   * @param count a hint for the number of members, at least 1
+   * Returns one step of a scan from {@code cursor}, which starts at 0. The {@code count} is a hint,
+   * and at least 1.
    */
   public Slice<ByteString> scan(long cursor, long count) {
     return reader.scan(cursor, count);
   }
 
-  /** Adds a member while the set is being rebuilt or imported. */
   @Override
   public void restore(ByteString member) {
     add(member);

@@ -4,16 +4,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The path from the root of a B+tree to a position in a leaf. Its arrays are indexed by page
- * height, with the leaf at 0. The path ends early if a page is not loaded yet, and is valid until
- * the tree changes.
+ * height. The path ends early if a page is not loaded yet, and is valid until the tree changes.
  */
 final class TreePath {
   final Page[] pages;
   final int[] indexes;
 
-  /**
-   * Whether the requested element is at this position. If not, the position is its insertion point.
-   */
+  /** Whether the requested element is at this position, which is otherwise its insertion point. */
   boolean found;
 
   private int lowestHeight;
@@ -54,10 +51,7 @@ final class TreePath {
     return found ? reader.read(leaf(), index()) : null;
   }
 
-  /**
-   * Returns the number of elements before this position, or before the unloaded page at which the
-   * path ends.
-   */
+  /** Returns the number of elements before this position, or before the path's unloaded page. */
   long rank() {
     long rank = indexes[0];
     for (int height = Math.max(1, lowestHeight); height < pages.length; height++) {
@@ -66,10 +60,7 @@ final class TreePath {
     return rank;
   }
 
-  /**
-   * Returns the hash at which the next leaf of a hash-ordered tree begins, or 0 if this leaf is the
-   * last.
-   */
+  /** Returns the hash at which a hash-ordered tree's next leaf begins, or 0 if there is none. */
   long nextHash() {
     for (int height = Math.max(1, lowestHeight); height < pages.length; height++) {
       if (indexes[height] + 1 < pages[height].count()) {

@@ -4,12 +4,7 @@ import dev.flotilla.redis.view.JobLimits;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Reads elements from a counted B+tree by rank or by scan cursor, within the memory limits of the
- * running job (a Redis command or MULTI block). A command that exceeds its initial
- * (<i>ordinary</i>) limits is rerun with raised (<i>large</i>) ones. Pages are loaded on demand: a
- * command that needs an unloaded page is rerun once the page has been fetched.
- */
+/** Reads elements from a counted B+tree by rank or by cursor, within the {@link JobLimits}. */
 final class TreeReader<T> {
   /** The size after which a scan step ends, regardless of the requested count. */
   static final long SLICE_BYTES = 1 << 20;
@@ -22,11 +17,7 @@ final class TreeReader<T> {
     this.reader = reader;
   }
 
-  /**
-   * Returns the elements with ranks in {@code [from, to)}.
-   *
-   * @param prefetch how many siblings are fetched along with an unloaded leaf
-   */
+  /** Returns the elements with ranks in {@code [from, to)}. */
   List<T> range(long from, long to, PagePrefetch prefetch) {
     long end = Math.min(to, tree.size());
     if (from >= end) {
@@ -38,8 +29,7 @@ final class TreeReader<T> {
             : 0;
     if (tree.store.hasMissingPages()
         && (end - from > JobLimits.ORDINARY_ELEMENTS || bytes > JobLimits.ORDINARY_ELEMENT_BYTES)) {
-      // The command has already met an unloaded page, so the ranks that it passed here may be
-      // estimates, and must not trigger a limit error. The command will be rerun.
+      // After a missing page, the ranks may be estimates, and must not trigger a limit error.
       return List.of();
     }
     tree.store.limits.checkElementLimits(end - from, bytes);
@@ -72,16 +62,13 @@ final class TreeReader<T> {
   }
 
   /**
-   * Returns one step of a scan over a hash-ordered tree: the elements from the cursor onwards, in
-   * whole leaves. An element that is present throughout the scan is returned exactly once.
-   *
-   * @param cursor the hash to start at, as an unsigned number
-   * @param count the desired number of elements, at least 1
+   * Returns one step of a scan over a hash-ordered tree: about {@code count} (at least 1) elements
+   * in whole leaves, from the unsigned hash {@code cursor} onwards. An element that is present
+   * throughout the scan is returned exactly once.
    */
   Slice<T> scan(long cursor, long count) {
     PageStore store = tree.store;
-    // The seed of the hash function that orders the elements is 0 while the collection is small
-    // enough to need no hash order.
+    // The seed is 0 while the collection is small enough to need no hash order.
     if (store.root.seed == 0) {
       return new Slice<>(0, range(0, Long.MAX_VALUE, PagePrefetch.NONE));
     }

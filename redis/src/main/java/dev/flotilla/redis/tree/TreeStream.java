@@ -11,15 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A Redis stream, stored as a counted B+tree of payloads keyed by entry ID, with a small metadata
- * header and its consumer groups. Pages are loaded on demand: a command that needs an unloaded page
- * is rerun once the page has been fetched. The {@link PageStore} holds one command's pages, and its
- * {@code root} is the decoded value of the stream's key. The entries are in tree number 0.
+ * header and its consumer groups.
  */
 public final class TreeStream extends StoredCollection<TreeStream.Item> {
-  /**
-   * The maximum number of entries in a block: the equivalent of a Redis stream node, and the unit
-   * of approximate ({@code ~}) trimming.
-   */
+  /** The maximum number of entries in a {@linkplain StreamBlocks block}. */
   public static final int BLOCK_ENTRIES = 100;
 
   /** A stream entry ID. Both components are unsigned. */
@@ -45,11 +40,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
   }
 
   public record Item(Id id, ByteString payload) {
-    /**
-     * Decodes the payload into alternating field names and values.
-     *
-     * @throws CommandError if the payload is malformed
-     */
+    /** Returns alternating field names and values, or throws {@link CommandError} if malformed. */
     public List<ByteString> fields() {
       List<ByteString> fields;
       try {
@@ -102,10 +93,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
     return groups;
   }
 
-  /**
-   * Saves any changes, and in the same write removes some of the leftover data of destroyed
-   * consumer groups from the auxiliary trees, which store the groups' state.
-   */
+  /** Saves any changes, and in the same write purges some data of destroyed consumer groups. */
   public void purgeDestroyedGroupsAndSave() {
     if (store.hasChanged() && store.root.hasAuxiliaryTrees()) {
       groups().purgeDestroyed();
@@ -161,9 +149,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
 
   /**
    * Returns the rank of the first entry of the {@linkplain StreamBlocks block} that contains the
-   * entry at {@code rank}.
-   *
-   * @param entriesAdded the number of entries ever added to the stream
+   * entry at {@code rank}, given the number of entries ever added to the stream.
    */
   public long startOfBlock(long rank, long entriesAdded) {
     return StreamBlocks.startOfBlock(tree, rank, entriesAdded - size());
@@ -174,7 +160,6 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
     removeRanks(from, to);
   }
 
-  /** Appends an entry while the stream is being rebuilt or imported. */
   @Override
   public void restore(Item item) {
     append(item.id(), item.payload());

@@ -6,10 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One in-order traversal of a range of ranks in a counted B+tree that stores a Redis collection.
- * Pages are loaded on demand: a command that needs an unloaded page is rerun once that page has
- * been fetched. After the first unloaded page, the traversal therefore visits no more entries and
- * only requests the following pages.
+ * One in-order traversal of a range of ranks in a counted B+tree. After the first unloaded page, it
+ * visits no more entries and only requests the following pages, for the command's rerun.
  */
 final class TreeWalk {
   /**
@@ -21,9 +19,8 @@ final class TreeWalk {
   private static final int WINDOW_GROWTH = 3;
 
   /**
-   * The range size above which pages are <i>streamed</i>: the command waits for them as it
-   * proceeds, instead of collecting them all in memory. Only a command that has exceeded the
-   * default memory limits and was restarted with higher ones ({@code limits.isLarge()}) streams.
+   * The range size above which a large job <i>streams</i> pages: it waits for them as it proceeds,
+   * instead of collecting them all in memory.
    */
   private static final long MIN_STREAMED_BYTES = 2 << 20;
 
@@ -48,18 +45,13 @@ final class TreeWalk {
   private boolean backwards;
   private boolean mayEndEarly;
 
-  /**
-   * How many neighbouring leaves to fetch along with an unloaded leaf at either end of the range.
-   */
+  /** The neighbouring leaves to fetch along with an unloaded leaf at either end of the range. */
   private PagePrefetch prefetch = PagePrefetch.NONE;
 
   /** The byte limit. The traversal ends after the leaf with which it is reached. */
   private long maxBytes = Long.MAX_VALUE;
 
-  /**
-   * A reusable buffer for the leaves of a search, which would otherwise spend most of its time
-   * allocating.
-   */
+  /** Reused for the leaves of a search, which would otherwise spend most of its time allocating. */
   private byte[] buffer = PageBytes.EMPTY;
 
   private long maxElementBytes = Long.MAX_VALUE;
@@ -67,10 +59,7 @@ final class TreeWalk {
   private boolean hitUnloadedPage;
   private boolean streaming;
 
-  /**
-   * The current page of height 2 while streaming. {@link #parentIndex} is the index of its current
-   * child.
-   */
+  /** The current page of height 2 while streaming, whose child is at {@link #parentIndex}. */
   private @Nullable Page grandparent;
 
   private int parentIndex;
@@ -82,10 +71,7 @@ final class TreeWalk {
     this.visitor = visitor;
   }
 
-  /**
-   * Skips elements larger than {@code elementBytes} without reading them. Each such element is
-   * alone in its leaf.
-   */
+  /** Skips elements above {@code elementBytes} unread. Each such element is alone in its leaf. */
   TreeWalk skipLargerThan(long elementBytes) {
     maxElementBytes = elementBytes;
     return this;
@@ -130,8 +116,7 @@ final class TreeWalk {
                       (double) tree.bytes() * (Math.min(to, tree.size()) - from) / tree.size())
                   > MIN_STREAMED_BYTES;
       if (streaming && tree.store.hasMissingPages()) {
-        // The command computed this range while pages were missing, so the range may be wrong.
-        // Streaming it would be wasted work, because the command will be rerun.
+        // The range was computed while pages were missing, so streaming it would be wasted work.
         return;
       }
       walk(tree.root(), 0);
@@ -165,7 +150,6 @@ final class TreeWalk {
       if (streaming && !hitUnloadedPage) {
         stream(page, index);
       }
-      // If the page is not loaded, peek() requests it and returns null.
       Page child = tree.store.peek(tree.schema, page, index, buffer);
       if (child == null) {
         onUnloadedPage(page, index, start);

@@ -9,20 +9,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A Redis sorted set, stored in two B+trees: {@code members} maps members to scores, and the
- * inherited {@code tree}, which {@code reader} reads by rank, orders the members by score. No score
- * is NaN. Pages are fetched on demand: a lookup that reaches an unloaded page requests it and finds
- * nothing, and the command is rerun later.
+ * inherited {@code tree} orders the members by score. No score is NaN.
  */
 public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
-  /**
-   * The number of additional members whose pages are prefetched when a pop needs a page that is not
-   * loaded.
-   */
+  /** The number of additional members whose pages are prefetched when a pop misses a page. */
   private static final int POP_READ_AHEAD = 64;
 
-  /**
-   * The value in the score-ordered tree for a score of -0.0, whose key is the same as that of 0.0.
-   */
+  /** The value in the score-ordered tree for a score of -0.0, whose key is that of 0.0. */
   private static final ByteString NEGATIVE_ZERO = ByteString.copyFrom(new byte[] {1});
 
   public record Scored(ByteString member, double score) {}
@@ -100,11 +93,7 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
     return path.rank() + (orEqual && path.found ? 1 : 0);
   }
 
-  /**
-   * Removes a range of ranks, by rebuilding the set from the remaining members if that is cheaper.
-   * {@link PagePrefetch#POP} also fetches the neighbouring leaves, which later removals are likely
-   * to need.
-   */
+  /** Removes a range of ranks, by rebuilding the set from the rest if that is cheaper. */
   public void removeRange(long from, long to) {
     long end = Math.min(to, size());
     if (!rebuildWithout(from, end)) {
@@ -123,10 +112,8 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
   }
 
   /**
-   * Returns one step of a scan.
-   *
-   * @param cursor 0 to start, or the cursor returned by the previous step
-   * @param count a hint for the number of members, at least 1
+   * Returns one step of a scan from {@code cursor}, which starts at 0. The {@code count} is a hint,
+   * and at least 1.
    */
   public Slice<Scored> scan(long cursor, long count) {
     if (members.root().isLeaf() && cursor == 0) {
@@ -137,7 +124,6 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
         .scan(cursor, count);
   }
 
-  /** Adds a member while the set is being rebuilt or imported. */
   @Override
   public void restore(Scored scored) {
     put(scored.member(), scored.score());
@@ -154,10 +140,7 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
     tree.removeRange(from, to);
   }
 
-  /**
-   * Prefetches the pages for the next pops, whose members are scattered across the hash-ordered
-   * member tree. {@code sizeLimitedRange} returns fewer members if they are large.
-   */
+  /** Prefetches the pages for the next pops, whose members are scattered across the member tree. */
   private void readAheadOfPop(long from, long to) {
     List<Scored> next = List.of();
     if (from == 0) {

@@ -3,20 +3,12 @@ package dev.flotilla.redis.view;
 import com.google.protobuf.ByteString;
 import java.util.List;
 
-/**
- * A read-only view of this balancer's pub/sub subscriptions. Sharded channels are those of Redis's
- * SSUBSCRIBE, as opposed to SUBSCRIBE. Thread-safe.
- */
+/** A read-only view of this balancer's pub/sub subscriptions. Thread-safe. */
 public interface Channels {
-  /**
-   * Returns the number of channel and pattern subscriptions that a message to this channel reaches.
-   */
+  /** Returns the number of channel and pattern subscriptions that this channel reaches. */
   long receivers(ByteString channel);
 
-  /**
-   * Returns the number of subscriptions to exactly this channel, including those last reported by
-   * other balancers.
-   */
+  /** Returns this exact channel's subscriptions, with those last reported by other balancers. */
   long clusterSubscribers(ByteString channel, boolean isSharded);
 
   /** Returns the channels that have subscriptions, ignoring patterns. */

@@ -16,14 +16,9 @@ import org.jspecify.annotations.Nullable;
 public interface CommandContext extends KeyView {
   int DATABASES = 16;
 
-  /** Returns the number of the selected database. */
   int database();
 
-  /**
-   * Returns the view of another database, as needed by COPY.
-   *
-   * @param number the database number, from 0 to 15
-   */
+  /** Returns the view of another database, from 0 to 15, as needed by COPY. */
   KeyView inDatabase(int number);
 
   /** Returns the operations that list, count or delete all keys of a database. */
@@ -86,11 +81,8 @@ public interface CommandContext extends KeyView {
   void expireFields(ByteString key, Runnable write);
 
   /**
-   * Checks the feature level (the cluster-wide version that enables new formats), for a command
-   * whose required level depends on its arguments.
-   *
-   * @param subject the feature's description for the error message
-   * @throws CommandError with upgrade instructions, if the cluster's feature level is lower
+   * Throws a {@link CommandError} that names the {@code subject} if the feature level is lower.
+   * This is for a command whose required level depends on its arguments.
    */
   void requireLevel(int level, String subject);
 
@@ -108,30 +100,21 @@ public interface CommandContext extends KeyView {
    */
   Reply call(List<ByteString> arguments, boolean readOnly);
 
-  /**
-   * Returns whether the client has permission for the keys that a command names, or null if the
-   * command is unknown.
-   */
+  /** Returns whether the client may access a command's keys, or null for an unknown command. */
   @Nullable Boolean permits(List<ByteString> arguments);
 
   /**
-   * Checks the write permission for an {@linkplain #internalKeys internal} key, for a command whose
-   * change to it affects all clients.
-   *
-   * @throws CommandError {@code NOPERM} unless the client may write that key
+   * Throws {@code NOPERM} unless the client may write this {@linkplain #internalKeys internal} key,
+   * for a command whose change to it affects all clients.
    */
   void requireInternalWrite(ByteString key);
 
-  /**
-   * Checks the read permission for an {@linkplain #internalKeys internal} key, for a command that
-   * reveals its content.
-   */
+  /** Checks the read permission for an internal key, for a command that reveals its content. */
   void requireInternalRead(ByteString key);
 
   /**
-   * Checks that the client may flush. Must be called before the command deletes anything.
-   *
-   * @throws CommandError {@code NOPERM} if one of the client's roles is denied mass deletion
+   * Throws {@code NOPERM} if one of the client's roles is denied mass deletion. Must be called
+   * before the command deletes anything.
    */
   void checkMassDeletionAllowed(String command);
 
@@ -141,19 +124,13 @@ public interface CommandContext extends KeyView {
   /** Returns the client's user name, or an empty string if it has not authenticated. */
   String user();
 
-  /**
-   * Returns whether scripts must run without being stored in the cluster for later EVALSHA calls,
-   * for example because a disk is full.
-   */
+  /** Returns whether scripts must run without being stored for EVALSHA, as on a full disk. */
   boolean storesNoScripts();
 
   /** Lets the running script add data although a disk is nearly full. */
   void allowOnFullDisk();
 
-  /**
-   * Returns the total size of the values and collection pages that were read or written, as a
-   * measure of work.
-   */
+  /** Returns the total size of the values and pages read or written, as a measure of work. */
   long bytesTouched();
 
   /**
@@ -165,8 +142,7 @@ public interface CommandContext extends KeyView {
 
   /**
    * Returns whether the job runs on a thread for short jobs. A script that executes many
-   * instructions or needs much memory must then throw {@link NeedsMoreTime}, to be restarted on a
-   * thread for long jobs.
+   * instructions or needs much memory must then throw {@link NeedsMoreTime}.
    */
   boolean isOnShortTaskThread();
 
@@ -199,11 +175,7 @@ public interface CommandContext extends KeyView {
       Reply onTimeout,
       List<ByteString> retryArguments);
 
-  /**
-   * Publishes a message if this run commits.
-   *
-   * @return the number of this balancer's subscribers that the message will reach
-   */
+  /** Publishes a message if this run commits, and returns how many local subscribers get it. */
   long publish(ByteString channel, ByteString message, boolean isSharded);
 
   /**

@@ -13,11 +13,7 @@ public final class CommandError extends RuntimeException {
   private final transient Reply reply;
   private @Nullable LimitExceeded exceeded;
 
-  /**
-   * Creates an error.
-   *
-   * @param text the message including its error code, such as {@code ERR syntax error}
-   */
+  /** Creates an error whose text includes its code, such as {@code ERR syntax error}. */
   public CommandError(String text) {
     super(text, null, false, false);
     this.reply = Reply.error(text);
@@ -28,10 +24,7 @@ public final class CommandError extends RuntimeException {
     this.reply = reply;
   }
 
-  /**
-   * Returns the error for an exceeded limit that, as in Redis, fails only one command of a MULTI or
-   * script.
-   */
+  /** Returns the error for a limit that, as in Redis, fails only one command of a job. */
   public static CommandError limitExceeded(RedisLimit limit, String text) {
     CommandError error = new CommandError(text);
     error.exceeded = new LimitExceeded(limit, text);

@@ -11,11 +11,8 @@ import java.util.List;
 @FunctionalInterface
 public interface CommandHandler {
   /**
-   * Executes the command, and returns its reply.
-   *
-   * @param arguments the command's name at index 0, followed by its arguments; the arity has
-   *     already been checked
-   * @throws CommandError to reply with an error
+   * Executes the command, and returns its reply or throws a {@link CommandError}. The command's
+   * name is at index 0 of the {@code arguments}, and the arity has already been checked.
    */
   Reply run(CommandContext context, List<ByteString> arguments);
 }

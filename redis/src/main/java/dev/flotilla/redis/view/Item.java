@@ -6,38 +6,26 @@ import dev.flotilla.proto.kv.v1.ValueType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The type, value and expiration time of an existing Redis key.
- *
- * @param value a string, or the encoded B+tree root of a collection
- * @param expiresAtMillis the expiration time on the clock of {@link KeyView#now}, or 0 if the key
- *     does not expire
+ * The type, value and expiration time of an existing Redis key. A collection's value is its encoded
+ * B+tree root. The time is on the clock of {@link KeyView#now}, or 0 for no expiry.
  */
 public record Item(KeyType type, ByteString value, long expiresAtMillis) {
   /**
-   * Creates an item from a record that was read from the cluster.
-   *
-   * @param effectiveExpiryMillis when the record disappears: at the key's own expiration time, or
-   *     earlier if all fields of a hash expire before that
+   * Creates an item from a stored record. The effective expiry is the key's own expiration time, or
+   * earlier if all fields of a hash expire before that.
    */
   public static Item ofStored(ValueType type, ByteString value, long effectiveExpiryMillis) {
     return new Item(
         KeyType.of(type), value, FieldExpiry.keyExpiryOf(type, value, effectiveExpiryMillis));
   }
 
-  /**
-   * Returns the summary of field expiration times with which a hash's stored value begins, or null
-   * unless this is a hash with expiring fields.
-   */
+  /** Returns the header of a hash with expiring fields, or null for any other item. */
   public @Nullable FieldExpiry fieldExpiry() {
     FieldExpiry fields = FieldExpiry.of(type.storedType(), value);
     return fields == null ? null : fields.withKeyExpiry(expiresAtMillis);
   }
 
-  /**
-   * Returns the type, for a command whose reply depends on it.
-   *
-   * @throws CommandError if the type is {@link KeyType#UNKNOWN}
-   */
+  /** Returns the type, or throws a {@link CommandError} if it is {@link KeyType#UNKNOWN}. */
   public KeyType knownType() {
     return type.requireKnown();
   }

@@ -19,10 +19,7 @@ public interface JobLimits {
     return false;
   }
 
-  /**
-   * Checks the number and total size of the elements that the running command returns, combines or
-   * sorts.
-   */
+  /** Checks the number and size of the elements that a command returns, combines or sorts. */
   default void checkElementLimits(long elements, long bytes) {
     if (elements > ORDINARY_ELEMENTS) {
       throw exceeded(
@@ -34,10 +31,7 @@ public interface JobLimits {
     }
   }
 
-  /**
-   * Checks the size of a collection that will be written in full, before the work of building it is
-   * done.
-   */
+  /** Checks the size of a collection that will be written in full, before it is built. */
   default void checkWriteSize(long bytes) {
     if (bytes > TxnLimits.MAX_BYTES) {
       throw exceeded("ERR the collection exceeds the limit of 4.5 MiB that one command writes");
@@ -78,11 +72,7 @@ public interface JobLimits {
   /** Accounts for the replies that a MULTI has collected. */
   default void setReplyBytes(long bytes) {}
 
-  /**
-   * Returns the exception for a job that needs more memory.
-   *
-   * @param ordinaryError the error message to use under the ordinary limits
-   */
+  /** Returns the exception for a job that needs more memory, with this text if it is ordinary. */
   default LimitExceeded exceeded(String ordinaryError) {
     return new LimitExceeded(RedisLimit.TRANSACTION_SIZE, ordinaryError);
   }

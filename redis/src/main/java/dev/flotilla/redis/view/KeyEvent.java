@@ -88,10 +88,7 @@ public enum KeyEvent {
     return name().toLowerCase(Locale.ROOT).replace("xgroup_", "xgroup-");
   }
 
-  /**
-   * Returns whether the event removes elements, and so also applies to a key that is deleted as a
-   * result.
-   */
+  /** Returns whether the event removes elements, and so also applies to a key that it empties. */
   public boolean removesElements() {
     return switch (this) {
       case LPOP, RPOP, LREM, LTRIM, HDEL, SREM, SPOP -> true;

@@ -32,18 +32,12 @@ public interface KeyPermissions {
         }
       };
 
-  /**
-   * Returns the user name, for per-user limits, or an empty string if the client has not
-   * authenticated.
-   */
+  /** Returns the user name, for per-user limits, or "" if the client has not authenticated. */
   default String user() {
     return "";
   }
 
-  /**
-   * Returns whether the audit log records this client's writes (if {@code write} is true) or reads
-   * (if false).
-   */
+  /** Returns whether the audit log records this client's writes, or else its reads. */
   default boolean isAudited(boolean write) {
     return false;
   }
@@ -56,10 +50,7 @@ public interface KeyPermissions {
     return true;
   }
 
-  /**
-   * Returns whether the client may flush the databases and function libraries for which it has
-   * write permission.
-   */
+  /** Returns whether the client may flush the databases and libraries that it may write. */
   default boolean mayMassDelete() {
     return true;
   }

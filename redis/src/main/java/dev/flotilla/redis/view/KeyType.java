@@ -60,10 +60,7 @@ public enum KeyType {
       2 * Integer.BYTES,
       new TreeSchema(Order.KEY, exactly(Integer.BYTES), ANY)),
 
-  /**
-   * A type written by a later release. Such a key can be listed, expired and replaced, but not
-   * read.
-   */
+  /** A later release's type. Such a key can be listed, expired and replaced, but not read. */
   UNKNOWN(ValueType.UNRECOGNIZED, WaiterKind.NOBODY, Elements.VALUES, 0);
 
   /** The kind of blocked commands that a write to the type wakes. */
@@ -75,10 +72,7 @@ public enum KeyType {
     READERS
   }
 
-  /**
-   * The kind of elements that an export file lists for the type: plain strings, hash fields,
-   * members with scores, or stream entries.
-   */
+  /** The kind of elements that an export file lists for the type. */
   public enum Elements {
     VALUES,
     FIELDS,
@@ -144,11 +138,7 @@ public enum KeyType {
     return ALL.stream().filter(type -> !type.trees.isEmpty() && !type.isString()).toList();
   }
 
-  /**
-   * Returns this type, for a command whose reply depends on it.
-   *
-   * @throws CommandError if the type is {@link #UNKNOWN}
-   */
+  /** Returns this type, or throws a {@link CommandError} if it is {@link #UNKNOWN}. */
   public KeyType requireKnown() {
     if (this == UNKNOWN) {
       throw new CommandError("ERR the key has a type that only a later release knows");
@@ -186,33 +176,23 @@ public enum KeyType {
     return headerBytes;
   }
 
-  /**
-   * Returns whether the type stores metadata besides its elements, in which case an empty
-   * collection keeps its key.
-   */
+  /** Returns whether the type stores metadata, so that an empty collection keeps its key. */
   public boolean hasHeader() {
     return headerBytes > 0;
   }
 
-  /**
-   * Returns whether the first tree is ordered by hash, so that insertions are scattered across it
-   * whatever their order.
-   */
+  /** Returns whether the first tree is ordered by hash, so that insertions are scattered. */
   public boolean isHashOrdered() {
     return !trees.isEmpty() && trees.getFirst().order() == Order.HASH;
   }
 
-  /**
-   * Returns the type's main trees, in stored order. The first contains every element that has no
-   * expiration time.
-   */
+  /** Returns the main trees, in stored order. The first has all elements that do not expire. */
   public List<TreeSchema> trees() {
     return trees;
   }
 
   /**
-   * Returns the optional auxiliary trees, which are stored after the {@link #trees} unless all of
-   * them are empty.
+   * Returns the auxiliary trees, which are stored after the {@link #trees} unless all are empty.
    */
   public List<TreeSchema> auxiliaryTrees() {
     return switch (this) {
@@ -222,11 +202,7 @@ public enum KeyType {
     };
   }
 
-  /**
-   * Returns the schema of one tree.
-   *
-   * @param index an index into the main trees followed by the auxiliary trees
-   */
+  /** Returns the schema at an index into the main trees followed by the auxiliary trees. */
   public TreeSchema tree(int index) {
     return index < trees.size() ? trees.get(index) : auxiliaryTrees().get(index - trees.size());
   }

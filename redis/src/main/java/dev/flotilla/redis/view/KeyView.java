@@ -7,29 +7,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A command's transactional view of one Redis database, which includes the uncommitted writes of
- * all earlier commands in the same batch (the commands that commit together). Keys have no database
- * prefix. Every method may throw {@link LimitExceeded}, or {@link CommandError} if the client lacks
- * permission.
+ * all earlier commands in the same batch. Keys have no database prefix. Every method may throw
+ * {@link LimitExceeded}, or {@link CommandError} if the client lacks permission.
  *
- * <p>Data is loaded on demand: a <i>run</i> (execution) of a command that needs unloaded data is
- * discarded and repeated. A <i>part</i> is a numbered sub-record of a key, such as a page of a
- * collection's B+tree, and a <i>stamp</i> is a page's random version tag. A <i>large job</i> is a
- * command, MULTI or script that has exceeded its initial ({@code ORDINARY}) {@link JobLimits}, and
- * is rerun with higher ones.
+ * <p>Data is loaded on demand: a run of a command that needs unloaded data is discarded and
+ * repeated. A <i>part</i> is a numbered sub-record of a key, such as a page of a collection's
+ * B+tree, and a <i>stamp</i> is a page's random version tag.
  */
 public interface KeyView {
   /**
-   * Returns a key's item (its type, value and expiry), or null if the key is absent. A key that is
-   * not loaded yet also appears absent; the run is then discarded, and repeated once all such keys
-   * have been loaded.
+   * Returns a key's item, or null if the key is absent. A key that is not loaded yet also appears
+   * absent; the run is then discarded, and repeated once all such keys have been loaded.
    */
   @Nullable Item get(ByteString key);
 
-  /**
-   * Returns a key's item like {@link #get(ByteString)}, and checks its type.
-   *
-   * @throws CommandError {@code WRONGTYPE} if the key has another type
-   */
+  /** Like {@link #get(ByteString)}, but throws {@code WRONGTYPE} if the key has another type. */
   default @Nullable Item get(ByteString key, KeyType type) {
     Item item = get(key);
     if (item != null && item.knownType() != type) {
@@ -47,61 +39,41 @@ public interface KeyView {
   }
 
   /**
-   * Creates or replaces a key, discarding all its old parts. This is a blind write, which needs no
-   * read.
-   *
-   * @param expiresAtMillis the expiration time, or 0 for none; any other time up to {@link #now}
-   *     deletes the key
+   * Creates or replaces a key, discarding all its old parts, by a blind write. An expiration time
+   * of 0 means none, and any other time up to {@link #now} deletes the key.
    */
   void put(ByteString key, KeyType type, ByteString value, long expiresAtMillis);
 
   /**
    * Changes the value and keeps the expiry and the parts. An absent key is created without expiry.
-   *
-   * @throws CommandError {@code WRONGTYPE} if the key has another type
+   * Throws {@code WRONGTYPE} if the key has another type.
    */
   void update(ByteString key, KeyType type, ByteString value);
 
-  /**
-   * Sets a key's expiration time. Does nothing if the key is absent.
-   *
-   * @param expiresAtMillis the expiration time, or 0 for none; any other time up to {@link #now}
-   *     deletes the key
-   */
+  /** Sets a key's expiration time as {@link #put} does, or does nothing if the key is absent. */
   void expire(ByteString key, long expiresAtMillis);
 
   /** Deletes a key with its parts, and returns whether it existed. */
   boolean delete(ByteString key);
 
   /**
-   * Returns a part of a key.
-   *
-   * @param number the part number, at least 1
-   * @return the part, which is empty if it does not exist, or null if it is not loaded yet. After
-   *     null, the caller should request the other parts that it needs, and then throw {@link
-   *     NotReadYet#INSTANCE}.
+   * Returns the part with this number (from 1), which is empty if it does not exist, or null if it
+   * is not loaded yet. After null, the caller should request the other parts that it needs, and
+   * then throw {@link NotReadYet#INSTANCE}.
    */
   @Nullable ByteString part(ByteString key, long number);
 
   /**
-   * Returns the version of a part that has the given stamp in its bytes 1 to 8, big-endian. The
-   * part may come from the balancer's cache of pages.
-   *
-   * @return the part, or null if it is not loaded yet
-   * @throws StaleRead if the part is absent or has another stamp
+   * Returns the version of a part that has the given stamp in its bytes 1 to 8, big-endian, or null
+   * if it is not loaded yet. The part may come from the balancer's cache of pages. Throws {@link
+   * StaleRead} if the part is absent or has another stamp.
    */
   @Nullable ByteString part(ByteString key, long number, long stamp);
 
-  /**
-   * Prefetches a part like {@link #prefetchPart(ByteString, long)}, unless this version is in the
-   * page cache.
-   */
+  /** Like {@link #prefetchPart(ByteString, long)}, unless this version is in the page cache. */
   void prefetchPart(ByteString key, long number, long stamp);
 
-  /**
-   * Requests that a part be loaded if anything else has to be loaded. A prefetch never causes
-   * another run.
-   */
+  /** Requests that a part be loaded if anything else has to be. This never causes another run. */
   void prefetchPart(ByteString key, long number);
 
   /**
@@ -130,9 +102,8 @@ public interface KeyView {
 
   /**
    * Lets a large job wait for an unloaded part instead of being rerun. The part is not retained, so
-   * a command can scan a collection of any size.
-   *
-   * @param window supplies the part numbers to load: this one, and those that will be needed next
+   * a command can scan a collection of any size. The {@code window} supplies the part numbers to
+   * load: this one, and those that will be needed next.
    */
   default void streamParts(ByteString key, long number, long stamp, Supplier<List<Long>> window) {}
 

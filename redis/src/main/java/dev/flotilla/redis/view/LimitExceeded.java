@@ -12,12 +12,7 @@ public final class LimitExceeded extends RunAborted {
   private final RedisLimit limit;
   private final String text;
 
-  /**
-   * Creates an error for a limit.
-   *
-   * @param text the message, which starts with an error code such as {@code ERR} and names the
-   *     limit
-   */
+  /** Creates an error whose text starts with a code such as {@code ERR}, and names the limit. */
   public LimitExceeded(RedisLimit limit, String text) {
     super(text);
     this.limit = limit;

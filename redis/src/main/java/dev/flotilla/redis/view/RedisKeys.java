@@ -11,10 +11,7 @@ import java.util.Arrays;
 public final class RedisKeys {
   public static final ByteString ROOT = ByteString.copyFromUtf8("redis/");
 
-  /**
-   * The range that covers all databases but no internal keys, because only database prefixes
-   * continue with a digit.
-   */
+  /** All databases but no internal keys, because only database prefixes continue with a digit. */
   public static final KeyInterval ALL_DATABASES =
       new KeyInterval(ByteString.copyFromUtf8("redis/0"), ByteString.copyFromUtf8("redis/:"));
 

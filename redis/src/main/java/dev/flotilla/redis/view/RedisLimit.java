@@ -4,17 +4,11 @@ package dev.flotilla.redis.view;
 public enum RedisLimit {
   /** The memory limit of one command, MULTI or script, which grows with the balancer's heap. */
   MEMORY,
-  /**
-   * The size of a transaction that commits in one step. This limit applies only below feature level
-   * 7 (the cluster-wide version from which larger transactions commit in several steps).
-   */
+  /** The size of a transaction that commits in one step. Applies only below feature level 7. */
   TRANSACTION_SIZE,
   KEY_SIZE,
   VALUE_SIZE,
-  /**
-   * The computation time, the number of instructions that a script executes, or the time for
-   * fetching the data.
-   */
+  /** The computation time, a script's instructions, or the time for fetching the data. */
   TIME,
   /** Any other limit, which the error message names. */
   OTHER

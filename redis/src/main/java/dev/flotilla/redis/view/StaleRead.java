@@ -1,9 +1,8 @@
 package dev.flotilla.redis.view;
 
 /**
- * Thrown when a part of a key (a separately stored B+tree page) is absent, or does not have the
- * version that its parent page expects. The key has then changed between two reads, so the
- * optimistic transaction that made them restarts.
+ * Thrown when a page is absent, or does not have the stamp that its parent expects. The key has
+ * then changed between two reads, so the optimistic transaction restarts.
  */
 public final class StaleRead extends RunAborted {
   @SuppressWarnings("StaticAssignmentOfThrowable") // the instance has no stack trace or state

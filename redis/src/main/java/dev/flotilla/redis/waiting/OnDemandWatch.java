@@ -15,10 +15,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch on a key range, which reports writes to blocked Redis commands (such as BLPOP) and to
- * subscribers. The watch opens on demand, reopens after failures, and stays open for some seconds
- * after its last use, because the workers of a busy task queue soon block again. This class is
- * confined to the engine loop (the one event loop that owns blocked commands and subscriptions).
+ * A watch on a key range, which reports writes to blocked commands and to subscribers. It opens on
+ * demand, reopens after failures, and stays open for some seconds after its last use, because the
+ * workers of a busy task queue soon block again. Confined to the engine loop.
  */
 public final class OnDemandWatch {
   private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -37,10 +36,7 @@ public final class OnDemandWatch {
     /** Delivers the events of one or more complete log entries of one Raft group. */
     void onEvents(List<Event> events);
 
-    /**
-     * Called when the watch is interrupted. Changes may be lost until the next call of {@link
-     * #onLive}.
-     */
+    /** Called when the watch is interrupted. Changes may be lost until the next {@link #onLive}. */
     default void onInterrupted() {}
 
     /** Called once per second while the watch is needed but not live. */
@@ -56,10 +52,6 @@ public final class OnDemandWatch {
 
   private final Listener listener;
 
-  /**
-   * Wraps the listener's work to catch its failures; {@code run} returns whether the work
-   * succeeded.
-   */
   private final PeriodicTask tickTask;
 
   private @Nullable Reader reader;

@@ -41,11 +41,7 @@ final class WaitQueue {
   private boolean seenEmpty;
   private boolean changedInRound;
 
-  /**
-   * The ticket of the key's latest change. Tickets are sequence numbers that order changes, the
-   * arrivals of waiters, and their runs. A run with a lower ticket started earlier, and may have
-   * missed the change.
-   */
+  /** The ticket of the key's latest change. A run with a lower ticket may have missed it. */
   private long changeTicket;
 
   WaitQueue(Key key) {
@@ -53,9 +49,8 @@ final class WaitQueue {
   }
 
   /**
-   * Returns whether the waiters must run again after a write of this type, or after a deletion if
-   * the type is null. Any change affects a consumer group's waiters, because it may have removed
-   * the group.
+   * Returns whether the waiters must run again after a write of this type, or a deletion if it is
+   * null. Any change affects a consumer group's waiters, because it may have removed the group.
    */
   boolean isAffectedBy(@Nullable KeyType type) {
     return type == key.type || key.group != null;
@@ -115,10 +110,7 @@ final class WaitQueue {
     }
   }
 
-  /**
-   * Returns the {@code count} oldest waiters. The groups are nearly in arrival order, so sorting
-   * takes about linear time.
-   */
+  /** Returns the oldest waiters. The groups are nearly in order, so sorting is about linear. */
   private List<Waiter> oldest(int count) {
     List<Waiter> oldest = new ArrayList<>(groups.size());
     for (WaitingGroup group : groups) {

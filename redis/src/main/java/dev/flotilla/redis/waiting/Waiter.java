@@ -7,10 +7,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A blocked command's entry in the wait queues of its keys. A queue wakes its waiters in
- * <i>rounds</i>: it reruns a few of them, and awaits their results before waking more. A waiter
- * keeps its queue positions while it runs. A <i>ticket</i> is a sequence number that orders
- * arrivals, runs and key changes.
+ * A blocked command's entry in the {@link WaitQueue} of each of its keys. A waiter keeps its queue
+ * positions while it runs.
  */
 public final class Waiter {
   public interface Command {
@@ -24,7 +22,6 @@ public final class Waiter {
     void onTimeout();
   }
 
-  /** The registry of all blocked commands of the balancer. */
   private final Waiters waiters;
 
   private final Command command;
@@ -37,10 +34,7 @@ public final class Waiter {
   /** The wait queues that need the result of the current run; empty if none is in flight. */
   final Set<WaitQueue> wokenBy = new LinkedHashSet<>();
 
-  /**
-   * The ticket taken when the current run started, or {@code Long.MAX_VALUE} while the run is only
-   * scheduled.
-   */
+  /** The ticket at the current run's start, or {@code Long.MAX_VALUE} while it is scheduled. */
   long runTicket;
 
   @Nullable Cancellable timeout;
@@ -54,10 +48,7 @@ public final class Waiter {
     this.command = command;
   }
 
-  /**
-   * Adds this waiter to the queue's current round, and schedules a run unless one is already in
-   * flight.
-   */
+  /** Adds this waiter to the queue's round, and schedules a run unless one is in flight. */
   void joinRound(WaitQueue queue) {
     if (isIdle()) {
       runTicket = Long.MAX_VALUE;

@@ -22,16 +22,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The blocked commands of one balancer, kept in per-key wait queues and woken when their keys
  * change. A woken command is rerun, and waits again if it finds nothing. A <i>ticket</i> is a
- * sequence number that orders command arrivals, reruns and key changes. A type's {@link WaiterKind}
- * says which commands can wait for it: none, pops, or non-consuming stream readers. This class is
- * confined to the engine loop (the one event loop that owns the state shared by all Redis
- * connections).
+ * sequence number that orders arrivals, reruns and key changes. Confined to the engine loop.
  */
 public final class Waiters {
-  /**
-   * The longest timeout that is scheduled. Longer ones would overflow the timer, and are treated as
-   * infinite.
-   */
+  /** Longer timeouts would overflow the timer, and are treated as infinite. */
   private static final long MAX_TIMEOUT_MILLIS = TimeUnit.DAYS.toMillis(10_000);
 
   private static final int BUCKETS = 4096;
@@ -48,10 +42,7 @@ public final class Waiters {
    */
   private final long[] changeTickets = new long[BUCKETS];
 
-  /**
-   * The counterpart of {@link #changeTickets} for changes that add no element but may remove a
-   * consumer group.
-   */
+  /** Like {@link #changeTickets}, for changes that add no element but may remove a group. */
   private final long[] removalTickets = new long[BUCKETS];
 
   /** The waiters, grouped by the keys, type and consumer group that they wait for. */
@@ -60,17 +51,10 @@ public final class Waiters {
   private final NavigableSet<Waiter> woken = new TreeSet<>(WaitingGroup.BY_ARRIVAL);
   private long lastTicket;
 
-  /**
-   * The ticket at which {@link #watch}, which reports writes from the whole cluster, last became
-   * live. Earlier changes may have been missed.
-   */
+  /** The ticket at which {@link #watch} last became live. Earlier changes may have been missed. */
   private long watchStartTicket;
 
-  /**
-   * Creates an instance without waiters.
-   *
-   * @param keys the key range of all databases
-   */
+  /** Creates an instance without waiters. The range {@code keys} covers all databases. */
   public Waiters(Watches watches, TaskLoop loop, KeyInterval keys) {
     this.loop = loop;
     EventFilter collections =
@@ -129,9 +113,8 @@ public final class Waiters {
     long now = newTicket();
     for (WaitQueue queue : waiter.group.queues) {
       if ((queue.groups.size() > 1 || waiter.group.waiters.size() > 1) && !queue.isNonConsuming()) {
-        // The queue already had a waiter, so any change of the key has woken the queue. A woken
-        // queue keeps rerunning its waiters until the key is empty, so the new waiter misses no
-        // element.
+        // The queue already had a waiter, so any change of the key has woken it. It keeps rerunning
+        // its waiters until the key is empty, so the new waiter misses no element.
         continue;
       }
       int bucket = bucket(queue.key.key());
@@ -158,10 +141,7 @@ public final class Waiters {
     }
   }
 
-  /**
-   * Schedules a waiter to run. The waiters that one commit wakes are collected, so that they run in
-   * arrival order.
-   */
+  /** Schedules a run. The waiters that one commit wakes are collected, to run in arrival order. */
   void scheduleRun(Waiter waiter) {
     if (woken.isEmpty()) {
       loop.execute(this::runWoken);
@@ -174,8 +154,6 @@ public final class Waiters {
     for (Waiter waiter = woken.last(); waiter != null; waiter = woken.lower(waiter)) {
       for (WaitQueue queue : waiter.group.queues) {
         if (!waiter.wokenBy.contains(queue) && done.add(queue)) {
-          // Another key woke this waiter, but its rerun may also pop from this queue's key. The
-          // older waiters of this queue must run first, or they would be overtaken.
           queue.wakeOlderThan(waiter);
         }
       }

@@ -7,19 +7,14 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * The blocked Redis commands (waiters), such as BLPOP, that wait for the same keys. They share one
- * entry in each key's wait queue, so adding or removing a waiter costs the same for one key as for
- * hundreds.
+ * The blocked commands that wait for the same keys. They share one entry in each key's wait queue,
+ * so adding or removing a waiter costs the same for one key as for hundreds.
  */
 final class WaitingGroup {
-  /** Orders waiters oldest first. A ticket is an ascending sequence number. */
   static final Comparator<Waiter> BY_ARRIVAL =
       Comparator.comparingLong(waiter -> waiter.arrivalTicket);
 
-  /**
-   * The keys, the key type and any consumer group that all these waiters share, with the timeout
-   * removed.
-   */
+  /** The condition that all these waiters share, with the timeout removed. */
   final Wait condition;
 
   final List<WaitQueue> queues = new ArrayList<>(1);

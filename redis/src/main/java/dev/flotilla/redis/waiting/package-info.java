@@ -3,10 +3,9 @@
  *
  * <p>A blocking command that finds nothing is parked in a wait queue for each of its keys, without
  * polling. It runs again when one of those keys is written: immediately if this balancer wrote the
- * key, and otherwise when the balancer learns of the write through a watch (a stream of key changes
- * from the Raft groups). A wakeup is only a hint, because the command's own transaction decides
- * what it receives. A spurious wakeup is therefore harmless, and any possibly lost change must
- * cause a wakeup.
+ * key, and otherwise when a watch reports the write. A wakeup is only a hint, because the command's
+ * own transaction decides what it receives. A spurious wakeup is therefore harmless, and any
+ * possibly lost change must cause a wakeup.
  */
 @NullMarked
 package dev.flotilla.redis.waiting;

@@ -25,11 +25,7 @@ interface Bounds {
     LEX
   }
 
-  /**
-   * Parses two bounds.
-   *
-   * @param reverse whether the range is descending, as in ZREVRANGE
-   */
+  /** Parses two bounds. {@code reverse} means that the range is descending, as in ZREVRANGE. */
   static Bounds parse(By by, ByteString first, ByteString second, boolean reverse) {
     ByteString min = reverse ? second : first;
     ByteString max = reverse ? first : second;
@@ -55,9 +51,8 @@ interface Bounds {
   private static Bounds between(ToLongFunction<TreeZSet> from, ToLongFunction<TreeZSet> to) {
     return set -> {
       IndexRange range = IndexRange.between(from.applyAsLong(set), to.applyAsLong(set));
-      // A sorted set's B+tree pages are fetched on demand. If one was missing, the ranks are
-      // estimates, and the command will be rerun once it arrives. An estimated range would fetch
-      // unneeded pages, or appear too large for a reply.
+      // If a page was missing, the ranks are estimates, and the command will be rerun. An estimated
+      // range would fetch unneeded pages, or appear too large for a reply.
       return set.hasMissingPages() ? IndexRange.EMPTY : range;
     };
   }
@@ -91,9 +86,8 @@ interface Bounds {
   private static long countBelow(TreeZSet set, ByteString bound, boolean orEqual) {
     long low = set.countBelow(bound, orEqual);
     long high = set.size();
-    // Initially, low counts only the members that are below the bound and have the set's lowest
-    // score. If all scores are equal, that is already the answer, which the first iteration
-    // confirms.
+    // Initially, low counts only the members below the bound that have the lowest score. If all
+    // scores are equal, that is already the answer, which the first iteration confirms.
     for (long rank = low; low < high && !set.hasMissingPages(); rank = (low + high) >>> 1) {
       List<Scored> found = set.at(new long[] {rank});
       if (found.isEmpty()) {

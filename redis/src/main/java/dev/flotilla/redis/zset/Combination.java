@@ -16,9 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the union, intersection or difference of sets and sorted sets, for ZUNION and related
- * commands. The results are unordered. The inputs are B+trees whose pages are fetched on demand: if
- * a page is missing, the result is discarded and the command is rerun once it arrives. {@link
- * JobLimits} bounds the elements that a job (a command or MULTI block) may process.
+ * commands. The results are unordered.
  */
 final class Combination {
   /**
@@ -100,9 +98,8 @@ final class Combination {
   }
 
   /**
-   * Computes the intersection by looking up the members of the smallest input in the others.
-   *
-   * @param limit the maximum number of members to return, or 0 for no limit
+   * Looks up the smallest input's members in the others, and returns up to {@code limit} of those
+   * found in all, or any number if that is 0.
    */
   List<Scored> intersection(long limit) {
     List<Input> ordered = smallestFirst();
@@ -150,10 +147,7 @@ final class Combination {
     return score;
   }
 
-  /**
-   * Computes the difference. Each subtraction iterates over the smaller of the input and the result
-   * so far.
-   */
+  /** Computes the difference. Each step iterates over the smaller of input and result so far. */
   List<Scored> difference() {
     Operand first = inputs.getFirst().set;
     List<Operand> others = inputs.stream().skip(1).map(Input::set).distinct().toList();
@@ -180,10 +174,7 @@ final class Combination {
     limits.checkElementLimits(limits.isLarge() ? members : members * (inputs.size() - 1), 0);
   }
 
-  /**
-   * Returns the inputs by ascending size. Redis uses this order, which affects the rounding of
-   * sums.
-   */
+  /** Returns the inputs by ascending size, as in Redis, which affects the rounding of sums. */
   private List<Input> smallestFirst() {
     return inputs.stream().sorted(Comparator.comparingLong(input -> input.set.size())).toList();
   }

@@ -23,10 +23,7 @@ sealed interface Operand {
     return set().bytes();
   }
 
-  /**
-   * Returns whether a needed page of the set's B+tree has not been fetched from the nodes yet, in
-   * which case the command will be rerun.
-   */
+  /** Returns whether a needed page is not loaded yet, so that the command will be rerun. */
   default boolean hasMissingPages() {
     return set().hasMissingPages();
   }

@@ -13,10 +13,7 @@ import dev.flotilla.redis.view.KeyEvent;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Executes one ZADD or ZINCRBY command. An instance holds the parsed options, and counts the added
- * and changed members.
- */
+/** Parses and executes one ZADD or ZINCRBY command. */
 public final class ScoreUpdate {
   private boolean onlyNew;
   private boolean onlyPresent;
@@ -101,8 +98,7 @@ public final class ScoreUpdate {
   /** Adds or updates a member. Returns its new score, or null if an option prevents the update. */
   private @Nullable Double put(TreeZSet set, ByteString member, double given) {
     Double score = given;
-    // Only these options need the old score in advance, so a plain ZADD looks the member up just
-    // once.
+    // Only these options need the old score in advance, so a plain ZADD needs just one lookup.
     if (onlyNew || onlyPresent || onlyGreater || onlyLess || increments) {
       score = newScore(set.score(member), given);
       if (score == null) {

@@ -21,10 +21,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
-/**
- * Registers and parses the commands that compute unions, intersections and differences of sorted
- * sets.
- */
+/** The commands that compute unions, intersections and differences of sorted sets. */
 final class ZSetAlgebra {
   private static final String WEIGHTED_SYNTAX =
       " numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE (SUM | MIN | MAX)]";
@@ -47,11 +44,6 @@ final class ZSetAlgebra {
 
   private ZSetAlgebra() {}
 
-  /**
-   * Adds each command with its syntax, Redis arity, key positions (by the index of the {@code
-   * numkeys} argument), summary, handler and flags. {@code notifies} names the keyspace
-   * notification for a changed key.
-   */
   static void register(CommandTable.Builder table) {
     table
         .add(

@@ -27,7 +27,6 @@ import java.util.List;
 public final class ZSetCommands {
   private ZSetCommands() {}
 
-  /** Adds each command with its syntax, Redis arity, key positions, summary, handler and flags. */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.SORTED_SET)

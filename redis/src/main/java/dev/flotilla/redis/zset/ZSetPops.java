@@ -28,10 +28,6 @@ import org.jspecify.annotations.Nullable;
 final class ZSetPops {
   private ZSetPops() {}
 
-  /**
-   * Adds each command with its syntax, Redis arity, key positions (fixed, or by the index of the
-   * {@code numkeys} argument), summary, handler and flags.
-   */
   static void register(CommandTable.Builder table) {
     table
         .add(
@@ -108,7 +104,6 @@ final class ZSetPops {
     List<ByteString> keys = arguments.subList(1, arguments.size() - 1);
     ByteString key = Pops.firstPresent(context, keys, KeyType.ZSET);
     if (key == null) {
-      // Rerun with the same arguments when a key changes, or reply with null after the timeout.
       return context.block(keys, timeout, Reply.NULL_ARRAY, arguments);
     }
     List<Reply> items = new ArrayList<>(3);

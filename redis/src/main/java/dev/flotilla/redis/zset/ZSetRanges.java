@@ -28,7 +28,6 @@ import org.jspecify.annotations.Nullable;
 final class ZSetRanges {
   private ZSetRanges() {}
 
-  /** Adds each command with its syntax, Redis arity, key positions, summary, handler and flags. */
   static void register(CommandTable.Builder table) {
     table
         .add(
@@ -171,11 +170,7 @@ final class ZSetRanges {
     private long offset;
     private long limit = -1;
 
-    /**
-     * Creates a selection.
-     *
-     * @param by the range type, or null if the options determine the type and the direction
-     */
+    /** Creates a selection. If {@code by} is null, the options determine type and direction. */
     Selection(@Nullable By by, boolean reverse, boolean stores) {
       this.acceptsRev = by == null;
       this.by = by;
@@ -183,11 +178,7 @@ final class ZSetRanges {
       this.stores = stores;
     }
 
-    /**
-     * Parses the arguments, and returns the selected members in ascending order.
-     *
-     * @param arguments the command's arguments, starting with the source key
-     */
+    /** Parses the arguments from the source key on, and returns the members in ascending order. */
     List<Scored> read(CommandContext context, List<ByteString> arguments) {
       By order = parseOptions(arguments);
       Bounds bounds = Bounds.parse(order, arguments.get(1), arguments.get(2), reverse);
@@ -202,7 +193,6 @@ final class ZSetRanges {
 
     private By parseOptions(List<ByteString> arguments) {
       Options options = new Options(arguments, 3);
-      // A keyword that is taken with a count matches only if that many arguments follow it.
       while (options.hasNext()) {
         if (!stores && options.take("WITHSCORES")) {
           withScores = true;

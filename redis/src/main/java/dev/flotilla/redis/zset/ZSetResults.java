@@ -9,9 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Helpers that return sorted set members and scores as a reply, or store them in a destination key.
- */
+/** Helpers that return sorted set members and scores as a reply, or store them in a key. */
 public final class ZSetResults {
   private ZSetResults() {}
 

@@ -12,11 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies changes of the <i>backup record</i>, in which the metadata group stores the progress of
- * each target (backup storage location). The record determines which Raft log entries the node
- * retains for archiving, and what its status shows. Every node watches the record, so every replica
- * retains those entries, even after a restart. Each update arrives as a {@link MetaCopy}, a copy of
- * the watched keys.
+ * Applies changes of the backup record, which determines the Raft log entries that the node retains
+ * for archiving, and what its status shows. Every node watches the record, so every replica retains
+ * those entries, even after a restart.
  */
 final class BackupRecordListener implements Consumer<MetaCopy> {
   private static final Logger LOG = LoggerFactory.getLogger(BackupRecordListener.class);
@@ -42,10 +40,9 @@ final class BackupRecordListener implements Consumer<MetaCopy> {
     record
         .getTargetsMap()
         .forEach((name, target) -> {
-          // keepLog retains a target's unarchived log entries for a limited time. A running backup
-          // process keeps renewing its lease in the target's record, so a changed record shows that
-          // the process is alive. Extending unchanged targets too would retain the log indefinitely
-          // for a process that has died.
+          // keepLog retains a target's unarchived entries for a limited time. A running backup
+          // process keeps renewing its lease, so a changed record shows that it is alive. Extending
+          // unchanged targets too would retain the log indefinitely for a process that has died.
           if (!target.equals(
               previous.getTargetsOrDefault(name, TargetRecord.getDefaultInstance()))) {
             node.keepLog(name, target.getProgress().getArchivedMap(), target.getKeepLogMillis());
@@ -57,8 +54,7 @@ final class BackupRecordListener implements Consumer<MetaCopy> {
       }
     }
     previous = record;
-    // Show the targets' progress in the node's status. Their timestamps refer to the metadata
-    // group's clock.
+    // The targets' timestamps refer to the metadata group's clock.
     node.showTargets(record.getTargetsMap(), metaGroup);
   }
 }

@@ -36,17 +36,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The gRPC service that a node offers to backup agents (the processes that take backups). The
- * service provides checkpoints, Raft log entries and consistent cuts (one log position per group).
- * It also reads and updates the <i>backup record</i>, in which the metadata group stores, for each
- * target (backup storage location), its progress and a lease that lets one agent write there. Only
- * that group's leader serves cuts and the record, through {@link MetaBackups}.
+ * The gRPC service that a node offers to backup agents. It provides checkpoints, Raft log entries
+ * and consistent cuts, and reads and updates the backup record. Only the metadata group's leader
+ * serves cuts and the record, through {@link MetaBackups}.
  */
 final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
-  /**
-   * The maximum number of concurrent calls, each of which may keep a page of log entries in memory
-   * until it is sent.
-   */
+  /** Limits the concurrent calls, each of which may keep a page of log entries in memory. */
   private static final int MAX_CALLS = 16;
 
   private static final int MAX_AUDITED_OPERATIONS = 256;
@@ -66,10 +61,7 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   private final Supplier<Optional<MetaBackups>> metaBackups;
   private final Semaphore callPermits = new Semaphore(MAX_CALLS);
 
-  /**
-   * The pairs of connection and recurring operation that have already been audited. Guarded by its
-   * own monitor.
-   */
+  /** The audited pairs of connection and recurring operation. Guarded by its own monitor. */
   private final SequencedSet<String> audited = new LinkedHashSet<>();
 
   BackupSourceService(
@@ -111,8 +103,7 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
 
   /**
    * Opens a checkpoint. Unlike the calls that use {@link #requireState}, this one works at any
-   * feature level (the cluster-wide version that enables new formats), because it stores nothing
-   * that a node of an earlier release would have to read.
+   * feature level, because it stores nothing that an earlier release would have to read.
    */
   @Override
   public void openCheckpoint(
@@ -197,9 +188,7 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
                 }));
   }
 
-  /**
-   * Returns whether the status is the decision on a valid request, rather than a transient failure.
-   */
+  /** Returns whether the status is the decision on a valid request, not a transient failure. */
   private static boolean isDefinitive(Status status) {
     return status.getCode() != Status.Code.UNAVAILABLE
         && status.getCode() != Status.Code.INVALID_ARGUMENT;

@@ -9,11 +9,9 @@ import dev.flotilla.raft.BackupHandler;
 import io.grpc.stub.StreamObserver;
 
 /**
- * The gRPC service through which a node participates in a consistent cut: the log positions of all
- * Raft groups at one instant, for a backup. The leader of the metadata group first calls {@code
- * hold}, which blocks new writes in the groups that this node leads, and returns where their logs
- * end. Once all nodes have replied, that leader calls {@code release}, which lets the writes
- * continue.
+ * The gRPC service through which a node participates in a consistent cut. The leader of the
+ * metadata group first calls {@code hold}, which blocks new writes in the groups that this node
+ * leads, and returns where their logs end. Once all nodes have replied, it calls {@code release}.
  */
 final class CutsService extends CutsGrpc.CutsImplBase {
   private final BackupHandler node;

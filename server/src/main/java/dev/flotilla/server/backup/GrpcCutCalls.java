@@ -21,17 +21,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
 /**
- * The gRPC client for the two phases of a consistent cut (one log position per Raft group, used for
- * backups): {@code hold} delays a node's new writes, and {@code release} resumes them. Dedicated
- * connections keep these calls from queuing behind other traffic.
+ * The gRPC client of {@link CutsService}. Dedicated connections keep its calls from queuing behind
+ * other traffic.
  */
 final class GrpcCutCalls implements CutCalls, AutoCloseable {
   private static final Duration HOLD_TIMEOUT = Duration.ofSeconds(2);
 
   /**
-   * The timeout of a release call. Before replying, each leader on the node confirms with a quorum
-   * that it still leads, and that the log position it reported to {@code hold} is committed. This
-   * timeout leaves time for that.
+   * The timeout of a release call, which leaves time for each leader on the node to confirm with a
+   * quorum that it still leads, and that the position it reported is committed.
    */
   private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(4);
 

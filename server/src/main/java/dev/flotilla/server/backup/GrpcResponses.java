@@ -9,10 +9,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/**
- * Completes unary gRPC calls from futures, and maps failures to the status codes documented in
- * {@code source.proto}.
- */
+/** Completes unary gRPC calls from futures, with the status codes of {@code source.proto}. */
 final class GrpcResponses {
   private GrpcResponses() {}
 
@@ -20,11 +17,7 @@ final class GrpcResponses {
     respond(reply, start(work), () -> {});
   }
 
-  /**
-   * Sends the future's result as the response.
-   *
-   * @param onEnd runs when the response has been sent, or the call is cancelled
-   */
+  /** Sends the future's result. {@code onEnd} runs when it is sent, or the call is cancelled. */
   static <T> void respond(StreamObserver<T> reply, CompletableFuture<T> result, Runnable onEnd) {
     // With a cancel handler set, gRPC drops a response to a cancelled call instead of throwing.
     ((ServerCallStreamObserver<T>) reply).setOnCancelHandler(onEnd);

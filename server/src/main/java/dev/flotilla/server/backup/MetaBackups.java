@@ -21,23 +21,17 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The backup operations that a node serves while it leads the metadata group ({@code meta}). The
- * node coordinates consistent cuts (one log position per Raft group), and reads and updates the
- * <i>backup record</i>. For each backup storage location, the record stores its progress and a
- * lease that makes one process its only writer.
+ * The backup operations that a node serves while it leads the metadata group: coordinating
+ * consistent cuts, and reading and updating the backup record.
  */
 final class MetaBackups implements AutoCloseable {
-  /**
-   * The maximum number of compare-and-set attempts. Backups to other storage locations update the
-   * same key concurrently.
-   */
+  /** Limits compare-and-set attempts. Backups to other targets update the same key concurrently. */
   private static final int MAX_ATTEMPTS = 5;
 
   private final BackupHandler node;
   private final int metaGroup;
   private final MetaStore meta;
 
-  /** The clock, timer and source of randomness. */
   private final RouterEnvironment environment;
 
   private final GrpcCutCalls calls;
@@ -65,7 +59,6 @@ final class MetaBackups implements AutoCloseable {
    * to detect a wall clock that has jumped ahead.
    */
   CompletableFuture<Cut> takeCut(ClusterState state) {
-    // Close the connections to addresses that are no longer in the cluster.
     calls.retainOnly(state.addresses().values());
     return leaderTime()
         .thenCompose(_ -> coordinator.take(state))
@@ -77,9 +70,8 @@ final class MetaBackups implements AutoCloseable {
   }
 
   /**
-   * Returns the metadata group's time (the replicated clock with which its leader timestamps log
-   * entries), or fails if this node is not its leader. Dependent stages run outside the caller's
-   * gRPC context, because the end of the call would cancel any streams that they open.
+   * Returns the metadata group's time, or fails if this node is not its leader. Dependent stages
+   * run outside the caller's gRPC context, whose end would cancel any streams that they open.
    */
   private CompletableFuture<BackupHandler.GroupTime> leaderTime() {
     return node.timeOf(metaGroup)
@@ -121,13 +113,11 @@ final class MetaBackups implements AutoCloseable {
   }
 
   /**
-   * Returns the inputs of an update: the group's time, how far that time is ahead of the wall
-   * clocks, and the feature level (the cluster-wide version that enables new formats).
-   *
-   * <p>The group's time never goes back, so it is ahead after the clocks were set back. {@code
-   * time.aheadMillis()} compares it with the latest time that a quorum's clocks have all reached.
-   * While a voter is down, the only quorum may include a slow clock, which inflates that
-   * difference. The result is therefore capped at the difference from this node's clock.
+   * Returns the inputs of an update. The group's time never goes back, so it is ahead after the
+   * clocks were set back. {@code time.aheadMillis()} compares it with the latest time that a
+   * quorum's clocks have all reached. While a voter is down, the only quorum may include a slow
+   * clock, which inflates that difference. It is therefore capped at the difference from this
+   * node's clock.
    */
   private static BackupRecords.UpdateContext updateContext(
       BackupHandler.GroupTime time, int featureLevel) {

@@ -19,9 +19,8 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.Supplier;
 
 /**
- * Creates and owns a node's backup components: the checkpoints that are kept ("pinned") while
- * backups read them, the threads for file I/O, and the gRPC services for backup data and for
- * consistent cuts (one log position per Raft group).
+ * Creates and owns a node's backup components: the checkpoints that are pinned while backups read
+ * them, the threads for file I/O, and the gRPC services for backup data and for cuts.
  */
 public final class NodeBackups implements AutoCloseable {
 
@@ -34,7 +33,6 @@ public final class NodeBackups implements AutoCloseable {
   private static final int FILE_THREADS = 2;
   private static final Duration EXPIRY_INTERVAL = Duration.ofSeconds(2);
 
-  /** The local Raft node, whose {@code backup()} returns its interface for backup operations. */
   private final NodeHandler node;
 
   private final PinnedCheckpoints checkpoints;
@@ -52,12 +50,7 @@ public final class NodeBackups implements AutoCloseable {
   /** Takes cuts and records backup progress while this node leads the metadata group. */
   private volatile Optional<MetaBackups> metaBackups = Optional.empty();
 
-  /**
-   * Creates the components.
-   *
-   * @param budget throttles the node's background work, including the file reads of backups
-   * @param diskReserveBytes the free disk space below which the node rejects writes
-   */
+  /** Creates the components. The node rejects writes below {@code diskReserveBytes} of space. */
   public NodeBackups(
       NodeHandler node,
       NodeEnvironment env,

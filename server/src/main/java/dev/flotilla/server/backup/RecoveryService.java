@@ -45,9 +45,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The gRPC service behind {@code flotilla recover}, which rebuilds groups that have lost their
- * majority. The service lets that command inspect a node, take and read temporary copies of its
- * replicas, and stop replicas. Stopping a replica leaves a permanent (<i>kept</i>) copy. An
- * inspection lists those copies, and the layout (cluster topology) that the node last saw.
+ * majority. It lets that command inspect a node, take and read temporary copies of its replicas,
+ * and stop replicas. Stopping a replica leaves a permanent (<i>kept</i>) copy.
  */
 public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveryService.class);
@@ -55,8 +54,7 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
 
   /**
    * The idle time after which temporary copies are deleted. A copy retains files that the replica
-   * has since replaced, so one that a killed recovery command has left behind would take up more
-   * and more disk space.
+   * has since replaced, so an abandoned one would take up more and more disk space.
    */
   private static final long IDLE_MINUTES = 30;
 
@@ -74,7 +72,6 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
   private final ScheduledThreadPoolExecutor fileExecutor =
       new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("recovery").factory());
 
-  /** Reports failures to delete idle copies to the process-wide registry of background tasks. */
   private final PeriodicTask expiry = Tasks.PROCESS.named("expire-copies");
 
   private volatile long lastUsedNanos;
@@ -102,9 +99,7 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
 
   @Override
   public void readSlots(ReadSlotsRequest request, StreamObserver<SlotReport> reply) {
-    // The report lists the slots that the group owns, and the progress of its last moves (slot
-    // migrations). The query is internal, so submitOwn() sends it as the node rather than as a
-    // client.
+    // The report lists the group's slots and the progress of its last moves. It is internal.
     Request.Builder query =
         Request.newBuilder()
             .setGroup(request.getGroup())

@@ -17,18 +17,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The schema of an access file, the YAML file that defines a balancer's users and roles. {@link
- * Setting} gives a key its bounds and its default, which for a list is empty. {@code
+ * The schema of an access file, the YAML file that defines a balancer's users and roles. {@code
  * docs/operate/access.md} describes the keys.
  */
 record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
   private static final Pattern TOKEN = Pattern.compile("sha256:([0-9a-f]{64})");
   private static final String ROOT = "root";
 
-  /**
-   * The cumulative privileges: reading the status, operations such as leadership transfers, and
-   * managing users.
-   */
+  /** The cumulative privileges: reading the status, operating the cluster, and managing users. */
   enum RoleLevel {
     @JsonProperty("observe")
     OBSERVE(Level.LEVEL_OBSERVE),
@@ -44,11 +40,7 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
     }
   }
 
-  /**
-   * A user of the access file.
-   *
-   * @param tokens the SHA-256 hashes of the user's tokens; there are two during a token rotation
-   */
+  /** A user, whose {@code tokens} are SHA-256 hashes. There are two during a token rotation. */
   record UserEntry(
       String name,
       @Setting List<String> roles,
@@ -56,10 +48,8 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
       @Setting(value = "0", min = "0", max = "1000000") int operationsPerSecond) {}
 
   /**
-   * A role of the access file.
-   *
-   * @param level the role's cluster-wide privilege, or null if it has none
-   * @param read the key prefixes that the role may read; an empty prefix matches all keys
+   * A role, whose {@code level} is its cluster-wide privilege, or null if it has none. An empty key
+   * prefix matches all keys.
    */
   record RoleEntry(
       String name,

@@ -22,10 +22,7 @@ public final class AccessFile implements AccessSource, AutoCloseable {
   private final Path file;
   private String text;
 
-  /**
-   * The error of the last reload, or empty if it succeeded. Kept so that each error is logged only
-   * once.
-   */
+  /** The last reload's error, or empty if it succeeded, so that each error is logged only once. */
   private String lastError = "";
 
   private volatile AccessRules rules;
@@ -38,10 +35,8 @@ public final class AccessFile implements AccessSource, AutoCloseable {
   }
 
   /**
-   * Reads the file and starts polling it for changes.
-   *
-   * @throws ConfigException if the file is unreadable or invalid; the message names the line, the
-   *     key and the expected value
+   * Reads the file and starts polling it for changes. If it is unreadable or invalid, throws a
+   * {@link ConfigException} that names the line, the key and the expected value.
    */
   public static AccessFile open(Path file) {
     AccessFile opened = new AccessFile(file);

@@ -29,21 +29,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The validated contents of the cluster file, the YAML configuration that all processes share.
- * Names and ids are unique, groups refer to existing nodes, and no two sockets share an address.
- * {@code KV} groups share the slots, while each {@code MVCC} group holds a separate etcd-style set
- * of keys (a keyspace). {@link Setting} gives a key's default value and bounds.
+ * The validated contents of the cluster file. Names and ids are unique, groups refer to existing
+ * nodes, and no two sockets share an address. Groups and nodes are sorted by id.
  *
  * @param clusterId the cluster's id, which must be equal on all nodes, balancers and disks
  * @param directory the absolute path that contains the nodes' data directories and the logs
  * @param bootstrap whether the groups are new, so that initial members without data initialize
  *     them. Otherwise such nodes wait for members that have the data
- * @param groups the groups, sorted by id
- * @param nodes the nodes, sorted by id
  * @param balancer the settings of all balancers, and the addresses of a balancer that is not listed
  *     in {@code balancers}
- * @param balancers the balancers that the file lists by name
- * @param tuning the timeouts, size limits, and read and placement settings
  */
 public record ClusterConfig(
     String clusterId,
@@ -132,10 +126,7 @@ public record ClusterConfig(
     ANY
   }
 
-  /**
-   * The address to bind and the address that others connect to. The file has a single string if
-   * they are equal.
-   */
+  /** The addresses to bind and to connect to. The file has a single string if they are equal. */
   public record Endpoint(HostPort listen, HostPort advertise) {
     public static Endpoint of(HostPort address) {
       return new Endpoint(address, address);
@@ -148,17 +139,12 @@ public record ClusterConfig(
     }
   }
 
-  /**
-   * An etcd API port that serves a separate keyspace.
-   *
-   * @param group the name of the {@code MVCC} group that stores the keyspace
-   */
+  /** An etcd API port that serves a separate keyspace, stored in the named {@code MVCC} group. */
   public record Namespace(String group, Endpoint etcd) {}
 
   /**
-   * The trusted issuer of JSON Web Tokens; see {@link JwtOptions}.
-   *
-   * @param keys file or HTTPS URL of the issuer's JWK set
+   * The trusted issuer of JSON Web Tokens; see {@link JwtOptions}. {@code keys} is the file or
+   * HTTPS URL of its JWK set.
    */
   public record JwtSection(
       String issuer,
@@ -172,10 +158,7 @@ public record ClusterConfig(
    *
    * @param name the name under which this balancer registers, or null to derive it from the address
    * @param etcd the etcd API port, which serves the {@link #etcdGroup}
-   * @param namespaces additional etcd API ports, for other groups
-   * @param redis the Redis port
    * @param redisStale a second Redis port, whose reads may be slightly stale
-   * @param redisSentinel the Redis Sentinel port
    * @param sentinelMasters the Sentinel master names, or empty for {@code mymaster}
    * @param sentinelAnonymous whether the Sentinel port allows discovery without a token
    * @param redisLegacyInfo whether INFO ignores quotas in its memory figures, counts the keys of
@@ -242,7 +225,6 @@ public record ClusterConfig(
       return withAddresses(http, etcd, address);
     }
 
-    /** Returns a copy with the given HTTP and etcd addresses. */
     Balancer withAddresses(Endpoint newHttp, @Nullable Endpoint newEtcd) {
       return withAddresses(newHttp, newEtcd, redis);
     }
@@ -333,14 +315,10 @@ public record ClusterConfig(
   }
 
   /**
-   * A Raft group.
-   *
-   * @param weight the group's relative share of the consistent hash ring that assigns the slots, or
-   *     0 if it has no slots
-   * @param nodes the ids of the group's initial voters
+   * A Raft group, with the ids of its initial voters. Its {@code weight} is its relative share of
+   * the consistent hash ring that assigns the slots, or 0 if it has no slots.
    */
   public record Group(int id, String name, GroupKind kind, int weight, List<Integer> nodes) {
-    /** Returns whether this is the metadata group, which stores the cluster's topology. */
     public boolean isMeta() {
       return GroupView.isMeta(name, kind);
     }
@@ -429,10 +407,7 @@ public record ClusterConfig(
     return groups.stream().filter(group -> group.kind() == kind).toList();
   }
 
-  /**
-   * Returns the group behind the main etcd port: the first {@code MVCC} group other than the
-   * metadata group.
-   */
+  /** Returns the main etcd port's group: the first {@code MVCC} group other than {@code meta}. */
   public Optional<Group> etcdGroup() {
     return groups(GroupKind.MVCC).stream().filter(group -> !group.isMeta()).findFirst();
   }
@@ -467,11 +442,7 @@ public record ClusterConfig(
     return nodes.stream().filter(node -> groupsOf(node).contains(group)).toList();
   }
 
-  /**
-   * Returns the group with the given name.
-   *
-   * @throws ServerException if there is no such group
-   */
+  /** Returns the group with the given name, or throws a {@link ServerException}. */
   public Group groupNamed(String name) {
     List<String> names = groups.stream().map(Group::name).toList();
     return group(name)
@@ -499,7 +470,6 @@ public record ClusterConfig(
         clusterId, directory, bootstrap, groups, all, balancer, balancers, security, tuning);
   }
 
-  /** Returns a copy with the given groups and nodes. */
   public ClusterConfig with(List<Group> otherGroups, List<Node> otherNodes) {
     return new ClusterConfig(
         clusterId,
@@ -513,7 +483,6 @@ public record ClusterConfig(
         tuning);
   }
 
-  /** Returns the metadata group. */
   public Group meta() {
     return groups.stream().filter(Group::isMeta).findFirst().orElseThrow();
   }

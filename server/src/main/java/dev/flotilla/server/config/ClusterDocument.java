@@ -22,17 +22,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The schema of the cluster file, the YAML configuration that all processes share; {@code
- * docs/reference/configuration.md} describes the keys. Optional keys are {@link Nullable} or have a
- * {@link Setting} with a default.
- *
- * @param bootstrap whether the groups are new, so that initial members without data initialize them
- * @param balancer the settings that all balancers share
- * @param balancers the names and addresses of individual balancers
- * @param admin where nodes accept administrative commands from
- * @param insecure whether addresses other than loopback are allowed without TLS
- * @param reads whether leaders may serve reads under a lease
- * @param placement the settings of automatic replica repair and rebalancing
+ * The schema of the cluster file; {@code docs/reference/configuration.md} describes the keys.
+ * Optional keys are {@link Nullable} or have a {@link Setting} with a default.
  */
 public record ClusterDocument(
     String cluster,
@@ -55,12 +46,8 @@ public record ClusterDocument(
   private static final Pattern TRAILING_NUMBER = Pattern.compile("\\d{1,5}$");
 
   /**
-   * An item of {@code groups}.
-   *
-   * @param kind {@code kv} (or null) for a group that owns slots, or {@code mvcc} for an unsharded
-   *     etcd-style store
-   * @param weight the group's relative share of the slots, or null for 1; allowed only for {@code
-   *     kv} groups
+   * An item of {@code groups}. A null {@code kind} means {@code kv}. The {@code weight} is allowed
+   * only for that kind, and null means 1.
    */
   public record GroupEntry(
       String name,
@@ -80,10 +67,7 @@ public record ClusterDocument(
     }
   }
 
-  /**
-   * An item of {@code nodes}. The list {@code join} names the groups that the node joins without
-   * being an initial member.
-   */
+  /** An item of {@code nodes}. The node is no initial member of the groups in {@code join}. */
   public record NodeEntry(
       String name,
       @Nullable Integer id,
@@ -123,10 +107,7 @@ public record ClusterDocument(
 
   /**
    * Converts this document to a configuration, and checks the constraints that span several
-   * entries: names and ids are unique, groups refer to existing nodes, and no two sockets share an
-   * address.
-   *
-   * @param base the data directory to use if the file sets none
+   * entries. {@code base} is the data directory to use if the file sets none.
    */
   ClusterConfig toConfig(Path base) {
     checkName(cluster, "cluster");
@@ -203,9 +184,8 @@ public record ClusterDocument(
   }
 
   /**
-   * Returns the default metadata group, which is placed on the nodes of the group with the lowest
-   * id. The choice depends on ids, so that reordering the file does not move the group away from
-   * its data.
+   * Returns the default metadata group, on the nodes of the group with the lowest id. The choice
+   * depends on ids, so that reordering the file does not move the group away from its data.
    */
   private static Group defaultMetaGroup(List<Group> groups, Map<String, Integer> groupIds) {
     for (Map.Entry<String, Integer> group : groupIds.entrySet()) {

@@ -33,10 +33,7 @@ import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.dataformat.yaml.YAMLMapper;
 import tools.jackson.dataformat.yaml.YAMLWriteFeature;
 
-/**
- * Reads and writes the cluster file, the YAML configuration that all processes of a cluster share.
- * {@code docs/reference/configuration.md} describes every key.
- */
+/** Reads and writes the cluster file, which {@code docs/reference/configuration.md} describes. */
 public final class ClusterYaml {
   private static final String HEADER =
       """
@@ -71,11 +68,8 @@ public final class ClusterYaml {
   private ClusterYaml() {}
 
   /**
-   * Reads the cluster file and applies the overrides (command-line flags and environment
-   * variables).
-   *
-   * @throws ConfigException if the file is unreadable or invalid; the message names the line, the
-   *     key and the expected value
+   * Reads the cluster file and applies the overrides. If the file is unreadable or invalid, throws
+   * a {@link ConfigException} that names the line, the key and the expected value.
    */
   public static ClusterConfig read(Path file, Overrides overrides) {
     Path absolute = file.toAbsolutePath().normalize();
@@ -91,11 +85,7 @@ public final class ClusterYaml {
     }
   }
 
-  /**
-   * Parses the text of a cluster file and applies the overrides.
-   *
-   * @param base the directory against which relative paths are resolved
-   */
+  /** Parses a cluster file's text with overrides. Relative paths start from {@code base}. */
   public static ClusterConfig parse(String name, String text, Path base, Overrides overrides) {
     YamlTree file = new YamlTree(name, text);
     checkFormat(file);
@@ -108,10 +98,8 @@ public final class ClusterYaml {
   }
 
   /**
-   * Removes the {@code format} key, and checks that this release supports its value, one of the
-   * data format versions that {@link Levels} names by release. The key configures nothing. It
-   * exists so that a release too old to read the cluster's data rejects the file and does not
-   * start.
+   * Removes the {@code format} key, and checks that this release supports its value. The key exists
+   * only so that a release too old to read the cluster's data does not start.
    */
   private static void checkFormat(YamlTree file) {
     JsonNode format = file.root().remove("format");
@@ -208,10 +196,7 @@ public final class ClusterYaml {
     return module;
   }
 
-  /**
-   * Formats a path. A path inside the base directory becomes relative, so that the directory can be
-   * moved.
-   */
+  /** Formats a path, relative if it is inside the base directory, so that this can be moved. */
   static String relative(Path path, Path base) {
     String text = (path.startsWith(base) ? base.relativize(path) : path).toString();
     return text.isEmpty() ? "." : text;
@@ -227,10 +212,7 @@ public final class ClusterYaml {
         : Optional.of(base.resolve(text).normalize().toUri());
   }
 
-  /**
-   * Registers a parser and a formatter for a type. Both receive the {@link #BASE} directory as
-   * their second argument.
-   */
+  /** Registers a type's parser and formatter, which also receive the {@link #BASE} directory. */
   private static <T> void add(
       SimpleModule module,
       Class<T> type,

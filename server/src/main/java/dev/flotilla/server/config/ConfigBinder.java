@@ -73,9 +73,8 @@ final class ConfigBinder {
   }
 
   /**
-   * Binds the configuration to a record of the given type, and returns the converted record.
-   *
-   * @param convert converts the record to the result; may throw {@link InvalidSetting}
+   * Binds the configuration to a record of the given type, and converts it. The conversion may
+   * throw {@link InvalidSetting}.
    */
   <T, R> R bind(Class<T> type, Function<T, R> convert) {
     T document = bindSection(type, file.root(), "", file.originOf(file.root(), ""));

@@ -17,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Finds the balancers that a cluster file describes, and determines which of them the current
  * process is. A <em>listed</em> balancer has a named entry in the file's {@code balancers} list. An
  * <em>unlisted</em> balancer takes its addresses from the {@code balancer} section, which also
- * holds the settings that all balancers share. {@link Overrides} are the flags and environment
- * variables that replace values of the file.
+ * holds the settings that all balancers share.
  */
 public final class ConfiguredBalancers {
   private ConfiguredBalancers() {}
@@ -35,9 +34,8 @@ public final class ConfiguredBalancers {
   }
 
   /**
-   * Returns whether the {@code balancer} section describes an unlisted balancer, rather than only
-   * the shared settings. That is so if no balancer is listed, or the section sets an HTTP address
-   * or any further port.
+   * Returns whether the {@code balancer} section describes an unlisted balancer. That is so if no
+   * balancer is listed, or the section sets an HTTP address or any further port.
    */
   public static boolean hasUnlisted(ClusterConfig config) {
     Balancer section = config.balancer();
@@ -70,11 +68,8 @@ public final class ConfiguredBalancers {
   /**
    * The cluster file as it applies to one balancer.
    *
-   * @param config the configuration, with this balancer's name and addresses in the {@code
-   *     balancer} section
-   * @param overrides the overrides with which the file was read
-   * @param ignoredPorts the keys of ports that the file's {@code balancer} section configures, but
-   *     that this balancer does not open
+   * @param config has this balancer's name and addresses in the {@code balancer} section
+   * @param ignoredPorts the keys of that section's ports that this balancer does not open
    */
   public record Selection(ClusterConfig config, Overrides overrides, List<String> ignoredPorts) {}
 
@@ -99,7 +94,6 @@ public final class ConfiguredBalancers {
           "Use up to 63 letters, digits, dots, dashes and underscores.");
     }
     String listed = listedName(read, name, overrides, isLocal);
-    // withPortsOf() redirects the port overrides to a listed balancer, or drops them if given null.
     Overrides effective = listed == null ? overrides : overrides.withPortsOf(listed);
     ClusterConfig config = read.apply(effective);
     Balancer section = config.balancer();

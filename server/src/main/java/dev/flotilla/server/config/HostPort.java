@@ -4,12 +4,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 
-/**
- * A TCP address.
- *
- * @param host a host name or an IP address; an IPv6 address has no brackets
- * @param port the port, from 1 to 65535
- */
+/** A TCP address, with a port from 1 to 65535. An IPv6 address has no brackets. */
 public record HostPort(String host, int port) {
 
   public HostPort {

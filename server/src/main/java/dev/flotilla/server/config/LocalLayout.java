@@ -14,14 +14,10 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * The topology and ports of the single-machine cluster that {@code flotilla up} runs. The sharded
- * ({@code KV}) groups are assigned nodes in order (g1 = n1 n2 n3, g2 = n4 n5 n6), wrapping around
- * to n1. The two unsharded etcd-style ({@code MVCC}) groups, {@value #ETCD} and the metadata group,
- * each use three evenly spaced nodes. All processes listen on loopback, and all ports shift with
- * the base port.
- *
- * @param basePort the balancer's HTTP port
- * @param nodes the total number of nodes
+ * The topology and ports of the single-machine cluster that {@code flotilla up} runs. The {@code
+ * KV} groups are assigned nodes in order (g1 = n1 n2 n3, g2 = n4 n5 n6), wrapping around to n1.
+ * {@value #ETCD} and the metadata group each use three evenly spaced nodes. All processes listen on
+ * loopback, and all ports shift with the base port, which is the balancer's HTTP port.
  */
 public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes) {
   public static final int BALANCER_PORT = 8080;
@@ -110,10 +106,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         && one.directory().equals(other.directory());
   }
 
-  /**
-   * Returns the configuration of a new cluster, with bootstrap enabled. A group's weight, its
-   * relative share of the slots, is 1 for KV and 0 for MVCC.
-   */
+  /** Returns a new cluster's configuration, with bootstrap enabled and KV groups of weight 1. */
   public ClusterConfig config(String clusterId, Path directory) {
     List<Group> all = kvGroups();
     all.add(new Group(ETCD_ID, ETCD, GroupKind.MVCC, 0, evenlySpacedNodes(1)));
@@ -132,10 +125,8 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
   }
 
   /**
-   * Returns the configuration of a new cluster that waits for a backup to be restored into it.
-   *
-   * @param keyspaces the names of the backup's etcd keyspaces (independent etcd-style stores), each
-   *     of which needs an MVCC group
+   * Returns the configuration of a new cluster that waits for a backup to be restored into it. Each
+   * of the backup's etcd {@code keyspaces} gets an MVCC group.
    */
   public ClusterConfig configForRestore(String clusterId, Path directory, List<String> keyspaces) {
     ClusterConfig plain = config(clusterId, directory);
@@ -196,11 +187,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         stored.tuning());
   }
 
-  /**
-   * Shifts the ports of a node that joined later, provided that both of them are on 127.0.0.1. The
-   * node keeps its other settings, such as {@code joins} (the groups that it hosts without being an
-   * initial member).
-   */
+  /** Shifts the ports of a node that joined later, provided that both are on 127.0.0.1. */
   private static Node shiftPorts(Node node, int portOffset) {
     if (portOffset == 0 || !isLocal(node.grpc()) || !isLocal(node.http())) {
       return node;

@@ -56,10 +56,7 @@ public final class Overrides {
   private final Map<String, String> flags;
   private final Map<String, String> environment;
 
-  /**
-   * The overrides with which a running cluster was started, for a process that connects to it.
-   * These have the lowest precedence.
-   */
+  /** The overrides with which a running cluster was started, which have the lowest precedence. */
   private final Map<String, String> inherited;
 
   private Set<String> knownPaths = Set.of();
@@ -78,13 +75,7 @@ public final class Overrides {
     return new Overrides(Map.of(), Map.of(), Map.of());
   }
 
-  /**
-   * Parses the overrides of a process.
-   *
-   * @param assignments the arguments of the {@code --set} flags, each of the form {@code
-   *     path=value}
-   * @param environment the process's environment variables
-   */
+  /** Parses the {@code path=value} arguments of the {@code --set} flags, and the environment. */
   public static Overrides of(List<String> assignments, Map<String, String> environment) {
     Map<String, String> flags = new LinkedHashMap<>();
     for (String set : assignments) {
@@ -171,8 +162,7 @@ public final class Overrides {
 
   /**
    * Returns a copy in which the port overrides of the {@code balancer} section apply to the named
-   * entry of the {@code balancers} list, or are dropped if the name is null. The section configures
-   * a single balancer, whereas the list describes several by name.
+   * entry of the {@code balancers} list, or are dropped if the name is null.
    */
   Overrides withPortsOf(@Nullable String balancerName) {
     Map<String, String> newFlags = new LinkedHashMap<>(flags);
@@ -206,11 +196,7 @@ public final class Overrides {
     return running == null ? null : new Value("the running cluster's " + path, running);
   }
 
-  /**
-   * Records the valid key paths, and checks the flags against them.
-   *
-   * @throws ConfigException if a flag refers to an unknown key
-   */
+  /** Records the valid key paths. Throws a {@link ConfigException} if a flag names another. */
   void rejectUnknownFlags(Set<String> paths) {
     knownPaths = paths;
     for (String path : flags.keySet()) {

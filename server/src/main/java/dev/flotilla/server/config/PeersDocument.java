@@ -12,13 +12,8 @@ import org.jspecify.annotations.Nullable;
  * The schema of a simplified cluster file, {@code {"peers":[{"id":0,"address":"127.0.0.1:8080"},
  * …]}}, which describes a single group with peer ids starting at 0 or 1. Each {@code address} is a
  * node's HTTP port, which also accepts one-line text commands. If any peer has an {@code http} key,
- * each {@code address} is the node's gRPC port instead. {@link Setting} declares a key's default
- * and bounds.
- *
- * @param bootstrap whether the group is new, so that peers without data initialize it
- * @param admin from where nodes accept administrative commands without a certificate
- * @param insecure whether non-loopback addresses are allowed without TLS
- * @param reads whether leaders may serve reads under a lease
+ * each {@code address} is the node's gRPC port instead. The other keys are those of {@link
+ * ClusterDocument}.
  */
 public record PeersDocument(
     List<Peer> peers,
@@ -46,10 +41,7 @@ public record PeersDocument(
       @Nullable HostPort grpc,
       @Nullable HostPort http) {
 
-    /**
-     * Converts a peer whose {@code address} is its gRPC port to the normal form, in which {@code
-     * address} is its HTTP port.
-     */
+    /** Converts a peer whose {@code address} is its gRPC port to one where it is its HTTP port. */
     Peer normalize() {
       InvalidSetting.throwUnless(
           grpc == null,
@@ -64,9 +56,8 @@ public record PeersDocument(
     }
 
     /**
-     * Returns the gRPC address. The default is the HTTP port minus the offset that a single-machine
-     * cluster ({@link LocalLayout}) uses between the two ports, or plus the offset if the result
-     * would be below 1024.
+     * Returns the gRPC address. The default is the HTTP port minus the offset that a {@link
+     * LocalLayout} uses between the two, or plus the offset if the result would be below 1024.
      */
     HostPort grpcAddress() {
       int offset = LocalLayout.HTTP_PORT - LocalLayout.GRPC_PORT;
@@ -116,10 +107,7 @@ public record PeersDocument(
         placement);
   }
 
-  /**
-   * Returns the first port from 8080 upwards that no peer uses. Peer lists often start at 8080
-   * themselves.
-   */
+  /** Returns the first port from 8080 that no peer uses. Peer lists often start at 8080 too. */
   private Endpoint freeAddress() {
     int port = LocalLayout.BALANCER_PORT;
     while (isUsed(port)) {

@@ -9,24 +9,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The {@code placement} section of the cluster file, which controls automatic repair and
  * rebalancing. The section gives the initial values of the {@link PlacementSettings}, which
- * validates them. A null component means the default.
+ * validates them; {@code docs/reference/configuration.md} describes the keys. A null component
+ * means the default.
  *
- * @param deadAfter how long a node must be unreachable before its replicas are replaced
- * @param degradedAfter how long a node must be slow before it is degraded (unfit to lead a group)
- * @param recoveredAfter how long a degraded node must perform well before it may lead again
- * @param cooldown how long balancing leaves a group alone after a change
- * @param minUptime how long a node must have run before it gets a replica or a leadership
- * @param targetTimeout how long a relocating replica's new node may be unusable before the
- *     relocation is abandoned
- * @param maxMoves the maximum number of concurrent replica relocations, excluding repairs and
- *     drains
- * @param maxReplicas the maximum number of replicas per node
- * @param balanceBytes whether slots migrate to even out the groups' sizes
- * @param minUnevenBytes how far a group's size must be from its weighted share of all data before
- *     slots migrate
- * @param backgroundPercent the share of time that background work gets while clients are busy
- * @param sites the zones that are separate data centers, in order of preference
- * @param colocateLeaders whether groups with the same voters have their leaders on one node
  * @param nodeSet the name of the node set (a pool of nodes within which replicas are moved) to
  *     which the local node belongs. Unlike the other keys, this is not a cluster-wide setting
  */
@@ -48,11 +33,7 @@ public record PlacementSection(
     @Nullable String colocateLeaders,
     @Nullable String nodeSet) {
 
-  /**
-   * Parses the section's values.
-   *
-   * @throws InvalidSetting if a value is invalid
-   */
+  /** Parses the section's values, or throws {@link InvalidSetting}. */
   PlacementSettings settings() {
     Map<String, @Nullable String> values = new LinkedHashMap<>();
     values.put("paused", paused);

@@ -13,26 +13,18 @@ import java.util.Set;
 
 /**
  * Validates the ports of a cluster file. Each advertised address must be unique and not a wildcard,
- * and the group or port that it depends on must exist. A balancer is either <i>listed</i> under
- * {@code balancers}, or <i>unlisted</i> and described by the {@code balancer} section. A
- * <i>namespace</i> is an additional etcd port, which serves one etcd-style ({@code MVCC}) group
- * other than the metadata group.
+ * and the group or port that it depends on must exist.
  */
 final class PortChecks {
   /**
-   * The maximum number of Redis Sentinel master names. Each name points clients to one balancer. A
-   * balancer that shuts down reassigns all its names in one transaction of the metadata group, so
-   * their number must be bounded.
+   * The maximum number of Redis Sentinel master names. A balancer that shuts down reassigns all its
+   * names in one transaction of the metadata group, so their number must be bounded.
    */
   private static final int MAX_MASTERS = 32;
 
   private PortChecks() {}
 
-  /**
-   * Checks the ports of all nodes and balancers.
-   *
-   * @throws InvalidSetting for the first invalid key
-   */
+  /** Checks the ports of all nodes and balancers, and throws for the first invalid key. */
   static void check(ClusterConfig config) {
     Map<HostPort, String> owners = new HashMap<>();
     for (Node node : config.nodes()) {

@@ -35,10 +35,8 @@ public final class ProcessCredentials {
   private ProcessCredentials() {}
 
   /**
-   * Loads the credentials, or returns null if the cluster does not use TLS.
-   *
-   * @param name the process's name, such as {@code n1} or {@code balancer/b1}
-   * @throws ServerException if a file is missing or invalid
+   * Loads the credentials of a process such as {@code n1} or {@code balancer/b1}, or returns null
+   * without TLS. Throws a {@link ServerException} if a file is missing or invalid.
    */
   public static @Nullable Credentials load(ClusterConfig config, String name) {
     ClusterConfig.Tls tls = config.security().tls();
@@ -96,10 +94,7 @@ public final class ProcessCredentials {
         .orElse(ADMIN);
   }
 
-  /**
-   * Loads a named balancer's own certificate, or the certificate that all balancers may share if
-   * only that exists.
-   */
+  /** Loads a named balancer's own certificate, or the shared one if only that exists. */
   public static @Nullable Credentials loadBalancer(ClusterConfig config) {
     String name = config.balancer().name();
     ClusterConfig.Tls tls = config.security().tls();

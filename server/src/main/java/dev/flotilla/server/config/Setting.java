@@ -5,10 +5,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/**
- * Declares the default value and the bounds of a configuration key, in the syntax of the YAML
- * cluster file.
- */
+/** Declares a configuration key's default value and bounds, in the cluster file's syntax. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)
 public @interface Setting {

@@ -21,10 +21,7 @@ public record Tuning(
     Timings timings, Limits limits, Reads reads, @Nullable PlacementSection placement) {
   public static final Tuning DEFAULT = ClusterYaml.defaults(Tuning.class);
 
-  /**
-   * An upper bound on the size of a command's fields besides key and value: its id for
-   * deduplicating retries, its write condition and its framing.
-   */
+  /** A bound on a command's fields besides key and value: its id, condition and framing. */
   private static final int COMMAND_OVERHEAD_BYTES = 12 << 10;
 
   /**
@@ -114,10 +111,7 @@ public record Tuning(
           "expected at least segment-bytes: the log has one file or more");
     }
 
-    /**
-     * Returns the largest value size that this process accepts. The cluster-wide limit may be
-     * lower.
-     */
+    /** Returns the largest value that this process accepts. The cluster's limit may be lower. */
     public int maxValueBytes() {
       return valueBytes == null
           ? ValueLimits.MAX_BYTES
@@ -170,12 +164,10 @@ public record Tuning(
         base.maxInflightAppends(),
         queueLimit(limits.uncommittedBytes, DEFAULT.limits.uncommittedBytes, heapBytes),
         queueLimit(limits.logCacheBytes, DEFAULT.limits.logCacheBytes, heapBytes),
-        // The transfer timeout bounds an outage: a group serves no requests during a leadership
-        // transfer.
+        // The transfer timeout bounds an outage: a group serves no requests during a transfer.
         nanosOrDefault(timings.leadershipTransfer, timings.electionTimeoutMax.toNanos()),
         reads.lease,
         timings.leaseMargin.toNanos(),
-        // Whether a leader pauses its heartbeats while its group is idle.
         base.quiesce());
   }
 
@@ -184,10 +176,7 @@ public record Tuning(
     return placement == null ? PlacementSettings.DEFAULT : placement.settings();
   }
 
-  /**
-   * Returns the name of the pool of nodes within which automatic placement moves this node's
-   * replicas, or an empty string if none is set.
-   */
+  /** Returns the name of this node's node set, or an empty string if none is set. */
   public String nodeSet() {
     String set = placement == null ? null : placement.nodeSet();
     return set == null ? "" : set;
@@ -206,10 +195,7 @@ public record Tuning(
         nanosOrDefault(timings.snapshotStall, base.stallNanos()));
   }
 
-  /**
-   * Returns a queue's size limit. The default is divided by four on a small heap; any other value
-   * is returned unchanged.
-   */
+  /** Returns a queue's size limit. Only the default is divided by four on a small heap. */
   private static long queueLimit(long bytes, long defaultBytes, long heapBytes) {
     return bytes == defaultBytes && heapBytes < SMALL_HEAP_BYTES ? bytes / 4 : bytes;
   }

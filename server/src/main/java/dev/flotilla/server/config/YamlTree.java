@@ -34,11 +34,7 @@ final class YamlTree {
   private final IdentityHashMap<JsonNode, String> origins = new IdentityHashMap<>();
   private final ObjectNode root;
 
-  /**
-   * Parses a document.
-   *
-   * @throws ConfigException if the text is not a single valid mapping
-   */
+  /** Parses a document, or throws a {@link ConfigException} unless it is one valid mapping. */
   YamlTree(String name, String text) {
     this.name = name;
     this.root = parse(text);
@@ -48,9 +44,7 @@ final class YamlTree {
     return root;
   }
 
-  /**
-   * Returns the file and line of a value, or {@code fallback} if the value is not from the file.
-   */
+  /** Returns a value's file and line, or {@code fallback} if the value is not from the file. */
   String originOf(@Nullable JsonNode value, String fallback) {
     return origins.getOrDefault(value, fallback);
   }

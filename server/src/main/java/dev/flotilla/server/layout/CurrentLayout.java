@@ -21,9 +21,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The cluster's current layout (its groups, members, slots and nodes) from the metadata group,
- * merged with the addresses and settings of the cluster file. Below the feature level (the
- * cluster-wide format version) of release 0.2, the groups and nodes are those of the file.
+ * The cluster's current layout from the metadata group, merged with the addresses and settings of
+ * the cluster file. Below release 0.2's feature level, the groups and nodes are the file's.
  *
  * @param config the file's configuration with the current groups and members, and without removed
  *     nodes. It serves lookups only, and is not used to bootstrap groups
@@ -37,9 +36,8 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
   }
 
   /**
-   * Merges the metadata group's state with the cluster file. The message also carries the sites
-   * (data centers), whether slot migrations ("moves") are allowed, and each removed node's
-   * incarnation (the random id of its data directory).
+   * Merges the metadata group's state with the cluster file. The message also carries the sites,
+   * whether slot migrations are allowed, and each removed node's incarnation.
    */
   public static CurrentLayout of(ClusterConfig file, ClusterState state) {
     ClusterLayout.Builder message =
@@ -68,10 +66,7 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
     return of(file, message.build());
   }
 
-  /**
-   * Merges a layout that a node has reported with the cluster file, whose addresses take
-   * precedence.
-   */
+  /** Merges a layout that a node has reported with the cluster file, whose addresses win. */
   public static CurrentLayout of(ClusterConfig file, ClusterLayout reported) {
     SortedMap<Integer, ClusterConfig.Node> nodes = mergeNodes(file, reported);
     ClusterLayout.Builder message = reported.toBuilder();
@@ -94,18 +89,12 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
     return new CurrentLayout(config, layout, built);
   }
 
-  /**
-   * Returns the newest layout cached in any node's data directory, for a cluster that runs on this
-   * machine.
-   */
+  /** Returns the newest layout cached in any node's data directory, for a local cluster. */
   public static CurrentLayout lastKnown(ClusterConfig file) {
     return lastKnown(file, file.nodes());
   }
 
-  /**
-   * Returns the newest layout cached in the given nodes' data directories, or the file's layout if
-   * there is none.
-   */
+  /** Returns the newest layout cached in these nodes' data directories, or else the file's. */
   public static CurrentLayout lastKnown(ClusterConfig file, List<ClusterConfig.Node> nodes) {
     return nodes.stream()
         .flatMap(node -> LayoutFile.read(node.directory()).stream())
@@ -145,9 +134,8 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
   }
 
   /**
-   * Converts a group to its configuration form. A layout has no weights (the groups' relative
-   * shares of the slots), so a group that is not in the file gets the default weight. Only {@code
-   * KV} groups own slots.
+   * Converts a group to its configuration form. A layout has no weights, so a group that is not in
+   * the file gets the default weight.
    */
   private static ClusterConfig.Group toConfigGroup(ClusterConfig file, GroupView group) {
     int weight =

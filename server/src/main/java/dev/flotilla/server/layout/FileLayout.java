@@ -14,10 +14,9 @@ import dev.flotilla.server.config.Tuning;
 import java.util.List;
 
 /**
- * Derives a cluster's initial layout (its groups, members and slot assignments) from the cluster's
- * configuration file. This is the only place that computes slots from the file. Processes of all
- * releases must derive the same owners from the same file, so the placement on the consistent hash
- * ring must not change.
+ * Derives a cluster's initial layout from the cluster file. This is the only place that computes
+ * slots from the file. Processes of all releases must derive the same owners from the same file, so
+ * the placement on the consistent hash ring must not change.
  */
 public final class FileLayout {
   /** The version of the initial slot table. */
@@ -65,10 +64,7 @@ public final class FileLayout {
         config.nodes().stream().map(FileLayout::nodeSpec).toList());
   }
 
-  /**
-   * Returns the groups that own slots ({@code KV}), which excludes the metadata group and those of
-   * the etcd API.
-   */
+  /** Returns the groups that own slots ({@code KV}). */
   private static List<RingGroup> ring(ClusterConfig config) {
     return config.groups(GroupKind.KV).stream()
         .map(group -> new RingGroup(group.id(), group.name(), group.weight()))
@@ -89,10 +85,7 @@ public final class FileLayout {
   /**
    * Returns the state machines' settings at bootstrap. A configured size limit below {@link
    * KvSettings#DEFAULT} is left for the balancer to enforce, so that it can be raised later without
-   * changing these replicated settings.
-   *
-   * <p>The client sessions that deduplicate retries get the default retention: a window of
-   * responses, their TTL, and a "retired" period after it in which late retries are rejected.
+   * changing these replicated settings. Retry sessions get the default retention.
    */
   public static Settings settings(Tuning tuning) {
     return settings(tuning.limits(), tuning.limits().maxValueBytes());

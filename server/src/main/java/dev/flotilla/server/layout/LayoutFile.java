@@ -21,12 +21,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads and writes the file {@value #NAME} in a node's data directory, which caches the last
- * cluster state (groups, nodes and slots) that the node has seen. The file lets the node open its
- * groups and find the metadata group regardless of what the cluster file says. A node without the
- * file fetches the state from the other nodes.
- *
- * <p>The format is a 4-byte CRC32C of the body, followed by the body: the metadata group's keys as
- * a {@code RangeResponse}.
+ * cluster state that the node has seen. It lets the node open its groups and find the metadata
+ * group regardless of what the cluster file says. A node without it fetches the state from the
+ * other nodes. The format is a 4-byte CRC32C of the body, followed by the body: the metadata
+ * group's keys as a {@code RangeResponse}.
  */
 public final class LayoutFile {
   static final String NAME = "LAYOUT";
@@ -58,11 +56,10 @@ public final class LayoutFile {
   }
 
   /**
-   * Returns the entries to store, which exclude moves (slot migrations) that are neither committed
-   * nor aborted. Such a move may be committed after the file is written. If the metadata group were
-   * then lost and restored from the file, it would see the move as undecided, and abort it although
-   * the slots have changed owners. A decided move is stored, because its remaining steps are safe
-   * to repeat at any time.
+   * Returns the entries to store, which exclude undecided moves. Such a move may be committed after
+   * the file is written. If the metadata group were then lost and restored from the file, it would
+   * abort the move although the slots have changed owners. A decided move is stored, because its
+   * remaining steps are safe to repeat at any time.
    */
   static SortedMap<String, MetaCopy.Entry> entriesOf(ClusterState state) {
     SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(state.rawEntries().entries());

@@ -21,16 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks a node's latest view of the cluster state (its layout of groups, nodes and slots). This
- * class receives copies of the metadata group's keys, ignores stale ones, persists the state in the
- * {@link LayoutFile}, and notifies a listener. It is thread-safe, and writes to disk on a dedicated
- * thread.
+ * Tracks a node's latest view of the cluster state. This class receives copies of the metadata
+ * group's keys, ignores stale ones, persists the state in the {@link LayoutFile}, and notifies a
+ * listener. It is thread-safe, and writes to disk on a dedicated thread.
  *
  * <p>A state is persisted before the node acts on it, so that a restart finds every group that the
- * node has opened. Only changes to the slot table or to a move (slot migration) are persisted
- * lazily. Migrating slots are unavailable while such a change propagates, so waiting for the disk
- * would prolong their outage. Losing such a change in a crash is safe, because each group also
- * stores which slots it owns.
+ * node has opened. Only changes to the slot table or to a move are persisted lazily, because
+ * waiting for the disk would prolong the outage of migrating slots. Losing such a change in a crash
+ * is safe, because each group also stores which slots it owns.
  */
 public final class LayoutTracker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LayoutTracker.class);
@@ -43,8 +41,6 @@ public final class LayoutTracker implements AutoCloseable {
   private final Disk disk;
   private final ScheduledThreadPoolExecutor executor;
   private final AtomicReference<@Nullable MetaCopy> pendingCopy = new AtomicReference<>();
-  // A task's run() executes the given work once, reports any failure, and returns whether it
-  // succeeded.
   private final PeriodicTask writeTask = Tasks.PROCESS.named("layout-file");
   private final PeriodicTask notifyTask = Tasks.PROCESS.named("layout");
   private volatile View view;
@@ -54,12 +50,6 @@ public final class LayoutTracker implements AutoCloseable {
   private boolean writePending;
   private boolean hasReceivedState;
 
-  /**
-   * Creates a tracker that starts from the state cached on disk.
-   *
-   * @param file the cluster's configuration file
-   * @param stored the result of {@link LayoutFile#read}
-   */
   public LayoutTracker(ClusterConfig file, String node, Disk disk, Optional<ClusterState> stored) {
     this.file = file;
     this.disk = disk;
@@ -88,10 +78,8 @@ public final class LayoutTracker implements AutoCloseable {
   }
 
   /**
-   * Returns a non-blocking consumer for copies of the metadata group's keys.
-   *
-   * @param listener receives the states in order, on this object's thread. If the listener throws,
-   *     it is called again later with the newest state
+   * Returns a non-blocking consumer for copies of the metadata group's keys. The listener gets the
+   * states in order, on this object's thread, and the newest again later if it throws.
    */
   public Consumer<MetaCopy> follow(StateStore store, Consumer<ClusterState> listener) {
     return copy -> {
@@ -205,10 +193,7 @@ public final class LayoutTracker implements AutoCloseable {
     var _ = executor.schedule(task, DELAY_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /**
-   * Flushes any pending write and waits for it, because a stopping node releases the lock on its
-   * data directory next.
-   */
+  /** Flushes any pending write and waits, because the node unlocks its data directory next. */
   @Override
   public void close() {
     executor.execute(() -> {

@@ -17,9 +17,8 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 
 /**
- * Writes the initial cluster state to the metadata group (an etcd-style store of the cluster's
- * configuration), unless the group already has a state. The returned futures complete with whether
- * the state was written.
+ * Writes the initial cluster state to the metadata group, unless the group already has a state. The
+ * returned futures complete with whether the state was written.
  */
 public final class MetaBootstrap {
   /**
@@ -30,11 +29,7 @@ public final class MetaBootstrap {
 
   private final Function<byte[], CompletableFuture<byte[]>> proposer;
 
-  /**
-   * Creates an instance that writes through the given function.
-   *
-   * @param proposer proposes a command to the metadata group and returns the result
-   */
+  /** Creates an instance, given a function that proposes a command to the metadata group. */
   public MetaBootstrap(Function<byte[], CompletableFuture<byte[]>> proposer) {
     this.proposer = proposer;
   }
@@ -65,8 +60,7 @@ public final class MetaBootstrap {
   public CompletableFuture<Boolean> restore(ClusterState last) {
     MetaTransaction write = ifEmpty();
     LayoutFile.entriesOf(last).forEach((key, entry) -> write.put(key, entry.value()));
-    // Raising the revision needs the feature level (the cluster-wide format version) of release
-    // 0.2.
+    // Raising the revision needs the feature level of release 0.2.
     if (last.featureLevel() < Levels.V0_2) {
       return commit(write);
     }

@@ -21,12 +21,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which calls a node accepts, based on the cluster state in the metadata group. The rules
- * restrict access to that group, enforce the feature level (the cluster-wide version that enables
- * new commands), and recognize membership changes that belong to a planned replica move.
- *
- * @param metaGroupId the id of the metadata group
- * @param state supplies the newest cluster state that the node knows
+ * Decides which calls a node accepts, based on the newest cluster state that it knows. The rules
+ * restrict access to the metadata group, enforce the feature level, and recognize membership
+ * changes that belong to a planned replica move.
  */
 public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
     implements CallRules {
@@ -34,9 +31,7 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
   private static final KeyInterval LAYOUT_KEYS =
       KeyInterval.ofPrefix(ByteString.copyFromUtf8(StateKeys.PREFIX));
 
-  /**
-   * A key that never exists (a single zero byte), which clients read to wait for the next revision.
-   */
+  /** A key that never exists (a zero byte), which clients read to wait for the next revision. */
   private static final KeyInterval NO_KEY = KeyInterval.ofKey(KeyInterval.UNBOUNDED);
 
   /**
@@ -60,7 +55,6 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
       return "this cluster moves slots between its groups, which the client of Flotilla 0.1 cannot"
           + " follow: update the jar to 0.2.0 or later";
     }
-    // A privileged caller is a node, a balancer or an operator, or anyone if TLS is off.
     if (privileged
         || request.getGroup() != metaGroupId
         || (request.hasQuery() && readsLayoutOnly(request.getQuery()))) {
@@ -107,7 +101,6 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
     return switch (query.getOpCase()) {
       case RANGE -> isLayout(query.getRange().getKey(), query.getRange().getRangeEnd());
       case EVENTS -> isLayout(query.getEvents().getKey(), query.getEvents().getRangeEnd());
-      // A STATE query returns only statistics, such as the store's size and hash.
       case STATE, OP_NOT_SET -> true;
       default -> false;
     };
@@ -125,10 +118,7 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
         .anyMatch(GroupSpec::hasReplicaMove);
   }
 
-  /**
-   * Returns whether the membership change affects only the source and destination nodes of the
-   * group's planned replica move.
-   */
+  /** Returns whether the change affects only the two nodes of the group's planned replica move. */
   @Override
   public boolean isPlanned(ChangeMembersRequest change) {
     GroupSpec spec =

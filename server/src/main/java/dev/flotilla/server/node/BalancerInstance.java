@@ -50,11 +50,7 @@ public final class BalancerInstance implements AutoCloseable {
   private final @Nullable AccessFile access;
 
   /**
-   * Optional features of the dashboard.
-   *
-   * @param localNodes the nodes into which the dashboard can inject faults, or null if there are
-   *     none
-   * @param grafana the Grafana URL to link to, or null for no link
+   * The nodes into which the dashboard can inject faults, and its Grafana URL; each may be null.
    */
   public record DashboardOptions(@Nullable LocalNodes localNodes, @Nullable String grafana) {
     public static final DashboardOptions NONE = new DashboardOptions(null, null);
@@ -66,15 +62,12 @@ public final class BalancerInstance implements AutoCloseable {
   }
 
   /**
-   * Binds the ports and starts serving, without waiting for nodes.
-   *
-   * @param network the event loops to share with nodes in this process, or null to create new ones.
-   *     A balancer with several event loops does not share them
+   * Binds the ports and starts serving, without waiting for nodes. The {@code network} is shared
+   * with nodes in this process, or null. A balancer with several event loops does not share it.
    */
   public static BalancerInstance start(
       ClusterConfig config, DashboardOptions dashboard, @Nullable Network network)
       throws IOException {
-    // The memory and cores that are available to this process.
     ProcessSize size = ProcessSize.current();
     if (size.memoryBytes() > 0) {
       int loops = eventLoops(config);
@@ -110,7 +103,6 @@ public final class BalancerInstance implements AutoCloseable {
             limits.valueBytes() == null ? null : limits.valueBytes().intValue(),
             config.tuning().timings().requestTimeout());
     return new BalancerOptions(
-        // The groups and slot table to use until the current ones have been fetched.
         FileLayout.of(config),
         List.copyOf(config.grpcAddresses().values()),
         registrationRecord(config.balancer()),
@@ -141,9 +133,8 @@ public final class BalancerInstance implements AutoCloseable {
   }
 
   /**
-   * Returns the record with which this balancer registers in the cluster. The default name comes
-   * from the listen address, because several balancers may advertise the same address, such as that
-   * of a Kubernetes Service.
+   * Returns this balancer's registration. The default name comes from the listen address, because
+   * several balancers may advertise the same address, such as that of a Kubernetes Service.
    */
   private static BalancerRecord registrationRecord(ClusterConfig.Balancer self) {
     HostPort listen = self.listen();
@@ -163,7 +154,6 @@ public final class BalancerInstance implements AutoCloseable {
         .setEtcd(ConfiguredBalancers.advertised(self.etcd()))
         .setRedis(ConfiguredBalancers.advertised(self.redis()))
         .setRedisSentinel(ConfiguredBalancers.advertised(self.redisSentinel()))
-        // The master names that this balancer offers to Redis Sentinel clients.
         .addAllMasters(self.masterNames())
         .build();
   }
@@ -189,12 +179,7 @@ public final class BalancerInstance implements AutoCloseable {
         .toList();
   }
 
-  /**
-   * Returns the options of the Redis ports, or null if there are none. "Legacy info" is a
-   * compatibility setting, with which INFO announces Redis 7.2, counts all keys as {@code db0} and
-   * ignores storage quotas. "Sentinel anonymous" lets clients without a token query the Redis
-   * Sentinel port.
-   */
+  /** Returns the options of the Redis ports, or null if there are none. */
   private static @Nullable RedisOptions redis(
       ClusterConfig config, @Nullable Credentials credentials) {
     ClusterConfig.Endpoint address = config.balancer().redis();

@@ -58,10 +58,7 @@ public final class CacheBudget {
     totalInitialShares += shares(group);
   }
 
-  /**
-   * Returns the allocation in bytes for a replica that is being opened. Repeated calls return the
-   * same value.
-   */
+  /** Returns the bytes allocated to a replica that is being opened, the same on every call. */
   synchronized int allocate(int node, ClusterConfig.Group group) {
     allocateInitial();
     Replica replica = new Replica(node, group.id());

@@ -23,12 +23,7 @@ final class CatchUpCheck {
   private final IntFunction<CompletableFuture<Optional<NodeStatus>>> statusOf;
   private final Set<Integer> caughtUp = ConcurrentHashMap.newKeySet();
 
-  /**
-   * Creates a check.
-   *
-   * @param statusOf fetches the status of the node with the given id, and must complete in bounded
-   *     time
-   */
+  /** Creates a check. {@code statusOf} fetches a node's status, and must take bounded time. */
   CatchUpCheck(IntFunction<CompletableFuture<Optional<NodeStatus>>> statusOf) {
     this.statusOf = statusOf;
   }
@@ -42,9 +37,8 @@ final class CatchUpCheck {
   }
 
   /**
-   * Returns the name of a group in which this node has not caught up yet, if there is one.
-   *
-   * @param localStatus this node's status, in which every replica must know its leader
+   * Returns a group in which this node has not caught up yet, if there is one. Every replica in
+   * {@code localStatus} must know its leader.
    */
   Optional<String> findLaggingGroup(NodeStatus localStatus) {
     List<ReplicaStatus> unconfirmed =

@@ -5,9 +5,7 @@ import java.util.Deque;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A stack of resources that are closed in reverse order of addition. Failures to close are logged.
- */
+/** A stack of resources that are closed in reverse order. Failures to close are logged. */
 final class CleanupStack implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CleanupStack.class);
 

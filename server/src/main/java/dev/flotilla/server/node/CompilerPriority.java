@@ -46,9 +46,8 @@ public final class CompilerPriority {
   }
 
   /**
-   * Returns the {@code renice} command line, or an empty list if there are no C2 threads.
-   *
-   * @param process the process's directory in {@code /proc}
+   * Returns the {@code renice} command line for a process's directory in {@code /proc}, or an empty
+   * list if there are no C2 threads.
    */
   static List<String> command(Path process) throws IOException {
     List<String> threads = new ArrayList<>();
@@ -68,10 +67,7 @@ public final class CompilerPriority {
     return command;
   }
 
-  /**
-   * Reads the nice value, field 19 of {@code stat}. Field 2, the name in parentheses, may contain
-   * spaces.
-   */
+  /** Reads the nice value, field 19 of {@code stat}. Field 2, the name, may contain spaces. */
   private static int nice(Path process) throws IOException {
     String stat = Files.readString(process.resolve("stat"));
     return Integer.parseInt(stat.substring(stat.lastIndexOf(')') + 2).split(" ")[16]);

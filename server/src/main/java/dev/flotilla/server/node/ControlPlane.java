@@ -63,15 +63,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects a node to the metadata group, and watches the cluster state that the group stores,
- * including the layout (groups, nodes and slots). This class provides the connections and the
- * single shared thread for the {@link NodeAgent} (which opens and deletes replicas to match that
- * state), the {@link LockResolver} (which finishes abandoned transactions) and the {@link
- * ClusterDriver} (the control loop that runs on the metadata group's leader). The driver executes
- * moves (slot migrations), and its planner places replicas and leaders.
- *
- * <p>An incarnation is the random id of a data directory or replica, and a generation is one
- * history of the cluster between restores from backup.
+ * Connects a node to the metadata group, and watches the cluster state. This class provides the
+ * connections and the single shared thread for the {@link NodeAgent}, the {@link LockResolver} and
+ * the {@link ClusterDriver}.
  */
 final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ControlPlane.class);
@@ -79,18 +73,13 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
 
   private final ClusterConfig clusterFile;
 
-  /**
-   * Whether the data directory was migrated from the oldest on-disk format, which had no metadata
-   * group.
-   */
+  /** Whether the data directory was migrated from the oldest format, which had no {@code meta}. */
   private final boolean isMigrated;
 
   private final RaftNode node;
 
-  /** Builds the parameters with which this node opens each replica. */
   private final HostedGroups groups;
 
-  /** Holds the latest cluster state that this node has seen, and caches it on disk. */
   private final LayoutTracker layoutTracker;
 
   private final Network network;
@@ -105,24 +94,16 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private final Executor serialExecutor;
   private final RouterEnvironment environment;
 
-  /**
-   * Sends each request to its group's leader. These requests have only a client's privileges.
-   * {@code forInternal} keeps them out of the nodes' statistics of application traffic.
-   */
+  /** Has only a client's privileges, but is left out of the statistics of application traffic. */
   private final Router router;
 
   private final MetaStore meta;
 
-  /** Reads and changes the cluster state, whose raw keys {@link #meta} accesses. */
   private final StateStore store;
 
   private final NodeCalls nodes;
   private final NodeAgent agent;
 
-  /**
-   * Registers this node in the metadata group, and detects whether the cluster has removed or
-   * rejected it.
-   */
   private final Registration registration;
 
   private final AtomicBoolean wakePending = new AtomicBoolean();
@@ -132,9 +113,8 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private Map<Integer, String> addresses = Map.of();
 
   /**
-   * The driver's separate router. {@code forControl} marks its commands as coming from a node, so
-   * they may do what clients may not, such as assigning slots. Created lazily, because most nodes
-   * never lead the metadata group.
+   * The driver's separate router, whose commands may do what clients may not, such as assigning
+   * slots. Created lazily, because most nodes never lead the metadata group.
    */
   private @Nullable Router driverRouter;
 
@@ -157,8 +137,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     this.moveListener = moveListener;
     this.faultInjector = faultInjector;
     this.clusterFile = clusterFile;
-    // level() returns the versions recorded in the directory. A migrated directory has the format
-    // version of release 0.2.
+    // A migrated directory has the format version of release 0.2.
     this.isMigrated = directory.level().format() == Levels.V0_2;
     this.node = node;
     this.groups = groups;
@@ -175,13 +154,10 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     nodes = new AdminNodeCalls(resources.add(new GrpcClusterAdmin(network)));
     serialExecutor = newSerialExecutor(self.name());
     agent =
-        // The "joins" are groups that the node is configured to host without being an initial
-        // member.
         new NodeAgent(this, metaId(), Set.copyOf(self.joins()), store, environment, serialExecutor);
     NodeSpec record =
         FileLayout.nodeSpec(self).toBuilder()
             .setIncarnation(directory.incarnation())
-            // The pool of nodes within which this node's replicas may be relocated.
             .setSet(clusterFile.tuning().nodeSet())
             .build();
     registration = new Registration(record, store, nodes, timer, serialExecutor, stopRequested);
@@ -189,7 +165,6 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     resources.add(
         meta.follow(
             StateKeys.PREFIX,
-            // Passes on only the updates of this node's own generation.
             new GenerationCheck(
                 self.name(),
                 directory.level(),
@@ -198,7 +173,6 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
                 layoutTracker.follow(
                     store,
                     state -> {
-                      // The feature level is the cluster-wide version that enables new formats.
                       directory.recordFeatureLevel(state.featureLevel());
                       serialExecutor.execute(() -> update(state));
                     }))));
@@ -276,7 +250,6 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
       updateRouter(each);
     }
     updatePeers(state);
-    // Set the minimum share of time for background work, such as snapshots and backups.
     node.budget().setFloorPercent(PlacementSettings.of(state.placement()).backgroundPercent());
     agent.update(state);
     registration.update(state);
@@ -290,15 +263,11 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     }
   }
 
-  /** Connects the node's backup services to the metadata group. */
   void connectBackups(NodeBackups backups) {
     resources.add(backups.connect(metaId(), meta, environment, network));
   }
 
-  /**
-   * Starts the node's lock resolver, which sends ordinary client commands, as a transaction
-   * coordinator does.
-   */
+  /** Starts the node's lock resolver, which sends client commands, as a coordinator does. */
   void startLockResolver(LockResolver.Node locks) {
     serialExecutor.execute(() -> {
       resolver =
@@ -308,9 +277,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     });
   }
 
-  /**
-   * Fetches another node's status. The result is empty if that node is unknown or does not respond.
-   */
+  /** Fetches another node's status, or empty if that node is unknown or does not respond. */
   CompletableFuture<Optional<NodeStatus>> statusOf(int other) {
     return layoutTracker
         .current()
@@ -322,10 +289,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
         .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
   }
 
-  /**
-   * Returns a future that completes when the cluster has removed or rejected this node, which must
-   * then stop.
-   */
+  /** Returns a future that completes when the cluster has removed or rejected this node. */
   CompletableFuture<NodeStopReason> stopRequested() {
     return stopRequested;
   }
@@ -373,9 +337,8 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   }
 
   /**
-   * Bootstraps the empty metadata group. The node's cached state is preferred to the cluster's
-   * configuration file, because it is more recent if the group has lost its data. {@link
-   * FileLayout} derives an initial state from that file.
+   * Bootstraps the empty metadata group. The node's cached state is preferred to the cluster file,
+   * because it is more recent if the group has lost its data.
    */
   @Override
   public CompletableFuture<?> bootstrapClusterState() {

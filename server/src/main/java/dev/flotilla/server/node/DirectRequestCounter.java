@@ -8,10 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
-/**
- * Counts the requests that clients send directly to a node, bypassing the balancers. This class is
- * thread-safe.
- */
+/** Counts the requests that clients send directly to a node, bypassing balancers. Thread-safe. */
 final class DirectRequestCounter {
   private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long SAMPLE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -28,12 +25,7 @@ final class DirectRequestCounter {
    */
   private final Deque<Sample> samples = new ArrayDeque<>();
 
-  /**
-   * Creates a counter.
-   *
-   * @param metaGroupId the id of the metadata group, whose requests are not counted because they
-   *     only fetch the topology
-   */
+  /** Creates a counter that ignores the metadata group, whose requests only fetch the topology. */
   DirectRequestCounter(int metaGroupId, LongSupplier nanoTime) {
     this.metaGroupId = metaGroupId;
     this.nanoTime = nanoTime;

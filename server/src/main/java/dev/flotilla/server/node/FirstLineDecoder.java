@@ -12,10 +12,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Detects from a connection's first line whether it uses HTTP or the {@linkplain LineProtocol line
- * protocol} (one-line SET, GET and DELETE commands). Runs on the event loop.
- */
+/** Detects on the event loop whether a connection uses HTTP or the {@link LineProtocol}. */
 final class FirstLineDecoder extends ByteToMessageDecoder {
   /**
    * Matches an HTTP request line. {@code SET key HTTP/1.1} is a command that stores the value
@@ -38,16 +35,10 @@ final class FirstLineDecoder extends ByteToMessageDecoder {
     /** Handles a line protocol command, which is passed without its line terminator. */
     void onCommand(Channel connection, ByteString line);
 
-    /**
-     * Handles a line that is too long or for which there is no memory. The reason holds the fields
-     * of the error response.
-     */
+    /** Handles a line that is too long or finds no memory, given the error response's fields. */
     void onRejected(Channel connection, Map<String, ?> reason);
 
-    /**
-     * Tries to reserve memory for a long line until the connection closes, and returns whether that
-     * succeeded.
-     */
+    /** Returns whether memory for a long line could be reserved until the connection closes. */
     boolean reserveLargeBuffer(Channel connection);
   }
 

@@ -10,13 +10,11 @@ import java.util.function.LongSupplier;
 
 /**
  * Filters the updates from the metadata group, so that a node never acts on those of another
- * generation. A generation is one history of the cluster; restoring a backup starts a new one, and
- * a cluster that was never restored has generation 0. A node with data from before the restore
- * would otherwise register in the restored cluster, and delete the replicas that this cluster does
- * not assign to it. Those replicas may hold the only copy of the writes made after the backup.
+ * generation. A node with data from before a restore would otherwise register in the restored
+ * cluster, and delete the replicas that this cluster does not assign to it. Those replicas may hold
+ * the only copy of the writes made after the backup.
  *
- * @param storedVersions the versions recorded in the node's data directory, including its
- *     generation, which only a node without data may change
+ * @param storedVersions has the node's generation, which only a node without data may change
  * @param knownRevision supplies the revision of the last cluster state that the node has accepted
  */
 record GenerationCheck(
@@ -42,10 +40,7 @@ record GenerationCheck(
     }
   }
 
-  /**
-   * Returns whether the node belongs to the generation. A node without data adopts a restored
-   * cluster's generation.
-   */
+  /** Returns whether the node belongs to the generation, which a node without data adopts. */
   private boolean tryJoin(long generation) {
     try {
       return generation == storedVersions.generation() || storedVersions.joinGeneration(generation);

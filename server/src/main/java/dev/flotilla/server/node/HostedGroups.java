@@ -28,10 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Determines which replicas a node opens at startup, and builds the {@link ReplicaSpec} with which
- * each replica is opened. A group's <em>founders</em> are its initial voters, and the
- * <em>layout</em> is the cluster's groups, nodes and slots. The <em>cluster file</em> is the static
- * configuration, whereas the cluster state comes from the metadata group.
+ * Determines which replicas a node opens at startup, and builds the {@link ReplicaSpec} of each. A
+ * group's <em>founders</em> are its initial voters.
  */
 public final class HostedGroups {
   private static final Logger LOG = LoggerFactory.getLogger(HostedGroups.class);
@@ -41,12 +39,6 @@ public final class HostedGroups {
   private final long incarnation;
   private final StateMachines machines;
 
-  /**
-   * Creates an instance for the node {@code self}.
-   *
-   * @param incarnation the random id of the node's data directory, which changes if the disk is
-   *     replaced
-   */
   HostedGroups(
       ClusterConfig clusterFile,
       ClusterConfig.Node self,
@@ -100,8 +92,7 @@ public final class HostedGroups {
             group.name());
       }
     }
-    // The cluster state stores each group's desired state (its spec) only from the feature level
-    // (the cluster-wide format version) of release 0.2 on.
+    // The cluster state stores each group's spec only from release 0.2's feature level on.
     Optional<ClusterState> state =
         layoutTracker.state().filter(found -> found.featureLevel() >= Levels.V0_2);
     List<ReplicaSpec> replicas = new ArrayList<>();
@@ -128,7 +119,6 @@ public final class HostedGroups {
   }
 
   ReplicaSpec specFor(ReplicaPlan.Open replica, ClusterState state) {
-    // Convert the group's kind from its protobuf enum.
     GroupKind kind = Layout.view(GroupLayout.newBuilder().setKind(replica.kind()).build()).kind();
     return spec(
         new ClusterConfig.Group(replica.group(), replica.name(), kind, 0, replica.founders()),
@@ -138,11 +128,7 @@ public final class HostedGroups {
         state.settings());
   }
 
-  /**
-   * Returns the spec of a replica that starts from a seed (an initial snapshot provided by a
-   * restore or recovery). The seed names the voters, and its snapshot contains the slots and
-   * settings.
-   */
+  /** Returns the spec of a replica whose seed supplies the voters, slots and settings. */
   ReplicaSpec specFor(Seed seed, CurrentLayout current) {
     GroupKind kind = Layout.view(GroupLayout.newBuilder().setKind(seed.getKind()).build()).kind();
     return spec(
@@ -164,10 +150,7 @@ public final class HostedGroups {
         .toList();
   }
 
-  /**
-   * Builds a spec. With {@code isNew}, an empty replica bootstraps the group instead of waiting to
-   * join it.
-   */
+  /** Builds a spec. With {@code isNew}, an empty replica bootstraps instead of joining. */
   private ReplicaSpec spec(
       ClusterConfig.Group group,
       List<Integer> initialVoters,

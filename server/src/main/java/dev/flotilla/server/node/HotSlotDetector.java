@@ -20,19 +20,13 @@ final class HotSlotDetector {
 
   private final Supplier<Map<Integer, SlotSampler.BusiestSlot>> samples;
 
-  /** Provides the clock and the timer. */
   private final RouterEnvironment environment;
 
-  /** Catches and reports the failure of a detection, so that the next one still runs. */
   private final PeriodicTask detectionTask;
 
   private volatile List<HotSlotReport> hotSlots = List.of();
 
-  /**
-   * Creates a detector.
-   *
-   * @param samples supplies each group's busiest slot since the previous call, by group id
-   */
+  /** Creates a detector. {@code samples} supplies each group's busiest slot since its last call. */
   HotSlotDetector(
       Supplier<Map<Integer, SlotSampler.BusiestSlot>> samples, RouterEnvironment environment) {
     this.samples = samples;

@@ -47,12 +47,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * A node's small HTTP server, which also serves the {@linkplain LineProtocol line protocol}
- * (one-line text commands). Each connection carries one request.
- *
- * <p>Other clients cannot starve health probes: incomplete requests time out, the oldest waiting
- * connection is closed at the connection limit, and running requests may use only half of the
- * connections.
+ * A node's small HTTP server, which also serves the {@link LineProtocol}. Each connection carries
+ * one request. Other clients cannot starve health probes: incomplete requests time out, the oldest
+ * waiting connection is closed at the connection limit, and running requests may use only half of
+ * the connections.
  */
 final class HttpPort implements AutoCloseable {
   static final int MAX_CONNECTIONS = 64;
@@ -68,12 +66,7 @@ final class HttpPort implements AutoCloseable {
   /** The time after which any connection is closed, even if the client never reads the response. */
   private static final Duration MAX_CONNECTION_TIME = Duration.ofSeconds(60);
 
-  /**
-   * An HTTP request.
-   *
-   * @param path the path, without the query string
-   * @param query the query string with its commas decoded, or empty if there is none
-   */
+  /** An HTTP request. The path excludes the query, which has its commas decoded, or is empty. */
   record Request(
       String method,
       String path,
@@ -81,11 +74,7 @@ final class HttpPort implements AutoCloseable {
       SocketAddress remote,
       NodeHttpAccess.Caller caller) {}
 
-  /**
-   * An HTTP response.
-   *
-   * @param headers the headers to send in addition to the standard ones
-   */
+  /** An HTTP response, whose {@code headers} are sent in addition to the standard ones. */
   record Response(int status, String contentType, String body, Map<String, String> headers) {
     static Response text(int status, String line) {
       return new Response(status, "text/plain; charset=utf-8", line + "\n", Map.of());
@@ -124,8 +113,6 @@ final class HttpPort implements AutoCloseable {
    * @param requestTimeout the time limit for receiving an HTTP request; does not apply to line
    *     commands, which may be typed by hand
    * @param handler handles HTTP requests, each on a separate thread
-   * @param access provides TLS and identifies callers
-   * @param siteCheck rejects cross-site requests
    */
   HttpPort(
       String name,
@@ -218,8 +205,7 @@ final class HttpPort implements AutoCloseable {
         write(connection, LineProtocol.tooManyRequests());
       } else if (waiting.remove(connection)) {
         beginRequest(connection);
-        // Encode on this port's event loop, so that a large value does not block the Raft node's
-        // thread that delivers the result.
+        // Encode on this port's loop, so that a large value does not block the Raft node's thread.
         commands
             .execute(line, () -> tryAcquireLargeBuffer(connection))
             .thenAcceptAsync(response -> write(connection, response), connection.eventLoop());

@@ -51,7 +51,6 @@ final class LineProtocol {
 
   private static final int MAX_REJECTION_BYTES = 1_024;
 
-  /** Supplies the cluster's current groups, nodes and slot table. */
   private final Supplier<CurrentLayout> layout;
 
   private final ClusterConfig.Node self;
@@ -83,10 +82,8 @@ final class LineProtocol {
   }
 
   /**
-   * Executes a command line. The returned future completes no later than shortly after the timeout,
-   * and never exceptionally.
-   *
-   * @param reserveMemory reserves memory for reading a large value; returns false if none is free
+   * Executes a command line. The future completes at most shortly after the timeout, and never
+   * exceptionally. {@code reserveMemory} returns false if there is no memory for a large value.
    */
   CompletableFuture<Map<String, ?>> execute(ByteString line, BooleanSupplier reserveMemory) {
     if (!line.isValidUtf8()) {
@@ -151,9 +148,7 @@ final class LineProtocol {
         });
   }
 
-  /**
-   * Sends a request to the group that owns the key, and retries while the key's slot is migrating.
-   */
+  /** Sends a request to the key's group, and retries while the key's slot is migrating. */
   private CompletableFuture<Reply> sendToOwner(
       ByteString key, Request.Builder request, long deadlineNanos) {
     CurrentLayout current = layout.get();

@@ -10,11 +10,7 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Supplier;
 
-/**
- * The gRPC service for a node's {@link LoadAggregator}, to which the cluster's balancers post their
- * load statistics and from which the combined load is read. {@code LoadBoards} is the service's
- * wire name.
- */
+/** The gRPC service for a node's {@link LoadAggregator}, named {@code LoadBoards} on the wire. */
 final class LoadAggregatorService extends LoadBoardsGrpc.LoadBoardsImplBase {
   private final String clusterId;
   private final LoadAggregator aggregator;

@@ -8,10 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
-/**
- * Adapts a node to the interface of its {@link LockResolver}, which finishes two-phase commits
- * whose coordinator has died, and exports the resolver's metrics. This class is thread-safe.
- */
+/** Adapts a node to its {@link LockResolver}, and exports the resolver's metrics. Thread-safe. */
 final class LockResolverAdapter implements LockResolver.Node {
   private static final long STATUS_TIMEOUT_SECONDS = 5;
 

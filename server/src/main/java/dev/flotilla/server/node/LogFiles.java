@@ -38,19 +38,12 @@ public final class LogFiles {
   private static final Logger GRPC_CALLS =
       Logger.getLogger("io.grpc.internal.SerializeReentrantCallsDirectExecutor");
 
-  /**
-   * The audit log's appender, or null before {@link #start}, in which case audit lines go to the
-   * default log.
-   */
+  /** The audit log's appender, or null before {@link #start}, when the default log is used. */
   private static volatile @Nullable RollingFileAppender<ILoggingEvent> auditFile;
 
   private LogFiles() {}
 
-  /**
-   * Writes a line to the audit log.
-   *
-   * @throws IOException if the line could not be written
-   */
+  /** Writes a line to the audit log, or throws if that fails. */
   static void writeAudit(String line) throws IOException {
     RollingFileAppender<ILoggingEvent> file = auditFile;
     if (file != null && !file.isStarted()) {
@@ -62,10 +55,7 @@ public final class LogFiles {
     }
   }
 
-  /**
-   * An appender that stops on a write error, so that the error can be detected. The default
-   * appender ignores such errors.
-   */
+  /** An appender that stops on a write error, which the default appender would ignore. */
   private static final class AuditAppender extends RollingFileAppender<ILoggingEvent> {
     @Override
     public void openFile(String name) throws IOException {
@@ -75,11 +65,8 @@ public final class LogFiles {
   }
 
   /**
-   * Starts logging to {@code directory/name.log} and keeps Spring Boot from configuring logging
-   * again.
-   *
-   * @param level the log level of Flotilla's packages; libraries log at INFO or above
-   * @param toStdout whether to log to standard output too, as containers expect
+   * Starts logging to {@code directory/name.log}, and keeps Spring Boot from configuring logging
+   * again. The {@code level} is that of Flotilla's packages; libraries log at INFO or above.
    */
   public static Path start(Path directory, String name, String level, boolean toStdout)
       throws IOException {

@@ -11,10 +11,8 @@ import java.time.format.DateTimeFormatter;
 
 /**
  * The log format: {@code TIME LEVEL [THREAD] LOGGER - MESSAGE}, followed by the indented stack
- * trace.
- *
- * <p>Messages may contain untrusted input. Control characters are escaped and continuation lines
- * start with a tab, which prevents forged log lines and terminal escape sequences.
+ * trace. Messages may contain untrusted input, so control characters are escaped and continuation
+ * lines start with a tab. That prevents forged log lines and terminal escape sequences.
  */
 final class LogLayout extends LayoutBase<ILoggingEvent> {
   static final int MAX_LINE_CHARS = 16 << 10;

@@ -15,12 +15,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Collects the metrics for one Prometheus scrape of a node. Names get the prefix {@code flotilla_}.
- *
- * <p>Each scrape fills a new registry. Stale series, such as a former leader's per-peer metrics,
- * therefore disappear, and nothing needs to be registered at startup.
- *
- * @param tags the labels of the metrics added through this object, besides {@code node}
+ * Collects the metrics for one Prometheus scrape of a node. Names get the prefix {@code flotilla_},
+ * and labels are {@code node} and the {@code tags}. Each scrape fills a new registry, so stale
+ * series, such as a former leader's per-peer metrics, disappear, and nothing needs to be registered
+ * at startup.
  */
 record MetricsPage(
     String node,
@@ -31,10 +29,7 @@ record MetricsPage(
 
   private static final String PREFIX = "flotilla_";
 
-  /**
-   * The exponent of the smallest histogram bound. Bounds are powers of two in nanoseconds, from 16
-   * µs to 17 s.
-   */
+  /** The exponent of the least bound. Bounds are powers of two in nanoseconds, 16 µs to 17 s. */
   private static final int FIRST_POWER = 14;
 
   private static final int LAST_POWER = 34;
@@ -46,9 +41,7 @@ record MetricsPage(
     return new MetricsPage(node, Tags.empty(), registry, new HashMap<>());
   }
 
-  /**
-   * Returns a view of this page that attaches an additional label to the metrics added through it.
-   */
+  /** Returns a view of this page that attaches one more label to the metrics added through it. */
   MetricsPage withLabel(String label, String value) {
     return new MetricsPage(node, tags.and(label, value), registry, histograms);
   }
@@ -71,9 +64,8 @@ record MetricsPage(
   }
 
   /**
-   * Adds a histogram and appends {@code _duration_seconds} to its name. The durations are already
-   * counted in the buckets of {@code stat}, which are exported directly. A Micrometer timer would
-   * need each duration to be recorded again.
+   * Adds a histogram and appends {@code _duration_seconds} to its name. The buckets of {@code stat}
+   * are exported directly, whereas a Micrometer timer would record each duration again.
    */
   void timer(String name, String help, DurationStat stat) {
     ClassicHistogramBuckets.Builder buckets = ClassicHistogramBuckets.builder();

@@ -10,17 +10,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A fault injection hook that pauses moves (slot migrations) at a chosen protocol step, so that a
- * test can kill a process exactly there. Only nodes that have chaos testing enabled install the
- * hook.
+ * A fault injection hook that pauses moves at a chosen protocol step, so that a test can kill a
+ * process exactly there. Only nodes that have chaos testing enabled install the hook.
  */
 final class MoveBreakpoint {
   /**
-   * The steps at which a move can be paused. A move imports the data at the destination, freezes
-   * (stops serving) the slots at the source, seals the import with a last page of records, decides
-   * to commit, and activates the slots at the destination. The source then releases the slots, and
-   * trims (deletes) their records. Pausing at {@code decide} delays the response to the seal;
-   * pausing at any other step delays that step's command.
+   * The steps at which a move can be paused. Pausing at {@code decide} delays the response to the
+   * seal; pausing at any other step delays that step's command.
    */
   static final List<String> STEPS =
       List.of("import", "freeze", "seal", "decide", "activate", "release", "trim");
@@ -32,11 +28,7 @@ final class MoveBreakpoint {
   private int pausedGroup;
   private CompletableFuture<Boolean> released = CompletableFuture.completedFuture(true);
 
-  /**
-   * Pauses moves when they reach the given step.
-   *
-   * @return the id of the group whose step is paused, or 0 if no move has reached the step yet
-   */
+  /** Pauses moves at this step. Returns the group that is paused there, or 0 if none is yet. */
   synchronized int pauseAt(String newStep) {
     if (!newStep.equals(step) || released.isDone()) {
       release();

@@ -5,10 +5,7 @@ import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.raft.DurationStat;
 import java.util.concurrent.atomic.LongAdder;
 
-/**
- * Metrics for the moves (slot migrations) that a node has coordinated as the leader of the metadata
- * group. This class is thread-safe.
- */
+/** Metrics for the moves that a node has coordinated as {@code meta}'s leader. Thread-safe. */
 final class MoveMeters implements MoveListener {
   private final LongAdder completed = new LongAdder();
   private final LongAdder failed = new LongAdder();

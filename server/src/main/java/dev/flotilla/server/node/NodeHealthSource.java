@@ -26,9 +26,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Assembles a node's health report. This class provides the {@link HealthReporter} with its thread,
- * connections and counters, and adds the hot slots (those with a large share of a group's requests,
- * as seen by this node and by the balancers) and the rate of requests that bypass the balancers.
- * The {@link LayoutTracker} supplies the cluster's current groups and nodes.
+ * connections and counters, and adds the hot slots, as seen by this node and by the balancers, and
+ * the rate of requests that bypass the balancers.
  */
 final class NodeHealthSource implements HealthSource, AutoCloseable {
   private final ThreadTimer timer;
@@ -37,7 +36,6 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
   private final HotSlotDetector hotSlots;
   private final ProcessSampler process;
 
-  /** Combines the load statistics that balancers post to this node. */
   private final LoadAggregator loadAggregator = new LoadAggregator(System::nanoTime);
 
   private final DirectRequestCounter directRequests;
@@ -50,7 +48,6 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
       Network network) {
     timer = new ThreadTimer(self.name() + "-health");
     heartbeats = new GrpcHeartbeats(network);
-    // The environment is only a clock, a timer and a random generator.
     RouterEnvironment environment =
         new RouterEnvironment(System::nanoTime, timer, new SplittableRandom());
     hotSlots = new HotSlotDetector(machines::takeBusiestSlots, environment);
@@ -128,10 +125,7 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
   private static final class Counters implements NodeCounters {
     private final NodeMetrics metrics;
 
-    /**
-     * The garbage collector beans that measure pauses. The "Cycles" beans are excluded, because
-     * they measure concurrent work.
-     */
+    /** The beans that measure GC pauses, without the "Cycles" beans of concurrent work. */
     private final List<GarbageCollectorMXBean> collectors =
         ManagementFactory.getGarbageCollectorMXBeans().stream()
             .filter(collector -> !collector.getName().endsWith("Cycles"))

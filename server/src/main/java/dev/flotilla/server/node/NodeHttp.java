@@ -37,17 +37,13 @@ import org.slf4j.LoggerFactory;
 /**
  * A node's HTTP endpoints for operators, health probes and Prometheus: {@code /livez /readyz
  * /raft/status /status /cluster /metrics} and {@code POST /step-down}. Every request has a timeout,
- * so that a hung node produces an error response. The same port also serves the {@linkplain
- * LineProtocol line protocol} (one-line text commands).
+ * so that a hung node produces an error. The port also serves the {@link LineProtocol}.
  */
 public final class NodeHttp implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeHttp.class);
   private static final long STATUS_TIMEOUT_MILLIS = 2_000;
 
-  /**
-   * The timeout for a status that includes a hash of each replica's state, which requires reading
-   * the whole state.
-   */
+  /** The timeout for a status with state hashes, which require reading the whole state. */
   private static final long HASH_TIMEOUT_MILLIS = 30_000;
 
   private static final int TRANSFER_TIMEOUT_MILLIS = 3_000;
@@ -56,10 +52,6 @@ public final class NodeHttp implements AutoCloseable {
   private final HttpPort server;
   private final NodeHandler node;
 
-  /**
-   * Asks the leaders whether this node's replicas lag. A replica that has caught up is checked
-   * again only after {@code reset}.
-   */
   private final CatchUpCheck catchUp;
 
   private final Supplier<CurrentLayout> layout;
@@ -73,12 +65,8 @@ public final class NodeHttp implements AutoCloseable {
   }
 
   /**
-   * Binds the node's HTTP address and starts serving.
-   *
-   * @param layout supplies the cluster's current groups and nodes
-   * @param meters supplies the node's counters and timers in the Prometheus text format
-   * @param chaos the fault injection hooks, or null to disable the {@code /chaos} endpoints
-   * @param credentials the TLS credentials, or null for plaintext
+   * Binds the node's HTTP address and starts serving. A null {@code chaos} disables the {@code
+   * /chaos} endpoints, and null {@code credentials} mean plaintext.
    */
   NodeHttp(
       Supplier<CurrentLayout> layout,
@@ -215,10 +203,7 @@ public final class NodeHttp implements AutoCloseable {
     return json(200, Map.of("cutOffFrom", query));
   }
 
-  /**
-   * Makes slot migrations pause at the given step, and responds with the id of the group that is
-   * paused there, or 0 if there is none yet.
-   */
+  /** Pauses moves at the given step, and responds with the group paused there, or 0 if none. */
   private static Response pauseSlotMigration(MoveBreakpoint moves, String query) {
     String step = query.replaceFirst("^step=", "");
     return MoveBreakpoint.STEPS.contains(step)
@@ -286,11 +271,7 @@ public final class NodeHttp implements AutoCloseable {
         .anyMatch(known -> known.getId() == self.id() && !known.getRemoved());
   }
 
-  /**
-   * Returns why the replica is not ready, or an empty string. {@code REPLACED} means that the
-   * group's membership records another replica of this node, as after a lost disk. {@code
-   * getOutOfService} is the state machine's reason for not serving clients, if any.
-   */
+  /** Returns why the replica is not ready, or an empty string. */
   private static String notReadyReason(ReplicaStatus replica) {
     if (replica.getRole() == Role.ROLE_FAILED) {
       return "stopped itself: " + replica.getFailure();

@@ -15,15 +15,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Access control for a node's HTTP port. With TLS, the client certificate determines the caller's
- * permissions, and only health probes need no certificate. Without TLS, any caller may read the
- * status and use the line protocol (one-line GET, SET and DELETE commands), but administration
- * requires a local caller or the setting {@code admin: any}.
+ * permissions, and only health probes need none. Without TLS, any caller may read the status and
+ * use the line protocol, but administration requires a local caller or {@code admin: any}.
  */
 final class NodeHttpAccess {
-  /**
-   * The certificate roles that make a caller a {@code READER}, who may read the status but, unlike
-   * a {@code CLIENT}, has no access to keys.
-   */
+  /** The roles of a {@code READER}, who may read the status, but has no access to keys. */
   private static final Set<Role> READERS = Set.of(Role.BALANCER, Role.MONITOR, Role.NODE);
 
   private static final String NEEDS_ADMIN = "this needs a certificate of the role admin";

@@ -49,10 +49,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A node running in this JVM. This class locks the node's data directory, and starts and stops its
- * replicas, control plane components, gRPC server and HTTP server. The node is identified by its id
- * and its incarnation, a random number stored in the data directory. That directory also records
- * the feature level (the cluster-wide version that enables new formats), and caches the layout (the
- * cluster's groups, nodes and slots).
+ * replicas, control plane components, gRPC server and HTTP server.
  */
 public final class NodeInstance {
   private static final Logger LOG = LoggerFactory.getLogger(NodeInstance.class);
@@ -75,7 +72,6 @@ public final class NodeInstance {
    * Recovers the node from its data directory and starts serving.
    *
    * @param config the cluster's configuration, which must include this node
-   * @param shared the event loops, threads and memory that all nodes of this JVM share
    * @param chaos whether faults such as partitions can be injected through the HTTP port
    * @throws ServerException if the data directory is damaged or belongs to another node, or the
    *     cluster has removed the node
@@ -106,7 +102,6 @@ public final class NodeInstance {
               network,
               directory.level(),
               shared.memory());
-      // MoveBreakpoint lets a test pause a slot migration at a chosen step.
       NodeChaos faults =
           chaos ? new NodeChaos(new PartitionableTransport(transport), new MoveBreakpoint()) : null;
       Optional<ClusterState> stored = LayoutFile.read(self.directory());
@@ -117,7 +112,6 @@ public final class NodeInstance {
       CompletableFuture<Boolean> removedLater = checkRemovalWithPeers(directory, network);
       StateMachines stateMachines =
           new StateMachines(self.id(), config.tuning(), shared, disk, directory.level()::level);
-      // Determines which replicas to open at startup, and the settings (spec) of each.
       HostedGroups groups = new HostedGroups(config, self, directory.incarnation(), stateMachines);
       List<ReplicaSpec> replicas = groups.startupReplicas(layoutTracker);
       NodeEnvironment env =
@@ -134,9 +128,7 @@ public final class NodeInstance {
       } catch (IOException | UncheckedIOException | StateStorageException e) {
         throw NodeDirectory.startupFailure(self, e);
       }
-      // A restore from a backup uploads seeds (the groups' initial snapshots), and starts a new
-      // generation (history) of the cluster. A node may switch to another generation only while it
-      // has no data. directory.level() stores both the generation and the feature level.
+      // A restore starts a new generation, to which a node may switch only while it has no data.
       directory.level().allowGenerationChangeWhile(node::isEmpty);
       restore =
           cleanup.add(
@@ -153,7 +145,6 @@ public final class NodeInstance {
           cleanup.add(
               new NodeBackups(
                   node.handler(), env, node.budget(), reserveBytes, layoutTracker::state));
-      // Serves "flotilla recover", which rebuilds groups that have lost their majority.
       recovery = cleanup.add(new RecoveryService(node, disk, layoutTracker::state));
       server =
           cleanup.add(
@@ -164,13 +155,10 @@ public final class NodeInstance {
                   node.handler(),
                   network,
                   config.adminFromAnywhere(),
-                  // Restricts access to the metadata group, and rejects commands that need a higher
-                  // feature level.
                   new MetaRules(layoutTracker.current().config().meta().id(), layoutTracker::state),
                   health,
                   new LoadAggregatorService(config.clusterId(), health.loadAggregator()),
                   backups.sourceService(),
-                  // Takes part in the consistent cuts (one log position per group) of backups.
                   backups.cutsService(),
                   recovery,
                   restore));
@@ -178,7 +166,6 @@ public final class NodeInstance {
       MoveMeters slotMigrationMeters = new MoveMeters();
       PlacementMeters placementMeters =
           new PlacementMeters(node.handler(), System::currentTimeMillis);
-      // The lock resolver finishes two-phase commits whose coordinator has died.
       LockResolverAdapter lockResolver = new LockResolverAdapter(node.handler(), stateMachines);
       NodeMeters meters =
           new NodeMeters(
@@ -196,9 +183,8 @@ public final class NodeInstance {
               slotMigrationMeters,
               lockResolver);
       ProcessMeters.initialize();
-      // The readiness probe asks the leaders, through the control plane, whether this node's
-      // replicas have caught up. The HTTP server starts first, so a probe may arrive before the
-      // control plane exists.
+      // The readiness probe asks the leaders through the control plane. The HTTP server starts
+      // first, so a probe may arrive before the control plane exists.
       CompletableFuture<ControlPlane> controlStarted = new CompletableFuture<>();
       CatchUpCheck catchUp =
           new CatchUpCheck(id ->
@@ -232,11 +218,9 @@ public final class NodeInstance {
       var _ =
           removedLater.thenRun(
               () -> stopRequested().complete(Registration.removedReason(self.name())));
-      // Give the backup services access to the metadata group.
       control.connectBackups(backups);
       control.startLockResolver(lockResolver);
       controlStarted.complete(control);
-      // Subscribe the audit log and the control plane to the node's events.
       node.events().follow(new AuditLog(self.name()).andThen(control));
       node.events()
           .publish(EventKind.EVENT_KIND_STARTED, describeConfiguration(config, self, replicas));
@@ -327,7 +311,6 @@ public final class NodeInstance {
         self.name(),
         config.clusterId(),
         config.grpcAddresses(),
-        // Decides whether idle groups pause their heartbeats.
         QuiescencePolicy.apply(tuning.raft(heapBytes), replicas),
         tuning.wal(),
         tuning.snapshots(),

@@ -23,12 +23,6 @@ import java.util.function.Supplier;
 /**
  * Exports a node's counters, gauges and timers to Prometheus, reading them at each scrape. {@link
  * StatusMeters} exports the metrics that come from the node's status message.
- *
- * @param layout supplies the cluster's current groups and nodes
- * @param budget limits the share of time spent on background work
- * @param placement the metrics of automatic replica placement
- * @param moves the metrics of slot migrations
- * @param locks the metrics of the cleanup of abandoned two-phase commits
  */
 record NodeMeters(
     Supplier<CurrentLayout> layout,
@@ -56,7 +50,6 @@ record NodeMeters(
     health.addTo(page);
     placement.addTo(page);
     security.bindTo(page.registry());
-    // Exports the failures of the process's periodic tasks.
     TaskMetrics.register(
         Tasks.PROCESS, page.registry().getPrometheusRegistry(), Labels.of("node", page.node()));
     ClusterConfig config = layout.get().config();
@@ -186,8 +179,6 @@ record NodeMeters(
         "Requests accepted and not yet completed.",
         source.pendingRequests());
     page.counter(
-        // A roll call is the ReadIndex-style quorum check with which a balancer validates its
-        // cache.
         "raft_reads",
         "Reads served. A balancer's quorum check (roll call) counts once, however many cached reads it confirms.",
         source.reads);
@@ -237,8 +228,6 @@ record NodeMeters(
           "Writes to RocksDB that had to wait for a flush or a compaction.",
           usage.writeStats().stalls());
     }
-    // A KV group owns slots, of which a hot one gets a large share of the requests. An MVCC group
-    // stores an etcd-style keyspace instead.
     if (machines.current(id) instanceof KvStateMachine) {
       health.hotSlots().addTo(page, id);
     }

@@ -31,13 +31,9 @@ import org.slf4j.LoggerFactory;
  * Resources that the nodes of one process share: event loops, and the storage engines' memory and
  * threads. Must be closed after the last node has stopped.
  *
- * @param flushes runs the background flushes of the write-back caches, in which replicas buffer
- *     writes before RocksDB
+ * @param flushes runs the background flushes of the write-back caches
  * @param reclaims reclaims the disk space of deleted records
- * @param memory the heap that all groups share
- * @param caches the heap budget of the write-back caches
- * @param largeValues the cache of recently written large values, from which watch events get their
- *     values
+ * @param largeValues the recently written large values, from which watch events get theirs
  */
 public record NodeResources(
     Network network,
@@ -88,13 +84,10 @@ public record NodeResources(
     }
     libraryDirectories.add(nodes.getFirst().directory().resolve("native"));
     RocksDbLibrary.load(libraryDirectories);
-    // Derives cache sizes and thread counts from the process's memory and cores.
     ProcessSize size = ProcessSize.current();
     if (size.memoryBytes() > 0) {
       LOG.info("event=process-sized {} {}", size.describe(), size.describeNodes(nodes.size()));
     }
-    // The layout is the assignment of groups to nodes, as last cached in the nodes' data
-    // directories.
     ClusterConfig lastKnown = CurrentLayout.lastKnown(config, nodes).config();
     NodeMemory memory = new NodeMemory(poolBytes);
     CacheBudget caches = new CacheBudget(size.cacheBytes(), memory);
@@ -151,10 +144,7 @@ public record NodeResources(
         value -> new SoftReference<>(value)::get);
   }
 
-  /**
-   * Creates the flush executor. A replica has at most one flush pending, so the queue needs one
-   * place per replica.
-   */
+  /** Creates the flush executor, whose queue needs a place for each replica's only flush. */
   private static ExecutorService flushes(int threads, int replicas) {
     return new ThreadPoolExecutor(
         threads,

@@ -55,10 +55,7 @@ public final class PartitionableTransport implements Transport {
     }
   }
 
-  /**
-   * Sends a pulse (a liveness message to a peer in another data centre, over a separate
-   * connection), unless the peer is partitioned.
-   */
+  /** Sends a pulse, unless the peer is partitioned. */
   @Override
   public void sendPulse(int toNode, MessageBatch batch) {
     if (!isPartitioned.test(toNode)) {

@@ -17,10 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Audits, logs and counts the steps of the planner, which decides where replicas and leaders are
- * placed. A step is one change, and its rule is the policy that called for it. The planner runs in
- * the driver (the control loop on the metadata group's leader), so the gauges are 0 on all other
- * nodes. This class is thread-safe.
+ * Audits, logs and counts the steps of the planner. The planner runs on the metadata group's
+ * leader, so the gauges are 0 on all other nodes. Thread-safe.
  */
 final class PlacementMeters implements PlacementListener {
   private static final Logger LOG = LoggerFactory.getLogger(PlacementMeters.class);

@@ -21,17 +21,11 @@ final class ProcessSampler {
   private final Supplier<OptionalLong> residentBytes;
   private final RouterEnvironment environment;
 
-  /** Catches and reports a failure to take a sample, so that sampling continues. */
   private final PeriodicTask samplingTask;
 
   private volatile @Nullable ProcessUsage latest;
 
-  /**
-   * Creates a sampler.
-   *
-   * @param cpuNanos supplies the process's cumulative CPU time, or -1 if that time is unknown
-   * @param environment provides the clock and the timer
-   */
+  /** Creates a sampler. {@code cpuNanos} supplies the cumulative CPU time, or -1 if unknown. */
   ProcessSampler(
       LongSupplier cpuNanos, Supplier<OptionalLong> residentBytes, RouterEnvironment environment) {
     this.cpuNanos = cpuNanos;

@@ -26,15 +26,10 @@ public record ProcessSize(
   /** The JVM's fixed overhead: classes, compiled code, stacks and native libraries. */
   private static final long JVM_OVERHEAD_BYTES = 200 * MIB;
 
-  /**
-   * The heap size is divided by this number to estimate the garbage collector's native overhead.
-   */
+  /** The garbage collector's native overhead is estimated as the heap size divided by this. */
   private static final int GC_OVERHEAD_DIVISOR = 16;
 
-  /**
-   * The heap size is divided by this number to size the caches, unless the start script sets a
-   * lower limit.
-   */
+  /** The caches get the heap size divided by this, unless the start script sets a lower limit. */
   private static final int CACHE_HEAP_DIVISOR = 4;
 
   /**
@@ -88,10 +83,7 @@ public record ProcessSize(
         Math.max(MIN_CACHE_BYTES, (heapBytes - RESERVED_HEAP_BYTES) / 2));
   }
 
-  /**
-   * Returns the size of the pool, {@link NodeMemory}, which holds what grows with the groups, the
-   * peers or the requests.
-   */
+  /** Returns the size of the pool, {@link NodeMemory}. */
   long poolBytes() {
     return heapBytes - heapBytesOutsidePool();
   }
@@ -143,10 +135,7 @@ public record ProcessSize(
         Math.clamp(cores / 4, 1, 8));
   }
 
-  /**
-   * Returns the number of threads that flush the write-back caches, which is also the number of
-   * RocksDB flush threads.
-   */
+  /** Returns the number of threads that flush the write-back caches, and also RocksDB's. */
   int flushThreads() {
     return memoryBytes == 0 ? 1 : Math.clamp(cores / 4, 1, 4);
   }
@@ -161,10 +150,7 @@ public record ProcessSize(
         : Math.clamp(Math.min(cores, heapBytes / HEAP_BYTES_PER_APPLY_THREAD), 4, 32);
   }
 
-  /**
-   * Returns the number of event loops: one per node if nodes share the process, and possibly
-   * several for a single node.
-   */
+  /** Returns the number of event loops: one per node, or possibly several for a single node. */
   int eventLoops(int nodes) {
     return Math.clamp(Math.max(nodes, memoryBytes == 0 ? 1 : Math.min(cores / 4, 4)), 1, cores);
   }

@@ -18,11 +18,6 @@ public final class ProcessTerminator implements FatalHandler {
 
   private final String name;
 
-  /**
-   * Creates a handler.
-   *
-   * @param name the name of the node or cluster, for the error message
-   */
   public ProcessTerminator(String name) {
     this.name = name;
   }

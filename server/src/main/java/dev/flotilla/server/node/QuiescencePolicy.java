@@ -3,9 +3,8 @@ package dev.flotilla.server.node;
 import dev.flotilla.raft.core.RaftOptions;
 
 /**
- * Decides whether to enable quiescence, in which the idle Raft groups that a node leads stop
- * sending heartbeats. The node instead sends each peer one less frequent keep-alive for all those
- * groups.
+ * Decides whether to enable quiescence, in which the idle groups that a node leads stop sending
+ * heartbeats, and the node sends each peer one less frequent keep-alive instead.
  */
 final class QuiescencePolicy {
   /** The number of groups at which the cost of heartbeats outweighs any drawback of quiescence. */
@@ -20,9 +19,8 @@ final class QuiescencePolicy {
   private QuiescencePolicy() {}
 
   /**
-   * Returns the options with quiescence enabled if it is harmless or the node has many replicas.
-   * Quiescence harms lease reads: the leader's lease expires, so the next read needs a round of
-   * heartbeats.
+   * Returns the options with quiescence enabled if it is harmless or the node has many replicas. It
+   * harms lease reads: the lease expires, so the next read needs a round of heartbeats.
    */
   static RaftOptions apply(RaftOptions options, int replicas) {
     boolean harmless = !options.leaseReads() && options.keepAliveNanos() <= MAX_KEEP_ALIVE_NANOS;

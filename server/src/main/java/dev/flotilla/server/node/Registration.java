@@ -20,9 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Registers a node in the metadata group once per start, and detects when the cluster has removed
- * or rejects the node. A registration includes the node's incarnation, the random id of its data
- * directory. Instances are confined to one thread.
+ * Registers a node and its incarnation in the metadata group once per start, and detects when the
+ * cluster has removed or rejects the node. Instances are confined to one thread.
  */
 final class Registration {
   private static final Logger LOG = LoggerFactory.getLogger(Registration.class);
@@ -35,9 +34,6 @@ final class Registration {
   private final PeriodicTask attempts;
   private final Executor serialExecutor;
 
-  /**
-   * Completed to stop the node. The reason's flag is true for a removal, and false for a rejection.
-   */
   private final CompletableFuture<NodeStopReason> stopRequested;
 
   private @Nullable NodeSpec storedRegistration;
@@ -60,10 +56,7 @@ final class Registration {
     this.stopRequested = stopRequested;
   }
 
-  /**
-   * Returns whether the cluster has removed this incarnation of the node. The node may rejoin with
-   * an empty data directory.
-   */
+  /** Returns whether the cluster has removed this incarnation. An empty node may rejoin. */
   static boolean isRemoved(ClusterState state, NodeSpec self) {
     NodeSpec registered = state.nodes().get(self.getId());
     return registered != null
@@ -101,10 +94,7 @@ final class Registration {
     }
   }
 
-  /**
-   * Returns whether the stored registration is up to date, ignoring the node's lifecycle state and
-   * its maintenance ("paused") flag.
-   */
+  /** Returns whether the stored registration is up to date, apart from state and paused flag. */
   private boolean isRegistered() {
     NodeSpec registered = storedRegistration;
     return registered != null

@@ -20,8 +20,6 @@ import java.util.stream.IntStream;
  * group is not enough. Several nodes that were removed as permanently lost may come back together,
  * and form a majority of a group's old membership. Their outdated copy of the metadata group would
  * not show the removal, and their copies of other groups would serve stale data.
- *
- * @param incarnation the random id of the node's data directory
  */
 record RemovalCheck(String cluster, int node, long incarnation) {
   /** The longest time by which an unresponsive node can delay this node's startup. */
@@ -37,10 +35,7 @@ record RemovalCheck(String cluster, int node, long incarnation) {
         .collect(Collectors.toMap(NodeSpec::getId, NodeSpec::getIncarnation));
   }
 
-  /**
-   * Returns whether a peer's layout (its view of the cluster's nodes and groups) lists this
-   * incarnation as removed.
-   */
+  /** Returns whether a peer's layout lists this incarnation as removed. */
   boolean isRemovedIn(ClusterLayout response) {
     return response.getClusterId().equals(cluster)
         && response.getNodesList().stream()
@@ -51,10 +46,8 @@ record RemovalCheck(String cluster, int node, long incarnation) {
   }
 
   /**
-   * Queries other nodes, and blocks for at most {@link #MAX_STARTUP_WAIT} while they respond.
-   *
-   * @return a future that completes, possibly after this method returns, only if a node reports the
-   *     removal
+   * Queries other nodes, and blocks for at most {@link #MAX_STARTUP_WAIT} while they respond. The
+   * future completes, possibly after this method returns, only if a node reports the removal.
    */
   CompletableFuture<Boolean> queryPeers(Collection<String> addresses, Network network) {
     List<String> all = List.copyOf(addresses);

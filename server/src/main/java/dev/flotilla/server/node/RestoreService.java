@@ -27,11 +27,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gRPC service through which a restore uploads seeds (initial snapshots of groups; see {@link
- * Seeds}) and bootstraps replicas from them. A seed is begun, written in chunks, and sealed when it
- * is complete; {@code Found} is the wire name of the bootstrap call. A node with data accepts only
- * seeds of its own generation, the id of the cluster's history that changes with each restore.
- * Calls run one at a time on a dedicated thread.
+ * The gRPC service through which a restore uploads {@link Seeds} and bootstraps replicas from them
+ * ({@code Found} on the wire). A node with data accepts only seeds of its own generation. Calls run
+ * one at a time on a dedicated thread.
  */
 final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCloseable {
   private static final int MAX_WAITING_CALLS = 16;
@@ -44,7 +42,6 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
   private final Seeds seeds;
   private final RaftNode node;
 
-  /** The versions recorded in the node's data directory, including its generation. */
   private final NodeLevel storedVersions;
 
   /** Returns the configuration of the replica that is bootstrapped from a seed. */

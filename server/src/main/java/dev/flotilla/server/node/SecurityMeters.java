@@ -7,11 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Gauges for insecure mode and certificate expiry.
- *
- * @param credentials the process's TLS credentials, or null if TLS is disabled
- */
+/** Gauges for insecure mode and certificate expiry. The credentials are null without TLS. */
 record SecurityMeters(ClusterConfig config, @Nullable Credentials credentials)
     implements MeterBinder {
   @Override

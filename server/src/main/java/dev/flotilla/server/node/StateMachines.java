@@ -29,16 +29,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Opens and tracks the RocksDB-backed state machines of a node's groups. A {@code KV} group stores
- * a share of the slots, and an {@code MVCC} group stores an etcd-style keyspace or the cluster's
- * metadata.
- */
+/** Opens and tracks the RocksDB-backed state machines of a node's groups. */
 final class StateMachines {
   /**
-   * The settings of the metadata group. The history is compacted automatically, because readers
-   * need only recent revisions. The operation limit is high, because one transaction writes the
-   * records of all groups.
+   * The metadata group's history is compacted automatically, because readers need only recent
+   * revisions. Its operation limit is high, because one transaction writes all groups' records.
    */
   private static final MvccSettings META_SETTINGS =
       MvccSettings.of(
@@ -47,12 +42,10 @@ final class StateMachines {
   private final int node;
   private final MvccSettings keyspaceSettings;
 
-  /** The memory budgets and threads that all nodes of this process share. */
   private final NodeResources shared;
 
   private final NioDisk disk;
 
-  /** Supplies the feature level, the cluster-wide version that enables new formats. */
   private final IntSupplier featureLevel;
 
   /** The current state machine of each group. Reopening a group replaces its entry. */
@@ -72,9 +65,8 @@ final class StateMachines {
   }
 
   /**
-   * Returns the factory for a group's state machine. The slots, their epoch (the version of the
-   * assignment) and the settings initialize a {@code KV} group that has no state yet. A group that
-   * is added to a running cluster starts without slots.
+   * Returns the factory for a group's state machine. The slots and settings initialize a {@code KV}
+   * group that has no state yet. A group added to a running cluster starts without slots.
    */
   ReplicaSpec.StateMachineFactory factoryFor(
       ClusterConfig.Group group, SlotTable slots, KvSettings settings) {
@@ -149,9 +141,7 @@ final class StateMachines {
     return busiest;
   }
 
-  /**
-   * Returns the groups whose replicas hold locks or commit decisions of unfinished transactions.
-   */
+  /** Returns the groups whose replicas hold locks or decisions of unfinished transactions. */
   Set<Integer> groupsWithUnfinishedTransactions() {
     Set<Integer> groups = new TreeSet<>();
     open.forEach((group, machine) -> {

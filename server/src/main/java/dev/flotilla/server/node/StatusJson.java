@@ -21,8 +21,6 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
   /**
    * Returns the body of {@code GET /raft/status}, which has the fields of the first group at the
    * top level, and all groups under {@code groups}.
-   *
-   * @param withHash whether to include the hash by which replicas' states are compared
    */
   Map<String, @Nullable Object> raftStatus(NodeStatus status, boolean withHash) {
     List<Map<String, @Nullable Object>> replicas =
@@ -43,8 +41,7 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
             "state", name(replica.getRole(), "ROLE_"),
             "membership", name(replica.getMembershipStatus(), "MEMBERSHIP_STATUS_"),
             "standing",
-                // "membership" says whether the replica is a member, joining, replaced (recreated
-                // after data loss) or removed; "standing" is its former name.
+                // "standing" is the former name of "membership".
                 name(replica.getMembershipStatus(), "MEMBERSHIP_STATUS_"),
             "term", replica.getTerm(),
             "leader", nodeName(replica.getLeader()),
@@ -106,10 +103,7 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
         "fsyncs", status.getFsyncs());
   }
 
-  /**
-   * Returns the body of {@code GET /cluster}: each group's members, leader and term as this node
-   * knows them.
-   */
+  /** Returns the body of {@code GET /cluster}: each group's known members, leader and term. */
   Map<String, @Nullable Object> cluster(NodeStatus status) {
     List<Map<String, @Nullable Object>> groups =
         status.getReplicasList().stream()
@@ -150,9 +144,7 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
     return document;
   }
 
-  /**
-   * Returns the body of {@code POST /step-down}: the result of each group's leadership transfer.
-   */
+  /** Returns the body of {@code POST /step-down}: the result of each group's transfer. */
   public Map<String, @Nullable Object> transfers(TransferLeadershipReply reply) {
     List<?> transfers =
         reply.getTransfersList().stream()
@@ -170,9 +162,7 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
     return id == 0 ? null : config.nodeName(id);
   }
 
-  /**
-   * Returns the constant's name without its prefix, such as {@code LEADER} for {@code ROLE_LEADER}.
-   */
+  /** Returns a constant's name without its prefix: {@code LEADER} for {@code ROLE_LEADER}. */
   private static String name(Enum<?> value, String prefix) {
     String name = value.name();
     return !name.startsWith(prefix) || name.endsWith("UNSPECIFIED")

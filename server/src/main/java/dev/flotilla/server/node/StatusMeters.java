@@ -10,8 +10,7 @@ import io.prometheus.metrics.core.metrics.Info;
 
 /**
  * Exports the Prometheus metrics that are derived from a single status snapshot of a node, and are
- * therefore consistent with each other. In the backup metrics, a target is a backup storage
- * location, and an agent is the process that writes to it.
+ * therefore consistent with each other.
  */
 final class StatusMeters {
   private StatusMeters() {}
@@ -76,8 +75,7 @@ final class StatusMeters {
   }
 
   private static double ageSeconds(BackupStatus status, boolean exists, long ageMillis) {
-    // Ages are unknown if a backup's timestamp lies in the future, as happens when this node's
-    // clock is behind.
+    // Ages are unknown if a backup's timestamp is in the future, as when this clock is behind.
     if (status.getAgesUnknown()) {
       return Double.NaN;
     }
@@ -96,7 +94,6 @@ final class StatusMeters {
         replica.getRole() == Role.ROLE_FAILED);
     page.gauge("raft_term", "The replica's term.", replica.getTerm());
     page.gauge(
-        // The group's time is the replicated clock with which its leader timestamps log entries.
         "raft_time_ahead_seconds",
         "On the leader: how far the group's time is ahead of its voters' clocks.",
         replica.getTimeAheadMillis() / 1e3);

@@ -25,11 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's opened data directory, in a format that this release supports.
- *
- * @param incarnation the random id that was generated when the directory was created
- * @param level the versions recorded in the directory, such as its format and the feature level
- *     (the cluster-wide version that enables new formats). Both use the numbers in {@link Levels}
+ * A node's opened data directory, in a format that this release supports. The {@code level} has its
+ * format and the feature level, which both use the numbers in {@link Levels}.
  */
 public record NodeDirectory(long incarnation, NodeLevel level) {
   private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);
@@ -42,7 +39,6 @@ public record NodeDirectory(long incarnation, NodeLevel level) {
    * in the middle of an upgrade, and the older release must be able to read the directory if the
    * upgrade is rolled back.
    *
-   * @param engines the block cache and threads that the process's RocksDB instances share
    * @throws ServerException if the directory cannot be used
    */
   public static NodeDirectory open(
@@ -52,7 +48,6 @@ public record NodeDirectory(long incarnation, NodeLevel level) {
       RandomStreams random,
       RocksDbResources engines) {
     try {
-      // Converts a directory in the oldest on-disk format, and leaves any other unchanged.
       new Format1Migration(
               config,
               self,
@@ -90,9 +85,7 @@ public record NodeDirectory(long incarnation, NodeLevel level) {
     }
   }
 
-  /**
-   * Persists the cluster's feature level. Must be called before using any feature of that level.
-   */
+  /** Persists the cluster's feature level. Must be called before using any of its features. */
   public void recordFeatureLevel(int clusterLevel) {
     try {
       level.raiseLevel(clusterLevel);

@@ -20,23 +20,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Scans a range of a cluster's keys for an export, prefetching the next page while the current one
- * is consumed. A page lists all keys, but has values only for strings. Redis collections are stored
- * as B+trees, whose roots are prefetched too, in a few batched reads. If order is not needed,
- * {@link SlotPages} lists the keys slot by slot, provided that the cluster's release supports that.
+ * is consumed. A page has values only for strings, so the roots of collections are prefetched in a
+ * few batched reads. If order is not needed, {@link SlotPages} lists the keys where possible.
  */
 final class PrefetchingScan {
   private static final int PAGE_KEYS = 1_000;
 
-  /**
-   * The number of roots that fit in one response, given that a root is at most slightly over 8 KiB.
-   */
+  /** The number of roots that fit in one response, each being at most slightly over 8 KiB. */
   private static final int ROOTS_PER_READ = 250;
 
   /**
-   * A scanned key.
-   *
-   * @param root supplies the response to the read-only transaction that fetches a collection's
-   *     root, or is null for a string
+   * A scanned key. {@code root} supplies the response to the read of a collection's root, or is
+   * null for a string.
    */
   record ScanEntry(KvAnswer.Key key, @Nullable Supplier<KvAnswer> root) {}
 

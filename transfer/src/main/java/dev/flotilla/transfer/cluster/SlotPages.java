@@ -36,10 +36,7 @@ final class SlotPages {
     sendNewRuns();
   }
 
-  /**
-   * Returns whether the cluster can scan by slot, judging by its first responses. Release 0.5
-   * cannot.
-   */
+  /** Returns whether the first responses show that the cluster can scan by slot, unlike 0.5. */
   boolean isSupported() {
     return inFlight.stream()
         .allMatch(

@@ -27,8 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a range of a cluster's keys for an export. The result is not a snapshot: different keys are
- * read at different instants. Each {@link SourceKey} has line number 0, because it does not come
- * from a text file. A {@link DumpException} means that a key cannot be read.
+ * read at different instants. A {@link DumpException} means that a key cannot be read.
  */
 public final class StoreSource implements KeySource {
   /** The kind of export that the keys are read for. */
@@ -55,10 +54,6 @@ public final class StoreSource implements KeySource {
   private final Mode mode;
   private final LongSupplier expectedKeys;
 
-  /**
-   * Prints which keys are inexact ({@code fail}) or left out ({@code omit}). The export then
-   * continues, but counts as failed.
-   */
   private final CopyReport report;
 
   private final Queue<ByteString> libraries = new ArrayDeque<>();
@@ -67,12 +62,7 @@ public final class StoreSource implements KeySource {
   private int reads;
   private long wastedElements;
 
-  /**
-   * Creates a source.
-   *
-   * @param expectedKeys supplies an estimate of the number of keys, for progress reports, or 0
-   *     while it is unknown
-   */
+  /** Creates a source. {@code expectedKeys} is an estimate for the progress, or 0 if unknown. */
   public StoreSource(
       StoreConnection cluster,
       KeyInterval range,
@@ -112,10 +102,8 @@ public final class StoreSource implements KeySource {
   }
 
   /**
-   * Opens a listed key. Returns null if the key was deleted, is unreadable, or holds the function
-   * libraries.
-   *
-   * @param root supplies the prefetched root of a collection's B+tree, or null for a string
+   * Opens a listed key, whose {@code root} is null for a string. Returns null if the key was
+   * deleted, is unreadable, or holds the function libraries.
    */
   private @Nullable SourceKey open(KvAnswer.Key key, @Nullable Supplier<KvAnswer> root) {
     if (mode == Mode.FOR_REDIS && key.name().equals(StoredLibraries.KEY)) {
@@ -158,9 +146,8 @@ public final class StoreSource implements KeySource {
   }
 
   /**
-   * Reads a string that was too large to be included in the listing. Tries a read-only transaction
-   * first, and falls back to a plain (non-transactional) read, because a cluster that is not fully
-   * upgraded may not support transactions.
+   * Reads a string that was too large for the listing. Tries a read-only transaction first, and
+   * then a plain read, because a cluster that is not fully upgraded may lack transactions.
    */
   private @Nullable SourceKey readLargeString(ByteString name) {
     KvAnswer answer = cluster.call(CollectionReader.request(name));
@@ -187,11 +174,7 @@ public final class StoreSource implements KeySource {
     return open(name, answer);
   }
 
-  /**
-   * Passes a collection's elements to the consumer.
-   *
-   * @throws AbandonedValueException to make the export give up this value and continue
-   */
+  /** Passes a collection's elements to the consumer, or throws {@link AbandonedValueException}. */
   private @Nullable CollectionHeader read(
       ByteString name, CollectionReader reader, Consumer<Element> elements) {
     boolean canRetry = ++reads < MAX_READS && wastedElements <= MAX_WASTED_ELEMENTS;
@@ -206,8 +189,7 @@ public final class StoreSource implements KeySource {
       }
       // An RDB export rereads the collection after any change. AS_STORED output cannot be
       // retracted, so it rereads only before the first element is passed on, and only if elements
-      // may be missing or repeated: a list changed between two chunks (hasShifted), or the key was
-      // deleted or recreated (wasReplaced).
+      // may be missing or repeated.
       boolean isStale =
           mode == Mode.FOR_REDIS
               ? reader.hasChanged()
@@ -223,7 +205,6 @@ public final class StoreSource implements KeySource {
     if (reader.hasChanged()) {
       reportChange(OneLine.ofBytes(name.toByteArray()), reader);
     }
-    // Only a stream has a header (its last id and counters), and can exist without elements.
     if (count == 0 && !reader.type().hasHeader()) {
       throw new AbandonedValueException(); // the key was deleted concurrently
     }

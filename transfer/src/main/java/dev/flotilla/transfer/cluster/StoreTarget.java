@@ -30,9 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes imported keys into a running cluster. Each key is written atomically, including a
- * collection's parts (the sub-records that hold its B+tree pages). A put carries parts as "edits",
- * and the key's revision in the source as its "restored revision". A {@link DumpException} means
- * that a value could not be encoded or written.
+ * collection's parts. A {@link DumpException} means that a value could not be encoded or written.
  */
 public final class StoreTarget implements KeyTarget {
   /** The total page size above which a collection is uploaded in several requests. */
@@ -47,13 +45,7 @@ public final class StoreTarget implements KeyTarget {
   private final CopyReport report;
   private final WritePipeline writes;
 
-  /**
-   * Creates a target.
-   *
-   * @param featureLevel the cluster's feature level (the cluster-wide version that enables new
-   *     formats)
-   * @param keepsExisting whether existing keys are reported and left unchanged
-   */
+  /** Creates a target. With {@code keepsExisting}, existing keys are reported and unchanged. */
   public StoreTarget(
       StoreConnection cluster,
       int featureLevel,
@@ -113,9 +105,8 @@ public final class StoreTarget implements KeyTarget {
   }
 
   /**
-   * Reads a collection into the encoder, and returns its header (a stream's last id and counters),
-   * if any. Below the feature level of release 0.6, a hash loses its fields' expiry times, and the
-   * loss is reported.
+   * Reads a collection into the encoder, and returns its header, if any. Below the feature level of
+   * release 0.6, a hash loses its fields' expiry times, and the loss is reported.
    */
   private @Nullable CollectionHeader read(SourceKey key, ValueEncoder value) {
     if (featureLevel >= Levels.V0_6 || key.type() != KeyType.HASH) {

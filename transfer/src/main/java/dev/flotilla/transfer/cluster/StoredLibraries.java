@@ -14,9 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads and writes the Redis function libraries that a cluster stores under one internal key.
- * {@link RemoteSteps} runs each operation in this process, on a view that reads the key from the
- * cluster, and commits its changes atomically. Failures are thrown as {@link DumpException}.
+ * Reads and writes the Redis function libraries that a cluster stores under one internal key,
+ * through {@link RemoteSteps}. Failures are thrown as {@link DumpException}.
  */
 public final class StoredLibraries {
   public static final ByteString KEY = RedisKeys.ROOT.concat(RedisKeys.FUNCTIONS);
@@ -41,10 +40,7 @@ public final class StoredLibraries {
     return RemoteSteps.run(cluster, random, KEY, view -> FunctionLibraries.sources(view, KEY));
   }
 
-  /**
-   * Stores a library. Returns false if {@code keepsExisting} is set and a library with the same
-   * name exists.
-   */
+  /** Stores a library, or returns false if {@code keepsExisting} is set and its name exists. */
   public boolean load(ByteString source, boolean keepsExisting) {
     return RemoteSteps.run(
         cluster,

@@ -48,10 +48,7 @@ final class WritePipeline {
       this.command = Command.newBuilder().setPut(put).build();
     }
 
-    /**
-     * Returns whether the put also writes B+tree pages of a Redis collection ("edits" on the wire),
-     * which requires a transaction.
-     */
+    /** Returns whether the put also writes a collection's pages, which requires a transaction. */
     boolean hasCollectionPages() {
       return command.getPut().getEditsCount() > 0;
     }
@@ -115,8 +112,7 @@ final class WritePipeline {
     List<Write> single = new ArrayList<>();
     Map<Integer, List<Write>> byGroup = new HashMap<>();
     for (Write write : batch) {
-      // A write that preserves the revision that a key had when it was exported cannot be part of a
-      // transaction.
+      // A write that preserves an exported key's revision cannot be part of a transaction.
       write.sharesTransaction =
           write.hasCollectionPages()
               || (needsTransactions && write.key.revision() == 0 && !write.key.name().isEmpty());

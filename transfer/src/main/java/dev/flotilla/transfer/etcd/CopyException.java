@@ -2,10 +2,7 @@ package dev.flotilla.transfer.etcd;
 
 import io.grpc.Status;
 
-/**
- * Thrown when a migration from etcd cannot continue. The message is a sentence without a final
- * period.
- */
+/** Thrown when a migration from etcd cannot continue. The message has no final period. */
 public final class CopyException extends Exception {
   private static final long serialVersionUID = 1;
 
@@ -30,9 +27,7 @@ public final class CopyException extends Exception {
     return code == Status.Code.OUT_OF_RANGE && messageContains("compacted");
   }
 
-  /**
-   * Returns whether a size limit was exceeded, so that a smaller request or response may succeed.
-   */
+  /** Returns whether a size limit was exceeded, so that a smaller message may succeed. */
   public boolean isTooLarge() {
     return messageContains("too large")
         || messageContains("too many operations")

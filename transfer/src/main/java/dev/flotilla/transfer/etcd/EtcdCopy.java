@@ -96,10 +96,8 @@ public final class EtcdCopy {
   }
 
   /**
-   * Validates the copy before anything is written.
-   *
-   * @param after the source revision that is already copied, or 0 if there is none
-   * @param prune whether to delete the target's existing keys that the source lacks
+   * Validates the copy before anything is written. {@code after} is the source revision that is
+   * already copied, or 0. With {@code prune}, existing keys that the source lacks are deleted.
    */
   public void begin(long after, boolean prune) throws CopyException, InterruptedException {
     ResponseHeader from = source.range(countOnlyRequest()).getHeader();
@@ -179,10 +177,8 @@ public final class EtcdCopy {
   }
 
   /**
-   * Copies everything that has changed in the source after a revision, as of the source's current
-   * revision.
-   *
-   * @param since the revision that is already copied, or 0 to copy every key
+   * Copies everything that has changed in the source after revision {@code since}, or every key if
+   * that is 0, as of the source's current revision.
    */
   public Pass synchronise(long since) throws CopyException, InterruptedException {
     Pass total = new Pass();
@@ -250,7 +246,6 @@ public final class EtcdCopy {
     if (targetKv == null || targetKv.getLease() != 0) {
       return;
     }
-    // wrote() is whether this copy, rather than another client, created that revision.
     if (writer.wrote(targetKv.getModRevision()) || targetKv.getModRevision() <= prunedUpTo) {
       writer.deleteUnlessChanged(targetKv);
       pass.deleted++;

@@ -29,8 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A connection to a store with etcd's API, which authenticates as needed. Once the store has
- * responded, calls are retried while it restarts or has no leader, so all calls must be safe to
- * retry.
+ * responded, calls are retried while it restarts or has no leader, so that must be safe.
  */
 public final class EtcdEndpoint implements AutoCloseable {
   public static final int DEFAULT_PORT = 2_379;
@@ -63,12 +62,7 @@ public final class EtcdEndpoint implements AutoCloseable {
   private @Nullable ResponseHeader latestHeader;
   private boolean hasResponded;
 
-  /**
-   * Creates a connection.
-   *
-   * @param tls the TLS context for an https URL, or null to trust the system's certificate
-   *     authorities
-   */
+  /** Creates a connection. For https, a null {@code tls} trusts the system's authorities. */
   public EtcdEndpoint(URI url, @Nullable SslContext tls, Consumer<String> log) {
     this.url = url;
     this.log = log;
@@ -97,10 +91,7 @@ public final class EtcdEndpoint implements AutoCloseable {
     token = authToken;
   }
 
-  /**
-   * Returns a channel for streaming calls, which have no deadline and fail when the member loses
-   * its leader.
-   */
+  /** Returns a channel for streaming calls, which have no deadline and fail without a leader. */
   public Channel channel() {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
@@ -139,8 +130,7 @@ public final class EtcdEndpoint implements AutoCloseable {
       } catch (StatusException reported) {
         StatusException e = mapConnectionLoss(reported);
         boolean loginExpired = password != null && token != null && isLoginExpired(e.getStatus());
-        // A wrong address fails immediately, but an error from etcd itself, such as having no
-        // leader, is worth retrying.
+        // A wrong address fails immediately, but an error from etcd itself is worth retrying.
         hasResponded |= String.valueOf(e.getStatus().getDescription()).startsWith("etcdserver:");
         if (!hasResponded
             || !(loginExpired || isTemporary(e.getStatus()))
@@ -167,10 +157,7 @@ public final class EtcdEndpoint implements AutoCloseable {
     }
   }
 
-  /**
-   * Maps a connection that was lost while sending to UNAVAILABLE, because gRPC reports it as
-   * UNKNOWN or INTERNAL.
-   */
+  /** Maps a connection lost while sending, which gRPC calls UNKNOWN or INTERNAL, to UNAVAILABLE. */
   private static StatusException mapConnectionLoss(StatusException failure) {
     Throwable cause = failure.getCause();
     return cause instanceof ClosedChannelException || cause instanceof Http2Exception

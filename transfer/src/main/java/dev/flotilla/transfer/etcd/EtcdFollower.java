@@ -16,11 +16,9 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The change data capture phase of a migration from etcd: watches the source (etcd), and applies
- * its events to the target (Flotilla). Falls back to a full comparison if the events have been
- * compacted. The target's revision is kept ahead of the source's, so that clients that switch over
- * never see it decrease. Keys with a lease are not copied, because the clients that hold the leases
- * recreate them.
+ * The change data capture phase of a migration from etcd: watches the source, and applies its
+ * events to the target by the rules of {@link EtcdCopy}. Falls back to a full comparison if the
+ * events have been compacted.
  */
 public final class EtcdFollower {
   private static final int MAX_IDLE_POLLS = 10;
@@ -28,15 +26,9 @@ public final class EtcdFollower {
   /** How long the watch must be idle before the batched events are written. */
   private static final long LINGER_NANOS = Duration.ofMillis(20).toNanos();
 
-  /**
-   * The maximum number of consecutive watches that may fail without progress while the source still
-   * serves reads.
-   */
+  /** The consecutive watches that may fail without progress while the source still serves reads. */
   private static final int MAX_FAILED_WATCHES = 20;
 
-  /**
-   * Provides both stores and their full comparison, whose statistics are an {@link EtcdCopy.Pass}.
-   */
   private final EtcdCopy copy;
 
   private @Nullable BlockingClientCall<WatchRequest, WatchResponse> watch;
@@ -55,11 +47,7 @@ public final class EtcdFollower {
    */
   private long reportedProgress;
 
-  /**
-   * Creates a follower.
-   *
-   * @param revision the last revision already copied
-   */
+  /** Creates a follower that starts after {@code revision}, which is already copied. */
   public EtcdFollower(EtcdCopy copy, long revision) {
     this.copy = copy;
     this.copiedRevision = revision;
@@ -108,9 +96,7 @@ public final class EtcdFollower {
     return pass;
   }
 
-  /**
-   * Applies watch events for the given time. Returns false if the next events have been compacted.
-   */
+  /** Applies watch events for the given time. Returns false if the next ones are compacted. */
   private boolean receive(Duration time)
       throws StatusException, CopyException, InterruptedException {
     BlockingClientCall<WatchRequest, WatchResponse> stream = openWatch();
@@ -187,9 +173,8 @@ public final class EtcdFollower {
   }
 
   /**
-   * Copies all changes up to the source's current revision, then compares both stores.
-   *
-   * @param pollTime how long each poll waits for changes
+   * Copies all changes up to the source's current revision, then compares both stores. Each poll
+   * waits for changes for {@code pollTime}.
    */
   public EtcdCopy.Pass finish(Duration pollTime) throws CopyException, InterruptedException {
     // The call returns the source's current revision.

@@ -8,10 +8,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads a range of an etcd-compatible store in key order. The number of keys per page adapts to the
- * size of the values.
- */
+/** Reads a range of an etcd-compatible store in key order, in pages that adapt to the values. */
 final class KeyPages {
   private static final int FIRST_PAGE_KEYS = 16;
   private static final int MAX_PAGE_KEYS = 1_000;

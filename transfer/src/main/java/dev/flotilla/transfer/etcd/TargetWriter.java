@@ -23,10 +23,7 @@ import java.util.TreeMap;
  * and tracks which of its revisions they created, to tell them from other clients' writes.
  */
 final class TargetWriter {
-  /**
-   * The batch size, which is below etcd's limit of 128 operations because nested transactions count
-   * towards that limit.
-   */
+  /** The batch size, below etcd's limit of 128 operations, which includes nested transactions. */
   private static final int MAX_OPERATIONS = 120;
 
   private static final int MAX_BYTES = 1 << 20;
@@ -37,10 +34,7 @@ final class TargetWriter {
   private final Set<ByteString> batchKeys = new HashSet<>();
   private int batchBytes;
 
-  /**
-   * The ranges of revisions that this writer created, as a map from first to last revision. The
-   * oldest ranges are evicted.
-   */
+  /** This writer's ranges of revisions, from first to last. The oldest ranges are evicted. */
   private final NavigableMap<Long, Long> ownRevisions = new TreeMap<>();
 
   TargetWriter(EtcdEndpoint target) {
@@ -60,9 +54,8 @@ final class TargetWriter {
 
   /**
    * Deletes the key unless it has a lease in the target. Leased keys are never copied, so such a
-   * key was written by a client that has already switched to the target. When that client's old
-   * lease expires, the source deletes its key of the same name, and copying that delete would
-   * remove the new key.
+   * key was written by a client that has already switched to the target. Copying the delete that
+   * follows the expiry of its old lease in the source would remove the new key.
    */
   void deleteUnlessLeased(ByteString key) throws CopyException, InterruptedException {
     deleteIf(Compare.newBuilder().setKey(key).setTarget(CompareTarget.LEASE).setLease(0));
@@ -115,8 +108,7 @@ final class TargetWriter {
     try {
       long revision =
           target.call(to -> KVGrpc.newBlockingV2Stub(to).txn(txn)).getHeader().getRevision();
-      // A transaction with only deletes may change nothing, and then returns another writer's
-      // revision.
+      // A transaction of only deletes may change nothing, and return another writer's revision.
       if (operations.stream().anyMatch(RequestOp::hasRequestPut)) {
         recordRevision(revision);
       }

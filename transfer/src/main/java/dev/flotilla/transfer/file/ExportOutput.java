@@ -5,10 +5,7 @@ import dev.flotilla.transfer.TransferException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 
-/**
- * An output stream that aborts an export on a write error, which the underlying {@link PrintStream}
- * would swallow.
- */
+/** A stream that aborts an export on a write error, which a {@link PrintStream} would swallow. */
 public final class ExportOutput extends OutputStream {
   private final PrintStream out;
   private final CopyReport report;

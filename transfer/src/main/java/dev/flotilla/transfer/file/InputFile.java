@@ -120,10 +120,7 @@ public final class InputFile implements Closeable {
     }
   }
 
-  /**
-   * Returns the fraction of the input that the latest {@link #content} stream has read, or 0 if the
-   * size is unknown.
-   */
+  /** Returns the fraction that the latest {@link #content} has read, or 0 if it is unknown. */
   public double fractionRead() {
     return size == 0 ? 0 : (double) position / size;
   }

@@ -15,10 +15,7 @@ import java.util.function.Supplier;
 
 /** Opens temporary files for imported or exported Redis collections that do not fit in memory. */
 public record ScratchFiles(Path directory) implements Supplier<SeekableByteChannel> {
-  /**
-   * Returns an instance for the system's temporary directory. Honors {@code TMPDIR}, which the JDK
-   * ignores.
-   */
+  /** Uses the system's temporary directory. Honors {@code TMPDIR}, which the JDK ignores. */
   public static ScratchFiles ofSystem() {
     String directory = System.getenv().getOrDefault("TMPDIR", "");
     return new ScratchFiles(

@@ -18,10 +18,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Converts the elements of a Redis collection to and from their JSON form in an export. Invalid
- * input causes an {@link IllegalArgumentException}. A {@code Value} belongs to a list or set, a
- * {@code Field} to a hash, a {@code Scored} to a sorted set, an {@code Entry} to a stream, and a
- * {@code GroupElement} to a stream's consumer group. {@code Elements} says which kind a collection
- * has.
+ * input causes an {@link IllegalArgumentException}.
  */
 final class ElementJson {
   private static final Pattern ID = Pattern.compile("([0-9]+)-([0-9]+)");
@@ -73,11 +70,7 @@ final class ElementJson {
     }
   }
 
-  /**
-   * Parses a list of elements.
-   *
-   * @param name the name of the JSON field, for error messages
-   */
+  /** Parses a list of elements. {@code name} is that of the JSON field, for error messages. */
   static List<Element> parse(Elements kind, String name, JsonNode json) {
     List<Element> elements = new ArrayList<>();
     if (kind == Elements.FIELDS && json.isObject()) {
@@ -98,8 +91,6 @@ final class ElementJson {
 
   private static Element parse(Elements kind, String name, int index, JsonNode json) {
     try {
-      // Normalizing resolves aliases of property names, and rejects unknown or duplicate
-      // properties.
       return switch (kind) {
         case VALUES -> {
           JsonNode object =

@@ -103,10 +103,7 @@ public final class ExportMarkers {
     return markedKeys > 0 || endsWithinKey;
   }
 
-  /**
-   * Returns why the counted lines are not a complete export, or empty if they are complete or have
-   * no markers.
-   */
+  /** Returns why the export is incomplete, or empty if it is complete or has no markers. */
   Optional<String> problem() {
     if (endsWithinKey) {
       return Optional.of("it ends within a collection");

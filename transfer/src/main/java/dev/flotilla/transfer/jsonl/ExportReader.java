@@ -18,9 +18,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Reads the values of a JSON Lines export one by one, and checks whether the export is complete.
- * {@link ExportMarkers} does so by counting the keys that have the exporter's marker field, and
- * comparing that number with the total on the last line. Input without markers cannot be checked.
+ * Reads the values of a JSON Lines export one by one, and checks by its {@link ExportMarkers}
+ * whether it is complete. Input without markers cannot be checked.
  */
 final class ExportReader {
   /** A line length that fits the largest value with every byte escaped. */
@@ -29,18 +28,13 @@ final class ExportReader {
   private final ExportMarkers markers = new ExportMarkers();
   private final JsonParser parser;
 
-  /**
-   * Whether the input begins with the blank line that release 0.3 wrote for an export without keys.
-   */
+  /** Whether the input begins with the blank line of release 0.3's export without keys. */
   private final boolean isLegacyEmptyExport;
 
   private boolean isEmpty = true;
   private int line = 1;
 
-  /**
-   * Thrown when the input cannot be read any further. The message is a sentence without a final
-   * period.
-   */
+  /** Thrown when the input cannot be read any further. The message has no final period. */
   static final class UnreadableException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -115,10 +109,7 @@ final class ExportReader {
     return new UnreadableException("The input cannot be read: " + e.getMessage(), e);
   }
 
-  /**
-   * Returns why the input read so far is not a complete export, or empty if it is complete or that
-   * cannot be determined.
-   */
+  /** Returns why the input so far is not a complete export, or empty if that is not known. */
   Optional<String> incompleteReason() {
     return isEmpty && !isLegacyEmptyExport
         ? Optional.of("it is empty, as the output of a failed export is")

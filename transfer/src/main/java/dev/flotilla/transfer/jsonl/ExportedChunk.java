@@ -84,10 +84,8 @@ record ExportedChunk(
   }
 
   /**
-   * Parses a line.
-   *
-   * @param nowMillis the time to which a {@code ttl} field is relative
-   * @throws IllegalArgumentException if the JSON is not a valid chunk
+   * Parses a line, in which a {@code ttl} field is relative to {@code nowMillis}. Throws {@code
+   * IllegalArgumentException} if the JSON is not a valid chunk.
    */
   static ExportedChunk parse(JsonNode json, long nowMillis) {
     boolean isStringPiece =

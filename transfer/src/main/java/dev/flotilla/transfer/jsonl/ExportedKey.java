@@ -9,14 +9,9 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * A line of {@code flotilla export} that holds a string key. Field names match the REST API: {@code
  * key} and {@code value} ({@code key_base64} and {@code value_base64} if not UTF-8), {@code
- * revision}, and {@code expires_at_millis} for a key that expires. {@link ExportMarkers} adds two
- * fields for detecting truncation: a mark on every line, and the total number of keys on the last.
- *
- * <p>The output of {@code flotilla scan} and {@code get} with {@code -o json}, which uses camel
- * case, is accepted too.
- *
- * @param revision the key's revision, or 0 if it is unknown
- * @param expiresAtMillis the expiry time, or empty if the key does not expire
+ * revision} (0 if unknown), and {@code expires_at_millis} for a key that expires. {@link
+ * ExportMarkers} adds two fields. The output of {@code flotilla scan} and {@code get} with {@code
+ * -o json}, which uses camel case, is accepted too.
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
 record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expiresAtMillis) {
@@ -43,10 +38,8 @@ record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expires
   }
 
   /**
-   * Parses a line.
-   *
-   * @param nowMillis the time to which a {@code ttl} field is relative
-   * @throws IllegalArgumentException if the JSON is not an exported key
+   * Parses a line, in which a {@code ttl} field is relative to {@code nowMillis}. Throws {@code
+   * IllegalArgumentException} if the JSON is not an exported key.
    */
   static ExportedKey parse(JsonNode json, long nowMillis) {
     ObjectNode line = LineFields.normalize(json, FIELDS);

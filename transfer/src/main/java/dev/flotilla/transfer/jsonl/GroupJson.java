@@ -72,7 +72,6 @@ final class GroupJson {
 
   static Element parse(JsonNode json) {
     if (json.has("pending")) {
-      // normalize() resolves aliases of property names, and rejects properties that are not listed.
       ObjectNode pending = LineFields.normalize(json, PENDING_PROPERTIES);
       return new Element.Pending(
           ElementJson.bytes(pending, "group"),

@@ -9,10 +9,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * Converts a Redis collection's header (its metadata) to and from fields of the collection's last
- * exported line. Only streams have a header.
- */
+/** Converts a stream's header to and from fields of its last exported line. */
 final class HeaderJson {
   static final List<String> FIELDS = List.of("last_id", "entries_added", "max_deleted_id");
 
@@ -26,11 +23,7 @@ final class HeaderJson {
     }
   }
 
-  /**
-   * Returns the line's header, or null if it has none.
-   *
-   * @throws IllegalArgumentException if the header is invalid
-   */
+  /** Returns the line's header, or null if it has none. Throws if the header is invalid. */
   static @Nullable CollectionHeader parse(KeyType type, ObjectNode line) {
     Optional<String> given = FIELDS.stream().filter(line::has).findFirst();
     if (given.isEmpty()) {

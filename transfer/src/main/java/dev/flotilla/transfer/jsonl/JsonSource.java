@@ -35,10 +35,6 @@ public final class JsonSource implements KeySource {
   private final boolean allowPartial;
   private final LongSupplier clockMillis;
 
-  /**
-   * Counts the keys that were written, had expired, or were kept because the destination already
-   * had them.
-   */
   private final CopyReport report;
 
   private final BiConsumer<Integer, String> lineWarnings;
@@ -155,10 +151,7 @@ public final class JsonSource implements KeySource {
     }
   }
 
-  /**
-   * Reads the remaining lines of the current collection, and returns the header (a stream's last id
-   * and counters) from its last line.
-   */
+  /** Reads the current collection's remaining lines, and returns the header from the last. */
   private @Nullable CollectionHeader readRemainingLines(
       @Nullable CollectionHeader firstHeader, Consumer<Element> elements) {
     CollectionHeader header = firstHeader;

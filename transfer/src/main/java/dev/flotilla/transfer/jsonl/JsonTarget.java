@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 public final class JsonTarget implements KeyTarget {
   private static final int BUFFER_BYTES = 64 << 10;
 
-  /** Writes the lines, adding the fields by which an import detects an incomplete export. */
   private final ExportMarkers.Writer out;
 
   private final CopyReport report;
@@ -65,10 +64,7 @@ public final class JsonTarget implements KeyTarget {
     chunkBytes += element.bytes();
   }
 
-  /**
-   * Writes a string, or one chunk of a collection's elements. The last chunk carries the header:
-   * metadata such as a stream's last ID.
-   */
+  /** Writes a string, or one chunk of a collection. The last chunk carries the header. */
   private void printLine(
       SourceKey key, boolean more, boolean continued, @Nullable CollectionHeader header) {
     OptionalLong expiry =

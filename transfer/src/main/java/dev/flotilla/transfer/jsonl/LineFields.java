@@ -41,10 +41,7 @@ final class LineFields {
             () -> line.put(name + "_base64", Base64.getEncoder().encodeToString(bytes)));
   }
 
-  /**
-   * Writes a field like {@link #put}, but without decoding UTF-8, which would take half of an
-   * export's time.
-   */
+  /** Like {@link #put}, but without decoding UTF-8, which would take half of an export's time. */
   static void write(JsonGenerator line, String name, byte[] bytes) {
     if (UnsafeByteOperations.unsafeWrap(bytes).isValidUtf8()) {
       line.writeName(name).writeUTF8String(bytes, 0, bytes.length);
@@ -53,10 +50,7 @@ final class LineFields {
     }
   }
 
-  /**
-   * Returns a copy of the object with canonical field names, and rejects unknown or duplicate
-   * fields.
-   */
+  /** Returns a copy with canonical field names, and rejects unknown or duplicate fields. */
   static ObjectNode normalize(JsonNode json, List<String> names) {
     if (!json.isObject()) {
       throw new IllegalArgumentException("expected an object, found " + describeType(json));
@@ -95,8 +89,7 @@ final class LineFields {
           "ttl is " + ttl + "; leave it out for a key that does not expire");
     }
     try {
-      // A bare number is rejected too, but by the duration parser, whose message points out the
-      // missing unit.
+      // The duration parser rejects a bare number, with a message that points out the missing unit.
       String text = ttl.isNumber() ? ttl.toString() : text(line, "ttl");
       return OptionalLong.of(nowMillis + Durations.parseTtlMillis(text));
     } catch (InvalidValueException e) {

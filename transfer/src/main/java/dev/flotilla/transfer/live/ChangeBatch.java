@@ -4,10 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The keys that changed on a server between two calls of {@link ChangeFeed#take}, during a live
- * Redis migration.
- */
+/** The keys that changed on a migration's source between two calls of {@link ChangeFeed#take}. */
 public final class ChangeBatch {
   static final String NOTIFICATIONS_LOST = "Notifications were lost";
 
@@ -17,10 +14,7 @@ public final class ChangeBatch {
    */
   final Map<DatabaseKey, Boolean> keys = new LinkedHashMap<>();
 
-  /**
-   * The reason why this batch may be missing changes, so that a full comparison is needed, or null
-   * if it is complete.
-   */
+  /** Why this batch may be missing changes, so that a full comparison is needed, or null. */
   @Nullable String lossReason;
 
   /** Whether a client has changed a key. Expiry does not count. */

@@ -10,10 +10,7 @@ public interface ChangeFeed extends AutoCloseable {
   /** Starts collecting changes, in batches of at most {@code maxBytes} of memory. */
   default void subscribe(long maxBytes) {}
 
-  /**
-   * Returns why this feed could miss changes without noticing, as a clause for a message, or empty
-   * if it cannot.
-   */
+  /** Returns why this feed could miss changes without noticing, as a clause, or empty. */
   default Optional<String> unreliableReason() {
     return Optional.empty();
   }
@@ -24,9 +21,8 @@ public interface ChangeFeed extends AutoCloseable {
   }
 
   /**
-   * Stops polling the source server's command statistics. A feed may poll them to detect commands
-   * that change keys without a keyspace notification, such as FLUSHDB. That is unnecessary once the
-   * migration must compare all keys with their copies anyway.
+   * Stops polling the source's command statistics for changes without a notification, such as
+   * FLUSHDB. That is unnecessary once the migration must compare all keys anyway.
    */
   default void ignoreStatistics() {}
 
@@ -36,9 +32,8 @@ public interface ChangeFeed extends AutoCloseable {
   }
 
   /**
-   * Returns the changes collected since the previous call.
-   *
-   * @param upToNow whether the batch must include all changes that were made before this call
+   * Returns the changes collected since the previous call. With {@code upToNow}, they must include
+   * all changes that were made before this call.
    */
   ChangeBatch take(boolean upToNow) throws InterruptedException;
 

@@ -14,14 +14,10 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replicates the changes of one shard (the keys of one Redis master) from the source server to the
- * target server of a live Redis migration, and tracks whether the shard is <em>verified</em>: all
- * its keys have been compared, and no change can have been missed since. At cutover, after the
- * application's writers have stopped, a verified shard needs only its changed keys compared.
- *
- * <p>A feed reports the source's changed keys, which are dirty until they are copied again. The
- * findings are the differences that a comparison has found. Keys that exist only in the target are
- * called extras, and pruning deletes them.
+ * Replicates the changes of one shard from the source to the target of a live Redis migration, and
+ * tracks whether the shard is <em>verified</em>: all its keys have been compared, and no change can
+ * have been missed since. At cutover, a verified shard needs only its changed keys compared. Keys
+ * that exist only in the target are called extras, and pruning deletes them.
  */
 final class ChangeReplicator implements AutoCloseable {
   private static final int MAX_FAILED_VERIFICATIONS = 3;
@@ -32,24 +28,17 @@ final class ChangeReplicator implements AutoCloseable {
     VERIFIED
   }
 
-  /**
-   * Copies and compares batches of keys, and holds the connections to the source and the target.
-   * Its {@code scope} selects the databases and keys to migrate.
-   */
   final ShardCopy copy;
 
   final DirtyKeys dirtyKeys;
 
   private final ChangeFeed feed;
 
-  /**
-   * Reports the keys that other clients write in the target, by name only, without their database.
-   */
+  /** Reports the keys that other clients write in the target, by name without their database. */
   private final TargetChanges targetChanges;
 
   private final boolean prunes;
 
-  /** The operator's terminal and the clock. */
   private final MigrationHost host;
 
   /** Receives each omission: a key that could not be copied exactly, with the reason. */
@@ -61,8 +50,7 @@ final class ChangeReplicator implements AutoCloseable {
 
   /**
    * The keys that differed from the source after the target reported a write to them. Each counts
-   * as written by another client, unless the source's next batch of changes explains the
-   * difference.
+   * as another client's write, unless the source's next batch of changes explains it.
    */
   private final Set<DatabaseKey> suspectedTargetWrites = new LinkedHashSet<>();
 
@@ -108,11 +96,7 @@ final class ChangeReplicator implements AutoCloseable {
     this.findings = new Findings(omissionListener);
   }
 
-  /**
-   * Subscribes to the source's changes.
-   *
-   * @param maxBytes the memory limit for the names of changed keys
-   */
+  /** Subscribes to the source's changes, with a memory limit for the names of changed keys. */
   void subscribe(long maxBytes) {
     this.maxBytes = maxBytes;
     feed.subscribe(maxBytes);
@@ -138,10 +122,7 @@ final class ChangeReplicator implements AutoCloseable {
     return deletedEarlier + findings.deleted;
   }
 
-  /**
-   * Returns why this shard cannot be verified while the application writes, as a clause for a
-   * message.
-   */
+  /** Returns why this shard cannot be verified while the application writes, as a clause. */
   Optional<String> unverifiableReason() {
     return Optional.ofNullable(unverifiableReason).or(feed::unreliableReason);
   }
@@ -170,8 +151,7 @@ final class ChangeReplicator implements AutoCloseable {
   boolean isVerified() {
     return state == State.VERIFIED
         && unverifiableReason().isEmpty()
-        // Every omitted key must be rechecked at cutover, but the findings store only a limited
-        // number of names.
+        // Every omitted key must be rechecked at cutover, but the findings store only some names.
         && findings.omittedKeys() == findings.omissions.size();
   }
 
@@ -184,10 +164,8 @@ final class ChangeReplicator implements AutoCloseable {
   }
 
   /**
-   * Collects the changes of the source and of the target. Returns whether a client has written to
-   * the source.
-   *
-   * @param upToNow whether to wait for all changes that were made before this call
+   * Collects the changes of the source and of the target, with {@code upToNow} all that were made
+   * before this call. Returns whether a client has written to the source.
    */
   boolean collectChanges(boolean upToNow) throws InterruptedException {
     if (!upToNow) {
@@ -242,11 +220,7 @@ final class ChangeReplicator implements AutoCloseable {
     suspectedTargetWrites.clear();
   }
 
-  /**
-   * Returns whether some of the keys that only the target has may be deletions that were missed.
-   * {@code copiedKeyNames} holds the names seen at the source, and is complete unless it has run
-   * out of capacity.
-   */
+  /** Returns whether some of the keys that only the target has may be missed deletions. */
   boolean hasMissedDeletions(Findings last) {
     if (hasSeenAllChanges()) {
       return false;
@@ -263,10 +237,7 @@ final class ChangeReplicator implements AutoCloseable {
     return !hasEverLostChanges && !hasSkippedChanges && unverifiableReason().isEmpty();
   }
 
-  /**
-   * Discards the changes that the feed has collected, before a full comparison. Deletions may be
-   * among them.
-   */
+  /** Discards the feed's changes, which may include deletions, before a full comparison. */
   void skipChanges() throws InterruptedException {
     hasSkippedChanges = true;
     feed.ignoreStatistics();
@@ -283,14 +254,8 @@ final class ChangeReplicator implements AutoCloseable {
     state = State.UNVERIFIED;
   }
 
-  /**
-   * Copies the dirty keys again.
-   *
-   * @param ignoresBackoff whether to include large keys that are being delayed because copying them
-   *     is expensive
-   */
+  /** Copies the dirty keys again, with {@code ignoresBackoff} even the delayed large ones. */
   void repairDirtyKeys(boolean ignoresBackoff) throws InterruptedException {
-    // The second argument is whether to read the copies back to verify them.
     dirtyKeys.repair(
         findings,
         unverifiableReason().isEmpty() && (state == State.VERIFYING || state == State.VERIFIED),
@@ -322,7 +287,6 @@ final class ChangeReplicator implements AutoCloseable {
     copy.withRetries(() -> copy.source.awaitMaster(host)).ifPresent(findings.sourceProblems::add);
     KeyspacePass pass = new KeyspacePass(copy, findings, prunes);
     boolean isComplete = pass.compareAll(copy.beginScan(), new Verification(observer));
-    // Adds any sign that the source is stale or incomplete to the findings.
     pass.inspectSource();
     if (isComplete && state == State.VERIFYING && findings.sourceProblems.isEmpty()) {
       state = State.VERIFIED;
@@ -403,7 +367,6 @@ final class ChangeReplicator implements AutoCloseable {
               sourceHasDatabase ? copy.findDiffering(database, batch) : batch;
           List<ByteString> absent =
               sourceHasDatabase ? pass.absentInSource(database, differing) : differing;
-          // Prunes the extras, or else records them in the findings.
           pass.handleTargetOnlyKeys(database, absent);
           Set<ByteString> extras = Set.copyOf(absent);
           for (ByteString name : differing) {

@@ -12,9 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /**
- * A Redis Pub/Sub connection that accumulates change notifications into a {@link ChangeBatch} of
- * changed keys, for a live migration between servers. A dedicated thread reads the messages as they
- * arrive, because Redis disconnects a subscriber that falls behind.
+ * A Redis Pub/Sub connection that accumulates change notifications into a {@link ChangeBatch}. A
+ * dedicated thread reads them at once, because Redis disconnects a subscriber that falls behind.
  */
 final class ChangeSubscription implements AutoCloseable {
   private final RedisLink link;
@@ -25,11 +24,8 @@ final class ChangeSubscription implements AutoCloseable {
   private volatile boolean hasEnded;
 
   /**
-   * Starts the reader thread.
-   *
-   * @param maxBytes the memory limit of a batch, beyond which it drops keys and is flagged as
-   *     incomplete
-   * @param parser adds the changes in a message to a batch
+   * Starts the reader thread. The {@code parser} adds a message's changes to a batch, which drops
+   * keys and is flagged as incomplete beyond {@code maxBytes} of memory.
    */
   ChangeSubscription(
       RedisLink link, long maxBytes, BiConsumer<List<? extends Reply>, ChangeBatch> parser) {
@@ -47,8 +43,7 @@ final class ChangeSubscription implements AutoCloseable {
         handle(link.receive());
       }
     } catch (OutageException | RefusalException e) {
-      // The connection has failed, or the server sent a fatal error. The next catchUp() reports the
-      // lost subscription.
+      // The connection has failed. The next catchUp() reports the lost subscription.
     } finally {
       hasEnded = true;
       pongs.release();

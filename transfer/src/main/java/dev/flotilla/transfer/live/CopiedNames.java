@@ -4,10 +4,9 @@ import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.protobuf.ByteString;
 
 /**
- * A memory-bounded set of hashes of the key names that a live Redis migration has seen on its
- * source server. If only the target server has a key, the set tells whether the key was created
- * there, or was copied and its deletion may have been missed. Names beyond the memory limit are not
- * recorded.
+ * A memory-bounded set of hashes of the key names that a live migration has seen on its source. If
+ * only the target has a key, the set tells whether the key was created there, or was copied and its
+ * deletion may have been missed. Names beyond the memory limit are not recorded.
  */
 final class CopiedNames {
   /** A hash table with linear probing, in which 0 marks an empty bucket. */

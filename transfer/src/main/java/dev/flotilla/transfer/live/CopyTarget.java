@@ -5,10 +5,7 @@ import java.util.Map;
 
 /**
  * The destination of a live Redis migration: the Flotilla cluster for an import, or a Redis server
- * for an export.
- *
- * @param databases the number of databases that the destination supports, at most sixteen
- * @param isFlotilla whether the destination is the Flotilla cluster
+ * for an export. It supports the given number of databases, at most sixteen.
  */
 public record CopyTarget(
     RedisEndpoint server, int maxValueBytes, int databases, boolean isFlotilla) {
@@ -22,10 +19,7 @@ public record CopyTarget(
     return isFlotilla ? "this cluster" : "the target";
   }
 
-  /**
-   * Returns whether the destination may evict keys of the given database, or false if INFO does not
-   * say.
-   */
+  /** Returns whether the destination may evict this database's keys, or false if INFO is silent. */
   boolean mayEvict(int database) {
     var _ =
         server.inDatabase(database); // Flotilla's INFO reports the policy of the selected database.

@@ -5,11 +5,9 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * The result of a live migration's cutover: the final comparison, after the application's writers
- * have stopped.
+ * The result of a live migration's cutover.
  *
- * @param shards the counts and differences from the last comparison of each shard (the keys of one
- *     Redis master)
+ * @param shards the findings of each shard's last comparison
  * @param states the final INFO reply of each shard's source
  * @param keys the number of keys that the result covers
  * @param keysAfterStop the number of those keys that were read during the cutover

@@ -25,9 +25,8 @@ import java.util.stream.Gatherers;
 /**
  * A fast path for live Redis migrations that reads Flotilla's strings and small collections with
  * Flotilla's own client protocol. Over the Redis protocol, each key would cost up to four commands,
- * and each pipeline a transaction across all groups. A {@link RespKey} reads one key over the Redis
- * protocol, unless this class has preloaded it with the value. Streams, larger collections and keys
- * whose read fails are not preloaded.
+ * and each pipeline a transaction across all groups. A {@link RespKey} that is not preloaded here,
+ * such as a stream, a larger collection or a failed read, uses the Redis protocol.
  */
 public final class DirectReads {
   private static final int KEYS_PER_READ = 500;
@@ -37,7 +36,6 @@ public final class DirectReads {
 
   private final StoreConnection cluster;
 
-  /** A circuit breaker that skips the fast path for a while after repeated failures. */
   private final FastPathBreaker breaker = new FastPathBreaker();
 
   private long batchBytes;
@@ -47,11 +45,8 @@ public final class DirectReads {
   }
 
   /**
-   * Loads the values into the given keys, which must not have been read yet, and stay unchanged if
-   * they do not exist.
-   *
-   * @param clusterMillis supplies Flotilla's wall-clock time
-   * @return the keys that were loaded or confirmed absent, by name
+   * Loads the values into keys that have not been read yet, and leaves absent ones unchanged.
+   * Returns the keys that were loaded or confirmed absent, by name.
    */
   Map<ByteString, RespKey> read(int database, List<RespKey> keys, LongSupplier clusterMillis) {
     Map<ByteString, RespKey> loaded = new HashMap<>();
@@ -114,10 +109,7 @@ public final class DirectReads {
     }
   }
 
-  /**
-   * Aborts the read of a collection whose B+tree has further pages besides the root, which is
-   * stored in the key's record.
-   */
+  /** Aborts the read of a collection whose B+tree has further pages besides the root. */
   private static KvAnswer refusePages(KvRequest request) {
     throw new AbandonedValueException();
   }

@@ -26,7 +26,6 @@ public final class DirectWrites {
   /** Creates a writer of keys into the cluster, which counts its results in the given report. */
   private final Function<CopyReport, KeyTarget> targets;
 
-  /** A circuit breaker that skips this path for some batches after repeated failures. */
   private final FastPathBreaker breaker = new FastPathBreaker();
 
   public DirectWrites(Function<CopyReport, KeyTarget> targets) {

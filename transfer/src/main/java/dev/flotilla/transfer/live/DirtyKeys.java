@@ -17,9 +17,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Tracks the keys of one shard (one Redis master) whose copies may be stale during a live Redis
- * migration, and repairs them by copying them again. A key leaves the set once its copy has been
- * read back and found equal, or once it is reported as not copied.
+ * Tracks the keys of one shard whose copies may be stale, and repairs them by copying them again. A
+ * key leaves the set once its copy is read back and equal, or is reported as not copied.
  */
 final class DirtyKeys {
   /** The size up to which rewriting a whole key in a pipeline is cheaper than computing a delta. */
@@ -44,7 +43,6 @@ final class DirtyKeys {
 
   private record Backoff(long costNanos, long untilNanos) {}
 
-  /** Copies and compares keys between the source and the target server. */
   private final ShardCopy copy;
 
   private final LongSupplier nanoTime;
@@ -59,10 +57,8 @@ final class DirtyKeys {
   }
 
   /**
-   * Marks a key as dirty.
-   *
-   * @param keepsOldEntries whether a stream's existing entries are known to be unchanged, apart
-   *     from trimming
+   * Marks a key as dirty. {@code keepsOldEntries} means that a stream's existing entries are known
+   * to be unchanged, apart from trimming.
    */
   void add(DatabaseKey key, boolean keepsOldEntries) {
     RepairState before = keys.get(key);
@@ -91,10 +87,7 @@ final class DirtyKeys {
     return checkedKeys;
   }
 
-  /**
-   * Returns the number of repairs of large keys, or of streams with consumer groups, that found a
-   * difference.
-   */
+  /** Returns how many repairs of large keys, or of streams with groups, found a difference. */
   long rewrittenKeys() {
     return rewrittenKeys;
   }
@@ -113,10 +106,7 @@ final class DirtyKeys {
   /**
    * Makes one repair attempt for each key.
    *
-   * @param findings collects the keys that could not be copied exactly (omissions), and those that
-   *     only the target has
-   * @param verifies whether to read the copies back, which is unnecessary if a full comparison
-   *     follows
+   * @param verifies whether to read the copies back, which is needless before a full comparison
    * @param ignoresBackoff whether to include the large keys whose backoff has not elapsed
    */
   void repair(Findings findings, boolean verifies, boolean ignoresBackoff)
@@ -128,7 +118,6 @@ final class DirtyKeys {
     if (due.isEmpty()) {
       return;
     }
-    // The source's current INFO reply.
     SourceState state = copy.state();
     for (Map.Entry<Integer, List<ByteString>> database : DatabaseKey.byDatabase(due).entrySet()) {
       copy.inBatches(
@@ -144,8 +133,6 @@ final class DirtyKeys {
       int database, List<ByteString> names, SourceState state, Findings findings, boolean verifies)
       throws InterruptedException {
     Set<ByteString> large = new LinkedHashSet<>();
-    // write() skips the keys that the predicate selects, and returns the reason for each key that
-    // it could not copy.
     Map<ByteString, String> problems =
         new HashMap<>(
             copy.write(

@@ -6,9 +6,7 @@ import dev.flotilla.transfer.resp.RedisEndpoint;
 import dev.flotilla.transfer.resp.RefusalException;
 import java.time.Duration;
 
-/**
- * Detects Redis failovers during a live migration, and points the connection at the current master.
- */
+/** Detects Redis failovers during a migration, and points the connection at the new master. */
 final class FailoverMonitor {
   private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
 
@@ -20,7 +18,6 @@ final class FailoverMonitor {
 
   private final RedisEndpoint server;
 
-  /** The operator's terminal and the clock. */
   private final MigrationHost host;
 
   private long dueNanos;
@@ -36,8 +33,7 @@ final class FailoverMonitor {
   }
 
   /**
-   * Switches to the current master, and returns whether it has changed. Throws if no master can be
-   * confirmed.
+   * Switches to the current master, and returns whether it changed. Throws if none is confirmed.
    */
   boolean check() {
     RedisAddress before = server.address();
@@ -62,10 +58,7 @@ final class FailoverMonitor {
     }
   }
 
-  /**
-   * Polls if the interval has elapsed. Polling is needed because a replaced master may keep
-   * responding without errors.
-   */
+  /** Polls if the interval has elapsed, because a replaced master may keep responding. */
   void pollIfDue() {
     if (host.nanoTime() - dueNanos >= 0) {
       poll();

@@ -7,15 +7,11 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 
 /**
- * The counts and differences found while copying or comparing one shard (the keys of one Redis
- * master) in a live migration from a source server to a target server. Repaired keys differed and
- * were copied again; deleted keys existed only in the target.
+ * The counts and differences found while copying or comparing one shard in a live migration.
+ * Repaired keys differed and were copied again; deleted keys existed only in the target.
  */
 final class Findings {
-  /**
-   * The maximum number of differing keys that are stored to be rechecked at cutover, after the
-   * application's writers have stopped. Further keys are only counted.
-   */
+  /** The most differing keys that are stored for a recheck at cutover. Others are only counted. */
   static final int MAX_TRACKED_KEYS = 10_000;
 
   static final String KEEPS_DIFFERING = "it differs again after each copy";
@@ -28,9 +24,8 @@ final class Findings {
   boolean mayEvict;
 
   /**
-   * The reasons why the scan of the source may be incomplete or stale. Any such reason forbids
-   * deleting keys from the target, because a key that the scan missed would seem to exist only
-   * there.
+   * The reasons why the scan of the source may be incomplete or stale. Any of them forbids deleting
+   * from the target, because a key that the scan missed would seem to exist only there.
    */
   final Set<String> sourceProblems = new LinkedHashSet<>();
 
@@ -81,10 +76,7 @@ final class Findings {
     return targetOnlyKeys.size() + untrackedTargetOnlyKeys;
   }
 
-  /**
-   * Returns whether the target may be missing keys, because copying a key again may have evicted an
-   * already compared one.
-   */
+  /** Returns whether copying a key again may have made the target evict a compared one. */
   boolean mayHaveEvictedKeys() {
     return mayEvict && (repaired > 0 || omissions.containsValue(KEEPS_DIFFERING));
   }

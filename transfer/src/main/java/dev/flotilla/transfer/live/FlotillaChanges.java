@@ -20,10 +20,7 @@ import org.jspecify.annotations.Nullable;
  * the keys of the Redis databases, so keyspace notifications need not be enabled.
  */
 public final class FlotillaChanges implements ChangeFeed {
-  /**
-   * Finds the watch position (one log index per Raft group) that follows all of the cluster's
-   * changes so far.
-   */
+  /** Finds the watch position that follows all of the cluster's changes so far. */
   public interface Positions {
     WatchPosition currentPosition(KeyInterval keys) throws IOException;
   }
@@ -31,10 +28,8 @@ public final class FlotillaChanges implements ChangeFeed {
   /** Opens watches on the cluster's keys. */
   public interface Watches {
     /**
-     * Opens a watch, and returns an action that cancels it.
-     *
-     * @param awaited the position at which the watch must report progress, even if no key has
-     *     changed; see {@link KeyWatch#reportAt}
+     * Opens a watch, and returns an action that cancels it. The watch must report progress at
+     * {@code awaited}, even if no key has changed; see {@link KeyWatch#reportAt}.
      */
     Runnable open(
         KeyInterval keys, WatchPosition from, WatchPosition awaited, KeyWatch.Listener listener);
@@ -50,10 +45,8 @@ public final class FlotillaChanges implements ChangeFeed {
   private long maxBytes;
 
   /**
-   * Creates a feed.
-   *
-   * @param reportsExpiryChanges whether watches also report a change of only a key's expiry time
-   * @param scope selects the keys to export
+   * Creates a feed. {@code reportsExpiryChanges} means that watches also report a change of only a
+   * key's expiry time.
    */
   public FlotillaChanges(
       Positions positions, Watches watches, boolean reportsExpiryChanges, RedisScope scope) {

@@ -40,9 +40,8 @@ public final class FlotillaSource extends RedisSource {
   }
 
   /**
-   * Waits until the export's subscription to key changes can see all acknowledged writes, by
-   * running DBSIZE on each database. A two-phase commit is acknowledged before its participants
-   * apply the writes, and DBSIZE waits for them.
+   * Waits until the export's watch can see all acknowledged writes. A two-phase commit is
+   * acknowledged before its participants apply the writes, and DBSIZE waits for them.
    */
   @Override
   void awaitAcknowledgedWrites() {

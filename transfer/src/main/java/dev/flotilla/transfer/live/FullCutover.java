@@ -7,25 +7,15 @@ import java.util.function.ToLongFunction;
 
 /**
  * Completes a live Redis migration by comparing and repairing all keys after the application's
- * writers have stopped. The comparison is repeated, up to a limit, until the source has been idle
- * throughout.
- *
- * <p>A shard is the keys of one Redis master. Its {@link ShardCopy} accesses the source and the
- * target, and its {@link Findings} count the differences and the omitted keys, which could not be
- * copied exactly. A {@link SourceState} is an INFO reply of the source.
+ * writers have stopped. That is repeated, up to a limit, until the source was idle throughout.
  */
 final class FullCutover {
   private static final int MAX_COMPARISONS = 3;
 
-  /**
-   * The replicator of each shard, which until now has copied the keys that its feed of the source's
-   * changes reported.
-   */
   private final List<ChangeReplicator> shards;
 
   private final boolean deletesTargetOnlyKeys;
 
-  /** The operator's terminal and the clock. */
   private final MigrationHost host;
 
   private final BiConsumer<DatabaseKey, String> uncopiedKeyListener;
@@ -65,15 +55,12 @@ final class FullCutover {
       boolean wasIdle = true;
       for (int i = 0; i < shards.size(); i++) {
         ChangeReplicator shard = shards.get(i);
-        // Fetch the source's changes up to this moment. A lossReason means that some may be
-        // missing.
         ChangeBatch lateChanges =
             shard.copy.withRetries(() -> shard.feed().take(/* upToNow= */ true));
         isStillWritten |= lateChanges.hasWrites;
         isUninterrupted &=
             after.get(i).isSameInstanceAs(before.get(i)) && lateChanges.lossReason == null;
-        // A repaired key normally suggests a write to the source, but not if the target may have
-        // evicted that key.
+        // A repaired key suggests a write to the source, unless the target may have evicted it.
         wasIdle &=
             wasIdle(i, round, mayHaveEvictedKeys || sum(each -> each.repaired + each.deleted) == 0);
       }
@@ -108,9 +95,8 @@ final class FullCutover {
   }
 
   /**
-   * Runs one pass (a scan that compares and repairs all keys) per shard, and records each source's
-   * INFO reply before and after. Any sign that a source's data is stale or incomplete is added to
-   * {@code sourceProblems}.
+   * Runs one {@link KeyspacePass} per shard, and records each source's INFO reply before and after.
+   * Any sign of stale or incomplete data is added to {@code sourceProblems}.
    */
   private void compareAll() throws InterruptedException {
     List.of(findings, before, after).forEach(List::clear);

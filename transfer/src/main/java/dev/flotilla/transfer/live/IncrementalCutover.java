@@ -8,10 +8,7 @@ import java.util.function.ToLongFunction;
 
 /**
  * Completes a live Redis migration after the application's writers have stopped, by comparing only
- * the keys that may have changed. Requires that each shard (the keys of one Redis master) is
- * verified: all keys were compared earlier, and no change has been missed since. A shard's findings
- * are the counts and differences from that comparison. Its {@code copy} accesses the source and the
- * target, and holds the scope: the selection of keys to migrate.
+ * the keys that may have changed. Each {@link ChangeReplicator} must be verified.
  */
 final class IncrementalCutover {
   /**
@@ -30,7 +27,6 @@ final class IncrementalCutover {
 
   private final List<ChangeReplicator> shards;
 
-  /** The operator's terminal and the clock. */
   private final MigrationHost host;
 
   private boolean isStillWritten;
@@ -41,27 +37,20 @@ final class IncrementalCutover {
   }
 
   /**
-   * Runs the cutover. The shards must already have received the notifications of all changes made
-   * before the writers stopped.
-   *
-   * @return the outcome, or empty if a comparison of all keys is needed
+   * Runs the cutover, or returns empty if all keys must be compared. The shards must already have
+   * received the notifications of all changes made before the writers stopped.
    */
   Optional<CutoverOutcome> run() throws InterruptedException {
 
     long checkedBefore = sum(shard -> shard.dirtyKeys.checkedKeys());
     for (ChangeReplicator shard : shards) {
-      // The earlier comparison ran during writes, so its differences may no longer exist. This call
-      // schedules another copy of the keys that could not be copied, and compares again those that
-      // only the target had.
+      // The earlier comparison ran during writes, so its differences may no longer exist.
       shard.recheckFindings();
     }
     List<SourceState> states = inspectSources();
     for (int round = 1; !isStillWritten; round++) {
       long startNanos = host.nanoTime();
-      // Checked keys are all that were read again; rewritten keys are the large keys and streams
-      // among them that differed.
       long rewrittenBefore = sum(shard -> shard.dirtyKeys.rewrittenKeys());
-      // A stream's consumer groups can change without a keyspace notification.
       shards.forEach(ChangeReplicator::markConsumerGroupStreamsDirty);
       if (!repairAll()) {
         return Optional.empty();
@@ -102,15 +91,11 @@ final class IncrementalCutover {
             isStillWritten));
   }
 
-  /**
-   * Repairs until no dirty key is left or an active writer is detected. Returns false if neither
-   * happens.
-   */
+  /** Repairs until no key is dirty or a writer is detected. Returns false if neither happens. */
   private boolean repairAll() throws InterruptedException {
     for (int round = 0; round < MAX_REPAIR_ROUNDS && !isStillWritten && isVerified(); round++) {
       for (ChangeReplicator shard : shards) {
-        // Include the large keys, which otherwise wait between copies because copying them is
-        // expensive.
+        // Include the large keys, which otherwise wait between their expensive copies.
         shard.repairDirtyKeys(/* ignoresBackoff= */ true);
       }
       if (shards.stream().allMatch(shard -> shard.dirtyKeys.isEmpty())) {
@@ -125,10 +110,7 @@ final class IncrementalCutover {
     return shards.stream().allMatch(ChangeReplicator::isVerified);
   }
 
-  /**
-   * Waits for all changes made so far, marks their keys dirty, and notes whether a client has
-   * written to a source.
-   */
+  /** Waits for all changes so far, marks their keys dirty, and notes any write by a client. */
   private void collect() throws InterruptedException {
     for (ChangeReplicator shard : shards) {
       isStillWritten |= shard.collectChanges(/* upToNow= */ true);

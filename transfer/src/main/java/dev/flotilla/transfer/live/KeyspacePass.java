@@ -9,10 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * One scan over all keys of a shard (one Redis master) in a live Redis migration, which copies or
- * compares them.
- */
+/** One scan over all keys of a shard in a live migration, which copies or compares them. */
 final class KeyspacePass {
   /** Callbacks that let the caller interleave other work with a pass. */
   interface Observer {
@@ -20,8 +17,7 @@ final class KeyspacePass {
     boolean onBatch(int sourceKeys, int targetKeys) throws InterruptedException;
 
     /**
-     * Returns true if the observer will repair the differing keys. Otherwise the pass copies them
-     * again immediately.
+     * Returns true if the observer will repair the differing keys, or else the pass does so now.
      */
     default boolean deferRepair(int database, List<ByteString> differing) {
       return false;
@@ -36,10 +32,8 @@ final class KeyspacePass {
     }
   }
 
-  /** Copies and compares batches of keys between the source and the target server. */
   private final ShardCopy copy;
 
-  /** Collects the counts, differences and problems that the pass finds. */
   private final Findings findings;
 
   private final boolean deletesTargetOnlyKeys;
@@ -66,10 +60,8 @@ final class KeyspacePass {
   }
 
   /**
-   * Compares all keys of both sides. Returns false if the observer stopped the pass.
-   *
-   * @param before the source's INFO reply at the start of the scan, from {@link
-   *     ShardCopy#beginScan}
+   * Compares all keys of both sides, and returns false if the observer stopped the pass. {@code
+   * before} is the result of {@link ShardCopy#beginScan}.
    */
   boolean compareAll(SourceState before, Observer observer) throws InterruptedException {
     List<Integer> sourceDatabases = copy.withRetries(() -> copy.source.databases(before));
@@ -122,10 +114,7 @@ final class KeyspacePass {
     return true;
   }
 
-  /**
-   * Returns the source's current state, and records any sign that the source is stale or
-   * incomplete.
-   */
+  /** Returns the source's state, and records any sign that it is stale or incomplete. */
   SourceState inspectSource() throws InterruptedException {
     SourceState now = copy.state();
     copy.withRetries(() -> copy.source.checkState(now)).ifPresent(findings.sourceProblems::add);
@@ -177,9 +166,8 @@ final class KeyspacePass {
   }
 
   /**
-   * Deletes the target's keys that the source lacks if that is enabled and safe, and otherwise
-   * records them. The record says whether the migration has seen the key in the source earlier
-   * ({@code copiedKeyNames}).
+   * Deletes the target's keys that the source lacks if that is enabled and safe. Otherwise records
+   * them, and whether the migration has seen them in the source earlier.
    */
   void handleTargetOnlyKeys(int database, List<ByteString> keys) throws InterruptedException {
     if (keys.isEmpty()) {
@@ -190,9 +178,8 @@ final class KeyspacePass {
     if (deletesTargetOnlyKeys
         && copy.hasSameDataset(inspectSource())
         && findings.sourceProblems.isEmpty()) {
-      // The migration takes deletions as a sign that a client is still writing to the source. So do
-      // not count keys that are about to expire in the target, whose originals may simply have
-      // expired slightly earlier.
+      // Deletions are taken as a sign that a client is still writing to the source. So do not count
+      // keys that are about to expire, whose originals may simply have expired slightly earlier.
       int longLived = copy.longLivedInTarget(database, keys).size();
       long deleted =
           copy

@@ -21,21 +21,16 @@ final class LibraryCopier {
   private final Set<String> copied = new HashSet<>();
 
   /**
-   * Creates a copier.
-   *
-   * @param replacesExisting whether a library that the target had before the migration may be
-   *     replaced
+   * Creates a copier. With {@code replacesExisting}, it may replace a library that the target had
+   * before the migration.
    */
   LibraryCopier(boolean replacesExisting) {
     this.replacesExisting = replacesExisting;
   }
 
   /**
-   * Loads the source's libraries that the target lacks.
-   *
-   * @param state the source's INFO reply
-   * @param shouldLoad false to report the missing libraries without loading them
-   * @return a description, with a reason, of each library that the target still lacks
+   * Loads the source's libraries that the target lacks, unless {@code shouldLoad} is false. Returns
+   * a description, with a reason, of each library that the target still lacks.
    */
   List<String> copy(RedisSource source, SourceState state, RedisLink target, boolean shouldLoad) {
     Reply listed = source.server.inDatabase(0).tryCall("FUNCTION", "LIST", "WITHCODE");
@@ -89,9 +84,7 @@ final class LibraryCopier {
         : source.unchecked("functions", "FUNCTION LIST", refusal);
   }
 
-  /**
-   * Returns the code of each library by name, or an empty map if the server rejected FUNCTION LIST.
-   */
+  /** Returns each library's code by name, or nothing if the server rejected FUNCTION LIST. */
   private static Map<String, ByteString> sources(Reply listed) {
     Map<String, ByteString> sources = new TreeMap<>();
     if (listed instanceof Reply.Array libraries) {

@@ -5,9 +5,8 @@ import java.util.Objects;
 import java.util.SequencedMap;
 
 /**
- * Caches the element hashes of long lists in the target of a live Redis migration, so that syncing
- * a list's next change need not read the target's copy. Any other write to that copy must remove
- * its entry.
+ * Caches the element hashes of long lists in the target, so that syncing a list's next change need
+ * not read the target's copy. Any other write to that copy must remove its entry.
  */
 final class ListHashCache {
   private static final long[] UNKNOWN = {};

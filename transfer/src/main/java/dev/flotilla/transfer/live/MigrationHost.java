@@ -14,19 +14,15 @@ public interface MigrationHost {
 
   void printProblem(String text);
 
-  /**
-   * Returns a progress display for one phase. The verb, such as "copied", says what happens to the
-   * counted keys.
-   */
+  /** Returns a progress display for one phase, with a verb such as "copied". */
   CopyProgress progress(String verb);
 
   /** Called before the first write, after which an interruption leaves a partial copy. */
   void beginWriting();
 
   /**
-   * Makes Ctrl-C request the cutover (the final comparison, after the application's writers have
-   * stopped) instead of ending the process. The returned supplier reports whether it has been
-   * pressed.
+   * Makes Ctrl-C request the cutover instead of ending the process. The returned supplier reports
+   * whether it has been pressed.
    */
   BooleanSupplier installStopHandler();
 

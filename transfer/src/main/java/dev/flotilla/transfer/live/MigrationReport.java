@@ -12,14 +12,12 @@ import java.util.TreeMap;
 
 /**
  * Reports the keys that a live Redis migration could not copy, and decides and prints whether
- * source and target are equal at cutover (the final comparison, after the application's writers
- * have stopped).
+ * source and target are equal at cutover.
  */
 public final class MigrationReport {
   private static final int MAX_REPORTED_KEYS = 1_000;
   private static final int MAX_SHOWN_KEY_BYTES = 4 << 10;
 
-  /** Prints to the operator's terminal. */
   private final MigrationHost host;
 
   private final Set<DatabaseKey> warnedKeys = new HashSet<>();
@@ -42,9 +40,8 @@ public final class MigrationReport {
   }
 
   /**
-   * Warns, before the cutover, that a key cannot be copied. There is no warning if the key was
-   * copied, but the next comparison always found it different again. Each key is reported only
-   * once.
+   * Warns once per key, before the cutover, that it cannot be copied. There is no warning if the
+   * key was copied, but the next comparison always found it different again.
    */
   void warnOnce(DatabaseKey key, String reason) {
     if (!reason.equals(Findings.KEEPS_DIFFERING)
@@ -109,8 +106,7 @@ public final class MigrationReport {
   /**
    * Decides and prints the final result.
    *
-   * @param blockers the reasons why the sides are not equal, other than individual keys and active
-   *     writers
+   * @param blockers why the sides are not equal, other than individual keys and active writers
    * @param hadKeys whether the target may have keys that did not come from the source
    * @param prunes whether the operator asked to delete the keys that the source lacks
    */
@@ -121,11 +117,8 @@ public final class MigrationReport {
       boolean hadKeys,
       boolean prunes) {
     blockers.forEach(host::printProblem);
-    // The outcome has one Findings (the comparison's counts) per shard (the keys of one Redis
-    // master).
     long omitted = outcome.sum(Findings::omittedKeys);
     long targetOnlyKeys = outcome.sum(Findings::targetOnlyCount);
-    // Whether the target may evict keys after they were compared.
     boolean mayEvict = outcome.any(shard -> shard.mayEvict);
     isEqual =
         omitted == 0

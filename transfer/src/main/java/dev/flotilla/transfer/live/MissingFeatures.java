@@ -18,9 +18,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects the features that would be lost by copying keys from one Redis-compatible server (the
- * source) to another (the target), and that comparing values does not reveal: search indexes, and
- * the expiry of hash fields.
+ * Detects the features that copying keys between Redis-compatible servers would lose, and that
+ * comparing values does not reveal: search indexes, and the expiry of hash fields.
  */
 final class MissingFeatures {
 
@@ -53,10 +52,7 @@ final class MissingFeatures {
   }
 
   /**
-   * Returns whether a database may have expiring hash fields, so that {@link #expiringFields} is
-   * worth calling.
-   *
-   * @param state the source's INFO reply
+   * Returns whether a database may have expiring fields, so that looking for them is worthwhile.
    */
   static boolean mayExpireFields(RedisSource source, SourceState state, int database) {
     long hashes = state.hashesWithExpiringFields(database).orElse(-1L);
@@ -69,10 +65,8 @@ final class MissingFeatures {
   }
 
   /**
-   * Returns why the expiry times of hash fields cannot be copied, or null if they can.
-   *
-   * @param link the connection to the target
-   * @param key any migrated key, for probe commands that change nothing
+   * Returns why the expiry times of hash fields cannot be copied, or null if they can. Probe
+   * commands that change nothing are sent for {@code key} over {@code link} to the target.
    */
   static @Nullable String fieldExpiryLossReason(
       RedisLink source, CopyTarget target, RedisLink link, ByteString key) {
@@ -102,10 +96,7 @@ final class MissingFeatures {
             .matches("(?i)WRONGTYPE.*|ERR (?!unknown).*num(ber of )?fields.*");
   }
 
-  /**
-   * Returns the hashes among the given keys that have a field with a TTL, each mapped to the reason
-   * to report.
-   */
+  /** Returns the hashes among the keys that have a field with a TTL, with the reason to report. */
   static Map<ByteString, String> expiringFields(
       RedisLink source, List<ByteString> names, String reason) {
     Map<ByteString, String> found = new LinkedHashMap<>();
@@ -116,8 +107,7 @@ final class MissingFeatures {
             .mapToObj(names::get)
             .toList();
     List<List<ByteString>> commands = new ArrayList<>();
-    // RespKey reads a key from Redis. Only the field names are used here, so the clock and the
-    // reader for expiry times are dummies.
+    // Only the field names are used, so the clock and the reader for expiry times are dummies.
     for (RespKey hash : RespKey.open(source, hashes, () -> 0, FieldExpiryReader.IGNORED)) {
       hash.read(element -> {
         if (element instanceof Element.Field field && !found.containsKey(hash.name())) {

@@ -7,15 +7,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Tracks the progress of a scan in a live migration, which copies keys from source Redis servers to
- * a target server. A shard is the keys of one source master. With {@code scansTarget}, the
- * migration also scans the target for keys that the sources lack.
+ * Tracks the progress of a scan in a live migration. With {@code scansTarget}, the migration also
+ * scans the target for keys that the sources lack.
  */
 final class PassProgress {
-  /**
-   * The approximate cost of checking whether a target key exists in the source, relative to
-   * comparing a key.
-   */
+  /** The approximate cost of looking a target key up in the source, relative to comparing one. */
   private static final double TARGET_SCAN_COST = 0.4;
 
   private final CopyProgress progress;
@@ -29,14 +25,11 @@ final class PassProgress {
     this.expectedWork = countKeys(shards) * (scansTarget ? 1 + TARGET_SCAN_COST : 1);
   }
 
-  /**
-   * Counts the keys in the migrated databases, even if the migration is limited to a key prefix.
-   */
+  /** Counts the keys in the migrated databases, even if only a key prefix is migrated. */
   static long countKeys(List<ChangeReplicator> shards) throws InterruptedException {
     long keys = 0;
     Set<RedisEndpoint> counted = new HashSet<>();
     for (ChangeReplicator shard : shards) {
-      // shard.copy holds the connection to the shard's server, and retries calls through outages.
       RedisSource source = shard.copy.source;
       if (counted.add(source.server)) {
         keys += shard.copy.withRetries(source::countKeys);

@@ -41,25 +41,18 @@ public final class RedisChanges implements ChangeFeed {
 
   private final RedisEndpoint source;
 
-  /** Selects the keys that the import covers. */
   private final RedisScope scope;
 
   private final boolean assumeNotifications;
   private @Nullable ChangeSubscription subscription;
   private long maxBytes;
 
-  /**
-   * How often {@code source} had followed a Redis failover to another master when the subscription
-   * began.
-   */
+  /** How many failovers {@code source} had followed when the subscription began. */
   private long failovers;
 
   private boolean readsStatistics = true;
 
-  /**
-   * The key of the previous event if that event was {@code hexpired}. A {@code del} that follows it
-   * is caused by expiry, not by a client.
-   */
+  /** The previous event's key if it was {@code hexpired}, whose {@code del} is no client's. */
   private volatile @Nullable ByteString expiringHash;
 
   // Until a notification arrives, only an unchanged write counter supports the operator's assertion
@@ -70,18 +63,15 @@ public final class RedisChanges implements ChangeFeed {
       new ServerSample(null, new CommandCounters(Map.of()), new SourceState(Map.of(), 0));
 
   /**
-   * The server's settings and counters at one moment.
-   *
-   * @param flags the value of notify-keyspace-events, or null if the server hides it
+   * The server's settings and counters at one moment. {@code flags} is the value of
+   * notify-keyspace-events, or null if the server hides it.
    */
   private record ServerSample(
       @Nullable String flags, CommandCounters counters, SourceState state) {}
 
   /**
-   * Creates a feed.
-   *
-   * @param assumeNotifications whether the operator asserts that notifications are enabled, for a
-   *     source that hides the setting
+   * Creates a feed. With {@code assumeNotifications}, the operator asserts that notifications are
+   * enabled, for a source that hides the setting.
    */
   public RedisChanges(RedisEndpoint source, RedisScope scope, boolean assumeNotifications) {
     this.source = source;
@@ -144,9 +134,8 @@ public final class RedisChanges implements ChangeFeed {
 
   @Override
   public ChangeBatch take(boolean upToNow) throws InterruptedException {
-    // catchUp() waits until all earlier notifications have arrived. active.take() removes the
-    // collected keys from the subscription, so it comes last: if a request to the source throws,
-    // the keys remain for the retry. A loss reason says why the batch may be incomplete.
+    // active.take() removes the collected keys from the subscription, so it comes last: if a
+    // request to the source throws, the keys remain for the retry.
     ChangeSubscription active = Objects.requireNonNull(subscription);
     String lossReason;
     if (failovers == source.failovers() && active.catchUp()) {

@@ -8,10 +8,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node of a Redis Cluster, parsed from one line of CLUSTER NODES.
- *
- * @param address the node's address, or null if the line has none
- * @param isSuspected whether the node is flagged as failed or possibly failed
+ * A node of a Redis Cluster, parsed from one line of CLUSTER NODES. Its address is null if the line
+ * has none. It is suspected if it is flagged as failed or possibly failed.
  */
 record RedisClusterNode(
     String id, @Nullable RedisAddress address, boolean isSuspected, long epoch, BitSet slots) {
@@ -21,12 +19,7 @@ record RedisClusterNode(
   private static final Pattern ADDRESS =
       Pattern.compile("([\\w.:%-]+):(\\d{1,5})(?:@\\d+)?(?:,([\\w.-]*).*)?");
 
-  /**
-   * Parses a CLUSTER NODES reply.
-   *
-   * @param queried the address of the queried node, which is used in place of that node's announced
-   *     address
-   */
+  /** Parses a CLUSTER NODES reply. The {@code queried} address replaces the announced one. */
   static List<RedisClusterNode> parse(RedisAddress queried, String nodes) {
     return nodes
         .lines()

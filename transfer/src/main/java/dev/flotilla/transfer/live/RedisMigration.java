@@ -12,17 +12,13 @@ import java.util.stream.IntStream;
 
 /**
  * Runs a live migration from or to Redis: the initial copy, the replication of changes, and the
- * cutover (a final comparison after the application's writers have stopped). A Redis Cluster has
- * one shard per master; any other server is a single shard. A shard is verified if all its keys
- * were compared and no change has been missed since, so that the cutover compares only its changed
- * keys. {@link Findings} are the counts and differences from a pass over a shard's keys, and the
- * {@link MigrationHost} is the operator's terminal and the clock.
+ * <i>cutover</i> (a final comparison after the application's writers have stopped). A Redis Cluster
+ * has one <i>shard</i> per master; any other server is a single shard.
  */
 public final class RedisMigration implements AutoCloseable {
   /**
-   * The names of changed keys may use a tenth of the heap in the {@link ChangeFeed}s, which receive
-   * them from the source server, and as much again once they are taken from there and await
-   * copying.
+   * The names of changed keys may use a tenth of the heap in the {@link ChangeFeed}s, and as much
+   * again once they are taken from there and await copying.
    */
   private static final int HEAP_DIVISOR = 10;
 
@@ -63,9 +59,6 @@ public final class RedisMigration implements AutoCloseable {
   /**
    * Adds a shard. All shards must select the same keys apart from their slots, and each needs a
    * separate connection to the target.
-   *
-   * @param copy copies and compares the shard's keys; its scope is the selection of keys to migrate
-   * @param changes reports the keys that change at the source
    */
   public void add(ShardCopy copy, ChangeFeed changes) {
     shards.add(new ChangeReplicator(copy, changes, settings.prunes(), host, report::warnOnce));
@@ -74,7 +67,6 @@ public final class RedisMigration implements AutoCloseable {
 
   public MigrationReport run() throws InterruptedException {
     boolean hadKeys = checkTarget();
-    // Notify the host that from here on, an interruption leaves a partial copy.
     host.beginWriting();
     for (ChangeReplicator shard : shards) {
       shard.subscribe(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR / shards.size());
@@ -90,8 +82,6 @@ public final class RedisMigration implements AutoCloseable {
     }
     report.jsonResult().put("copied", copyAll());
     if (!settings.once()) {
-      // Verify the shards, prompt the operator to stop the writers, and replicate changes until the
-      // operator requests the cutover.
       loop.follow(
           host.installStopHandler(),
           this::announceFullComparison,
@@ -222,11 +212,7 @@ public final class RedisMigration implements AutoCloseable {
     return shards.stream().mapToLong(shard -> shard.copy.failovers.count()).sum();
   }
 
-  /**
-   * Compares only the changed (dirty) keys if possible, and otherwise recopies them and compares
-   * all keys. Findings track the names of a limited number of keys that only the target has, and
-   * merely count the rest. Omissions are the keys that could not be copied exactly.
-   */
+  /** Compares only the dirty keys if possible, and otherwise recopies them and compares all. */
   private CutoverOutcome cutOver(boolean hadKeys) throws InterruptedException {
     if (!settings.once()) {
       for (ChangeReplicator shard : shards) {
@@ -257,9 +243,8 @@ public final class RedisMigration implements AutoCloseable {
   }
 
   /**
-   * Returns the source's function libraries and search indexes that the target lacks.
-   *
-   * @param loads whether to copy the libraries instead of only reporting them
+   * Returns the source's function libraries and search indexes that the target lacks. With {@code
+   * loads}, the libraries are copied instead of only reported.
    */
   private Set<String> missingFeatures(boolean loads) throws InterruptedException {
     Set<String> missing = new LinkedHashSet<>();
@@ -275,9 +260,7 @@ public final class RedisMigration implements AutoCloseable {
     return missing;
   }
 
-  /**
-   * Returns the reasons why the sides are not equal, other than individual keys and active writers.
-   */
+  /** Returns why the sides are not equal, other than individual keys and active writers. */
   private List<String> findBlockers(CutoverOutcome outcome, boolean skipsDatabases)
       throws InterruptedException {
     List<String> blockers =
@@ -286,7 +269,6 @@ public final class RedisMigration implements AutoCloseable {
                 .flatMap(shard -> shard.sourceProblems.stream())
                 .distinct()
                 .toList());
-    // Copying a key again may have made the target evict a key that was already compared.
     if (outcome.any(Findings::mayHaveEvictedKeys)) {
       blockers.add(firstShard().target.evictionError());
     }
@@ -308,9 +290,8 @@ public final class RedisMigration implements AutoCloseable {
       blockers.add(
           "Keys may have been deleted at the source without a notification, and their copies remain.");
     }
-    // Functions and indexes belong to a whole server. If some keys are not migrated, the functions
-    // and indexes may belong to the application that uses those keys, so leaving them behind is
-    // only a warning.
+    // Functions and indexes belong to a whole server. If some keys are not migrated, they may
+    // belong to the application that uses those keys, so leaving them behind is only a warning.
     boolean skipsKeys =
         !firstShard().scope.isUnfiltered()
             && (skipsDatabases

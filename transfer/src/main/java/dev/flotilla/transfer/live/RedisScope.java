@@ -9,10 +9,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the keys that a live Redis migration covers, on both its source and its target server.
- *
- * @param database the database number, or null for all databases
- * @param slots the slots of one Redis Cluster master, or null for all slots
+ * Selects the keys that a live Redis migration covers, on both its source and its target. A null
+ * database means all databases. The slots are one Redis Cluster master's, or null for all.
  */
 public record RedisScope(@Nullable Integer database, String prefix, @Nullable BitSet slots) {
   static final int SLOTS = 16_384;

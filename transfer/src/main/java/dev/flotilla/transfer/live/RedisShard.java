@@ -16,16 +16,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A Redis server and the slots that it holds.
- *
- * @param slots the slots of a Redis Cluster master, or null if the server has all keys
- */
+/** A Redis server and its slots in a Redis Cluster, which are null if it has all keys. */
 public record RedisShard(RedisEndpoint server, @Nullable BitSet slots) {
 
   /**
-   * Returns the given server, or all masters if it belongs to a Redis Cluster. The masters are
-   * accessed with the same credentials.
+   * Returns the given server, or all masters of its Redis Cluster, with the same credentials.
    *
    * @param advice the advice to show if the masters do not cover all slots
    * @throws TransferException if the server is a Sentinel, or the masters do not cover all slots
@@ -60,7 +55,6 @@ public record RedisShard(RedisEndpoint server, @Nullable BitSet slots) {
           address.equals(endpoint.address())
               ? endpoint
               : endpoint.withHost(address.host(), address.port());
-      // After a failover, the locator finds the new master of these slots.
       MasterLocator locator =
           new SlotOwnerLocator(
               node, nodes, other -> clusterNodes(endpoint.withHost(other.host(), other.port())));

@@ -35,7 +35,6 @@ public sealed class RedisSource permits FlotillaSource {
 
   final RedisEndpoint server;
 
-  /** The databases, key prefix and Redis Cluster slots to migrate. */
   final RedisScope scope;
 
   /** Whether the operator asserts that the source uses no feature about which it refuses to say. */
@@ -116,8 +115,6 @@ public sealed class RedisSource permits FlotillaSource {
   /**
    * Waits until a replica receives data from its master, and returns a message if it does not. A
    * replica reports its link as up long after the master has become unresponsive.
-   *
-   * @param host provides the sleep between polls
    */
   Optional<String> awaitMaster(MigrationHost host) throws InterruptedException {
     SourceState earlier = state();
@@ -146,13 +143,10 @@ public sealed class RedisSource permits FlotillaSource {
   }
 
   /**
-   * Returns a message if a scan returned fewer keys than the source counts. A proxy may scan only
-   * one of its servers, and a server may hide keys from a user. INFO's count is used only for
-   * persistent keys (those without a TTL), because INFO may still count expired keys, which a scan
-   * omits.
-   *
-   * @param seen the number of keys that the scan of the database returned
-   * @param before the source's state when that scan began
+   * Returns a message if a scan, begun in state {@code before}, has {@code seen} fewer keys than
+   * the source counts. A proxy may scan only one of its servers, and a server may hide keys from a
+   * user. INFO's count is used only for keys without a TTL, because it may still include expired
+   * keys, which a scan omits.
    */
   Optional<String> checkScan(int database, long seen, SourceState before) {
     if (!scope.prefix().isEmpty() || !before.countsKeys()) {
@@ -213,10 +207,7 @@ public sealed class RedisSource permits FlotillaSource {
         : List.of();
   }
 
-  /**
-   * Waits until every acknowledged write is visible to the migration's subscription to key changes.
-   * Only a Flotilla source needs to wait.
-   */
+  /** Waits until the feed can see every acknowledged write. Only Flotilla needs to wait. */
   void awaitAcknowledgedWrites() {}
 
   /** Counts the keys of the scope's databases. */

@@ -7,11 +7,8 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Interleaves, on one thread, a live Redis migration's full scans with rounds that copy the changed
- * (dirty) keys of all shards (Redis masters) again. A scan verifies a shard by comparing all its
- * keys, so that the cutover (the final comparison, after the application's writers stop) needs to
- * compare only the changed keys. The {@link MigrationHost} is the operator's terminal and the
- * clock.
+ * Interleaves, on one thread, a live Redis migration's full scans with rounds that copy the dirty
+ * keys of all shards again. A scan verifies a shard; see {@link ChangeReplicator}.
  */
 final class ReplicationLoop {
   private static final Duration INTERVAL = Duration.ofMillis(200);
@@ -49,8 +46,7 @@ final class ReplicationLoop {
   private void replicate() throws InterruptedException {
     long start = host.nanoTime();
     for (ChangeReplicator shard : shards) {
-      // Take only the change notifications that have already arrived. The backoff postpones large
-      // keys, which are expensive to copy.
+      // Take only the notifications that have already arrived, and postpone large keys.
       shard.collectChanges(/* upToNow= */ false);
       shard.repairDirtyKeys(/* ignoresBackoff= */ false);
     }
@@ -111,16 +107,14 @@ final class ReplicationLoop {
       host.prompt("Verifying all keys. Let the writers run.");
     }
     List<ChangeReplicator> due = shards.stream().filter(ChangeReplicator::needsComparison).toList();
-    // The progress covers the scans of both the source and the target.
     PassProgress progress =
         new PassProgress(host.progress("compared"), due, /* scansTarget= */ true);
     for (ChangeReplicator shard : due) {
       shard.compareAll((sourceKeys, targetKeys) -> {
         progress.advance(sourceKeys, targetKeys);
         replicateIfDue();
-        // Continue even if the operator has already requested the cutover, which would otherwise
-        // have to compare all keys from the start. Stop only if the shards cannot be verified
-        // anyway.
+        // Continue even if the operator has requested the cutover, which would otherwise have to
+        // compare all keys from the start. Stop only if the shards cannot be verified anyway.
         return !isStopped.getAsBoolean() || unverifiableReason().isEmpty();
       });
     }
@@ -133,7 +127,6 @@ final class ReplicationLoop {
               .formatted(CopyProgress.formatEstimate(Duration.ofNanos(roundNanos))));
     }
     for (ChangeReplicator shard : shards) {
-      // The estimated time to copy the recently changed large keys again.
       Duration cost = shard.dirtyKeys.costOfLargeKeys();
       if (cost.compareTo(CAUGHT_UP_THRESHOLD) >= 0) {
         host.printProblem(

@@ -29,10 +29,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies and compares batches of keys between the source and the target of a live Redis migration,
- * retrying through outages. One side is Flotilla, which is the target of an import. The source is
- * never modified. Each master of a Redis Cluster gets its own instance of this class. Opening a key
- * ({@link RespKey}) reads its type, expiry time and first page of elements.
+ * Copies and compares batches of one shard's keys between the source and the target of a live Redis
+ * migration, retrying through outages. One side is Flotilla. The source is never modified.
  */
 public final class ShardCopy implements AutoCloseable {
   private static final int MAX_BATCH_KEYS = 1_000;
@@ -60,28 +58,19 @@ public final class ShardCopy implements AutoCloseable {
   final RedisSource source;
   final CopyTarget target;
 
-  /** Selects the keys to migrate, by database, prefix and slot. */
   final RedisScope scope;
 
   /** The source's state (its INFO reply) when the migration began. */
   final SourceState initialState;
 
-  /** Detects failovers on the Redis side, and points the connection at the new master. */
   final FailoverMonitor failovers;
 
-  /**
-   * The key names seen at the source, which distinguish copies from keys that originated in the
-   * target.
-   */
+  /** The key names seen at the source, which tell copies from keys created in the target. */
   final CopiedNames copiedKeyNames;
 
-  /**
-   * The element hashes of long lists in the target, so that {@link #writeDelta} need not read those
-   * lists again.
-   */
+  /** Spares {@link #writeDelta} from reading the target's long lists again. */
   final ListHashCache listHashCache = new ListHashCache();
 
-  /** The operator's terminal and the clock. */
   private final MigrationHost host;
 
   private BiConsumer<Integer, RespKey> readListener = (_, _) -> {};
@@ -89,20 +78,14 @@ public final class ShardCopy implements AutoCloseable {
   private @Nullable DirectWrites directWrites;
   private @Nullable DirectReads directReads;
 
-  /**
-   * The handling of hash field expiry, or null until the servers have been probed with the first
-   * key.
-   */
+  /** The handling of field expiry, or null until the first key has probed the servers. */
   private @Nullable FieldExpiryReader fieldExpiry;
 
   private @Nullable String fieldExpiryLossReason;
   private long outages;
   private boolean hasSeenKeyOutsidePrefix;
 
-  /**
-   * The source's state at the last {@link #beginScan}, with which a restart or failover during the
-   * scan is detected.
-   */
+  /** The source's state at the last {@link #beginScan}, to detect a restart or failover. */
   private SourceState atScanStart;
 
   /** Whether the source has restarted or failed over since {@link #atScanStart}. */
@@ -123,9 +106,8 @@ public final class ShardCopy implements AutoCloseable {
 
   /**
    * Sets the fast path that writes to Flotilla with the native protocol, or null for none. The path
-   * is unused while the migration watches the target for other clients' writes with CLIENT
-   * TRACKING. NOLOOP hides only the writes of the tracking Redis connection, so native writes would
-   * look like another client's.
+   * is unused while {@link TargetChanges} tracks the target, because NOLOOP hides only the writes
+   * of the tracking connection, so native writes would look like another client's.
    */
   public ShardCopy withDirectWrites(@Nullable DirectWrites writes) {
     directWrites = writes;
@@ -215,10 +197,8 @@ public final class ShardCopy implements AutoCloseable {
   }
 
   /**
-   * Copies the keys, except for those that match {@code skip}.
-   *
-   * @param isTracked whether the writes must use the Redis connection, so that client tracking
-   *     (with NOLOOP) ignores them
+   * Copies the keys, except for those that match {@code skip}. With {@code isTracked}, the writes
+   * use the Redis connection, so that client tracking (with NOLOOP) ignores them.
    */
   Map<ByteString, String> write(
       int database, List<ByteString> keys, boolean isTracked, Predicate<RespKey> skip)
@@ -249,12 +229,7 @@ public final class ShardCopy implements AutoCloseable {
     });
   }
 
-  /**
-   * Writes only the elements of a collection that differ in the target.
-   *
-   * @param keepsOldEntries whether a stream's existing entries are known to be unchanged, apart
-   *     from trimming
-   */
+  /** Writes only the elements of a collection that differ in the target, by {@link DeltaSync}. */
   DeltaSync.Result writeDelta(DatabaseKey key, boolean keepsOldEntries)
       throws InterruptedException {
     long outagesBefore = outages;
@@ -275,8 +250,7 @@ public final class ShardCopy implements AutoCloseable {
         }
         return result;
       }
-      // After an outage, compare all stream entries, because the interrupted attempt may have left
-      // gaps.
+      // After an outage, compare all stream entries: the interrupted attempt may have left gaps.
       DeltaSync.Result result =
           DeltaSync.run(
               original,
@@ -313,10 +287,7 @@ public final class ShardCopy implements AutoCloseable {
     });
   }
 
-  /**
-   * Returns the hashes among the given keys whose field expiry times are not copied, each with a
-   * reason.
-   */
+  /** Returns the hashes among the keys whose field expiry times are not copied, with reasons. */
   Map<ByteString, String> hashesLosingFieldExpiry(
       int database, List<ByteString> keys, SourceState state) throws InterruptedException {
     String reason = fieldExpiryLossReason;
@@ -357,10 +328,7 @@ public final class ShardCopy implements AutoCloseable {
         .toList();
   }
 
-  /**
-   * Reads as many keys as possible with the native protocol. Returns an empty map unless the server
-   * is Flotilla.
-   */
+  /** Reads as many keys as possible with the native protocol, or none unless it is Flotilla. */
   private Map<ByteString, RespKey> readDirectly(
       RedisEndpoint server, int database, List<ByteString> names, LongSupplier clock) {
     if (directReads == null
@@ -435,10 +403,7 @@ public final class ShardCopy implements AutoCloseable {
         target.server().inDatabase(database), target.maxValueBytes(), target.isFlotilla(), clock);
   }
 
-  /**
-   * Scans a database. Returns the number of keys that the server returned, or -1 if the visitor
-   * stopped the scan.
-   */
+  /** Scans a database. Returns the number of keys returned, or -1 if the visitor stopped it. */
   long scan(RedisEndpoint server, int database, BatchVisitor visitor) throws InterruptedException {
     long seen = 0;
     ByteString start = ByteString.copyFromUtf8("0");

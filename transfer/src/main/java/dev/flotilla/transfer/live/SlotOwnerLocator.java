@@ -18,21 +18,14 @@ import java.util.stream.Stream;
  * wins, and a node that reaches only a minority of the masters is ignored.
  */
 final class SlotOwnerLocator implements MasterLocator {
-  /**
-   * The number of nodes to query. One is not enough, because a master may not know yet that it was
-   * replaced.
-   */
+  /** Querying one node is not enough, because a master may not know yet that it was replaced. */
   private static final int WANTED_RESPONSES = 2;
 
   private final Function<RedisAddress, String> clusterNodes;
   private final List<RedisAddress> nodes;
   private RedisClusterNode master;
 
-  /**
-   * Creates a locator.
-   *
-   * @param clusterNodes sends CLUSTER NODES to a node and returns the reply
-   */
+  /** Creates a locator. {@code clusterNodes} returns a node's reply to CLUSTER NODES. */
   SlotOwnerLocator(
       RedisClusterNode master,
       List<RedisClusterNode> all,
@@ -78,8 +71,7 @@ final class SlotOwnerLocator implements MasterLocator {
       throw new OutageException(node + " reaches only a minority of the masters", null);
     }
     for (RedisClusterNode owner : owners) {
-      // A master with different slots results from resharding. Only failovers are followed, so such
-      // a master is ignored.
+      // Only failovers are followed, so a master with other slots, after resharding, is ignored.
       if (owner.slots().equals(master.slots())
           && owner.epoch() > master.epoch()
           && !owner.id().equals(master.id())

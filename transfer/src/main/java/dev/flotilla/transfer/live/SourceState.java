@@ -12,10 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * One INFO reply of the source, the server from which a live Redis migration copies keys. Any field
- * may be missing, because the source may be a Redis-compatible server or a proxy.
- *
- * @param connection the sequence number of the connection that returned the reply
+ * One INFO reply of a migration's source, with the sequence number of the connection that returned
+ * it. Any field may be missing, because the source may be only Redis-compatible.
  */
 public record SourceState(Map<String, String> info, long connection) {
   private static final Pattern DATABASE = Pattern.compile("db\\d{1,9}");
@@ -61,8 +59,7 @@ public record SourceState(Map<String, String> info, long connection) {
 
   /**
    * Returns whether any key was written, flushed, swapped or evicted since {@code earlier}, or
-   * false if INFO does not say. A save resets the change counter and may hide a write, so it counts
-   * as one.
+   * false if INFO does not say. A save resets the change counter, so it counts as a write.
    */
   boolean wasWrittenSince(SourceState earlier) {
     return !Stream.of("rdb_changes_since_last_save", "rdb_last_save_time", "evicted_keys")
@@ -78,10 +75,7 @@ public record SourceState(Map<String, String> info, long connection) {
     return !info.containsKey("last_dbsize_scan_timestamp");
   }
 
-  /**
-   * Returns the databases that INFO lists, which are none if all are empty or the server does not
-   * list them.
-   */
+  /** Returns the databases that INFO lists: none if all are empty or it does not list them. */
   SortedSet<Integer> listedDatabases() {
     return info.keySet().stream()
         .filter(DATABASE.asMatchPredicate())
@@ -112,10 +106,7 @@ public record SourceState(Map<String, String> info, long connection) {
     return count(database, "keys").orElse(0L);
   }
 
-  /**
-   * Returns the number of hashes with expiring fields, which Redis and Valkey report under
-   * different names.
-   */
+  /** Returns the number of hashes with expiring fields, under Redis's or Valkey's name for it. */
   Optional<Long> hashesWithExpiringFields(int database) {
     return count(database, "(?:subexpiry|keys_with_volatile_items)");
   }

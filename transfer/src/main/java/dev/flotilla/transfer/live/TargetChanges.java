@@ -12,12 +12,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the keys that other clients change in the target (destination server) of a live Redis
- * migration, after the migration has compared them with the source's keys. Uses client tracking,
- * which needs no server configuration and omits the migration's own writes. Tracking is enabled on
- * the main connection, which makes those writes, and its messages are redirected to a second
- * connection. Invalidation messages carry no database number, so all keys are reported in database
- * 0.
+ * Reports the keys that other clients change in the target of a live Redis migration, after they
+ * were compared. Uses client tracking, which needs no server configuration and omits the
+ * migration's own writes. Tracking is enabled on the main connection, which makes those writes, and
+ * its messages are redirected to a second connection. Invalidation messages carry no database
+ * number, so all keys are reported in database 0.
  */
 final class TargetChanges implements AutoCloseable {
   /**
@@ -37,9 +36,7 @@ final class TargetChanges implements AutoCloseable {
   private final RedisScope scope;
   private @Nullable ChangeSubscription subscription;
 
-  /**
-   * How often the main connection had been opened when tracking began. A reconnect ends tracking.
-   */
+  /** How often the main connection had been opened when tracking began. A reconnect ends it. */
   private long connection;
 
   private long evictedKeys;
@@ -51,10 +48,7 @@ final class TargetChanges implements AutoCloseable {
    */
   private volatile @Nullable String watchStarts;
 
-  /**
-   * The target's call counts from INFO COMMANDSTATS, which reveal commands that change keys without
-   * an invalidation.
-   */
+  /** The target's call counts, which reveal commands that change keys without an invalidation. */
   private CommandCounters counters = new CommandCounters(Map.of());
 
   TargetChanges(CopyTarget target, RedisScope scope) {
@@ -108,9 +102,8 @@ final class TargetChanges implements AutoCloseable {
                   new DatabaseKey(0, name), /* hasExpired= */ false, /* keepsOldEntries= */ false));
     } else if (watchStarts == null) {
       // An invalidation without keys means that any key may have changed, as after a flush. A
-      // Flotilla balancer also sends one when its watch merely lags and nothing is lost. So the
-      // message is ignored if watchStarts is known, from which missedInvalidations() detects real
-      // losses.
+      // Flotilla balancer also sends one when its watch merely lags, so it is ignored if
+      // watchStarts is known, from which missedInvalidations() detects real losses.
       batch.lossReason = target.isFlotilla() ? MISSED_INVALIDATIONS : "The target was flushed";
     }
   }
@@ -128,8 +121,7 @@ final class TargetChanges implements AutoCloseable {
       return new ChangeBatch(0);
     }
     String lossReason = target.isFlotilla() ? missedInvalidations(upToNow) : unreportedChange();
-    // The PING prevents an idle timeout of the tracking connection, and detects whether it is
-    // broken. catchUp() waits until all invalidations sent so far have been read.
+    // The PING prevents an idle timeout of the tracking connection, and detects if it is broken.
     server.tryCall("PING");
     if (server.connections() != connection || !active.catchUp()) {
       lossReason = "The connection to " + target.name() + " was lost";

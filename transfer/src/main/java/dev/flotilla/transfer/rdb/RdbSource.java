@@ -53,10 +53,8 @@ public final class RdbSource implements KeySource {
   private RdbFileReader.@Nullable Key pendingKey;
 
   /**
-   * Creates a source.
-   *
-   * @param allowPartial whether to accept the base file of a multi-part AOF, which lacks the later
-   *     writes
+   * Creates a source. {@code allowPartial} accepts the base file of a multi-part AOF, which lacks
+   * the later writes.
    */
   public RdbSource(
       InputFile input, boolean allowPartial, LongSupplier clockMillis, CopyReport report) {
@@ -160,10 +158,8 @@ public final class RdbSource implements KeySource {
   }
 
   /**
-   * Passes a value's elements to the consumer, and returns its metadata, such as a stream's last
-   * ID, if it has any.
-   *
-   * @throws AbandonedValueException to make the import skip this key and continue
+   * Passes a value's elements to the consumer, and returns its header, if it has one. Throws {@link
+   * AbandonedValueException} to make the import skip this key and continue.
    */
   private @Nullable CollectionHeader readValue(
       RdbFileReader reader, RdbFileReader.Key key, Consumer<Element> elements) {
@@ -194,10 +190,7 @@ public final class RdbSource implements KeySource {
     }
   }
 
-  /**
-   * Warns about the file's traits: properties found while reading that may make the import
-   * incomplete.
-   */
+  /** Warns about the file's traits, which may make the import incomplete. */
   private void reportTraits(RdbFileReader reader) {
     if (reader.lacksChecksum()) {
       report.printNotice("warning: the file was saved without a checksum, so damage may not show");

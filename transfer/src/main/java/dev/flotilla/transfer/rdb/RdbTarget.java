@@ -18,8 +18,7 @@ import java.io.UncheckedIOException;
 
 /**
  * Exports the keys of the Redis databases as an RDB file. The format stores a collection's length
- * before its elements, so each collection is buffered before it is written, in a temporary file if
- * it is large.
+ * first, so each collection is buffered, in a temporary file if it is large.
  */
 public final class RdbTarget implements KeyTarget {
   private static final int MAX_REPORTED_SKIPPED_KEYS = 1_000;
@@ -62,8 +61,7 @@ public final class RdbTarget implements KeyTarget {
           header);
       report.countWritten();
       hashesWithExpiringFields += value.hasExpiringFields() ? 1 : 0;
-      // For a few entry sizes, Redis versions disagree on the size of a listpack entry's trailing
-      // length field (backlen).
+      // For a few entry sizes, Redis versions disagree on the size of a listpack's backlen.
       if (value.hasAmbiguousBacklen()) {
         report.printNotice(
             "warning: the stream %s has a value of exactly 16,378 or 2,097,146 bytes. Redis 7.0 loads the file, but Redis 8.8 and Valkey 9.1 cannot. For them, use export --redis."
@@ -85,7 +83,6 @@ public final class RdbTarget implements KeyTarget {
     return OneLine.ofBytes(key.name().toByteArray());
   }
 
-  /** Writes the source code of a Redis function library. */
   @Override
   public void writeLibrary(ByteString code) {
     file.writeLibrary(code);

@@ -10,10 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Parses RESP2 replies within a fixed memory budget per pipeline, regardless of how much data the
- * server sends.
- */
+/** Parses RESP2 replies within a fixed memory budget per pipeline, whatever the server sends. */
 final class BoundedReplyReader {
   static final Reply REPLY_TOO_LARGE = Reply.error("ERR the reply is too large");
 
@@ -31,10 +28,8 @@ final class BoundedReplyReader {
   private long remainingBytes;
 
   /**
-   * Creates a reader.
-   *
-   * @param maxStringBytes the length limit. A longer string is truncated to one byte over the
-   *     limit, so that callers can detect it
+   * Creates a reader. A string longer than {@code maxStringBytes} is truncated to one byte over the
+   * limit, so that callers can detect it.
    */
   BoundedReplyReader(InputStream in, int maxStringBytes) {
     this.in = in;
@@ -45,10 +40,7 @@ final class BoundedReplyReader {
     remainingBytes = MAX_PIPELINE_BYTES;
   }
 
-  /**
-   * Returns the next reply. A reply that exceeds the remaining budget is skipped, and replaced by
-   * {@link #REPLY_TOO_LARGE}.
-   */
+  /** Returns the next reply, or skips one beyond the budget for {@link #REPLY_TOO_LARGE}. */
   Reply next() throws IOException {
     long before = remainingBytes;
     Reply reply = read(0);

@@ -14,11 +14,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/**
- * Reads the consumer groups of one Redis stream, each followed by its consumers and pending
- * entries. The reader serves a live migration, which copies keys from one running server to
- * another.
- */
+/** Reads a Redis stream's consumer groups, each followed by its consumers and pending entries. */
 final class ConsumerGroupReader {
   private static final int PAGE_SIZE = 1_000;
 
@@ -27,11 +23,7 @@ final class ConsumerGroupReader {
   private final LongSupplier clockMillis;
   private final Consumer<Reply> errorHandler;
 
-  /**
-   * Creates a reader.
-   *
-   * @param clockMillis the clock used to convert idle times to delivery times
-   */
+  /** Creates a reader, whose clock converts idle times to delivery times. */
   ConsumerGroupReader(
       RedisLink link, ByteString key, LongSupplier clockMillis, Consumer<Reply> errorHandler) {
     this.link = link;
@@ -69,9 +61,8 @@ final class ConsumerGroupReader {
   private void readConsumers(ByteString group, Consumer<Element> elements) {
     for (Reply consumer : list("XINFO", "CONSUMERS", key, group)) {
       ByteString name = bytes(RedisReplies.fields(consumer).getOrDefault("name", Reply.NULL));
-      // Redis's XNACK releases a pending entry from its consumer. A stream that a migration has
-      // written assigns such entries to a placeholder consumer with an empty name, which is skipped
-      // here.
+      // A stream that a migration has written assigns the pending entries that XNACK has released
+      // to a placeholder consumer with an empty name, which is skipped here.
       if (!name.isEmpty()) {
         // The consumer counts as seen just now, and its active time is unset (-1).
         elements.accept(new Element.Consumer(group, name, clockMillis.getAsLong(), -1));

@@ -11,10 +11,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Updates the copy of a large Redis collection during a live migration from a source server to a
- * target server, by writing only the elements that differ. The migration learns of changes from
- * keyspace notifications, which identify keys but not elements, so both sides are still read in
- * full, except for the old entries of a stream that has only grown or been trimmed.
+ * Updates the copy of a large Redis collection during a live migration, by writing only the
+ * elements that differ. Keyspace notifications identify keys but not elements, so both sides are
+ * still read in full, except for the old entries of a stream that has only grown or been trimmed.
  */
 public final class DeltaSync {
   /** The state of the copy after the sync. */
@@ -27,15 +26,12 @@ public final class DeltaSync {
     FAILED
   }
 
-  /**
-   * The size limit of a collection, at which two sets of element hashes take a quarter of the heap.
-   */
+  /** The collection size at which two sets of element hashes take a quarter of the heap. */
   static final int MAX_ELEMENTS = (int) Math.min(1 << 29, Runtime.getRuntime().maxMemory() / 64);
 
   private static final long MAX_SURPLUS_BYTES = 16 << 20;
   private static final int ELEMENT_OVERHEAD_BYTES = 128;
 
-  /** Reads the source's key. Its metadata is its type, its expiry and, for a stream, its header. */
   private final RespKey original;
 
   private final ByteString name;
@@ -67,10 +63,8 @@ public final class DeltaSync {
   }
 
   /**
-   * Syncs one key.
-   *
-   * @param keepsOldEntries whether a stream's existing entries are known to be unchanged, apart
-   *     from trimming
+   * Syncs one key. {@code keepsOldEntries} means that a stream's existing entries are known to be
+   * unchanged, apart from trimming.
    */
   public static Result run(
       RespKey original, boolean keepsOldEntries, RedisLink target, RespWriter writer) {

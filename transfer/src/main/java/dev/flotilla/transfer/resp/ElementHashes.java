@@ -29,10 +29,8 @@ final class ElementHashes {
   }
 
   /**
-   * Hashes the properties of an element that copying it to another server preserves, which excludes
-   * the timestamps in consumer groups.
-   *
-   * @param position the element's index if its order matters, or otherwise 0
+   * Hashes the properties of an element that a copy preserves, which excludes the timestamps in
+   * consumer groups. The {@code position} is its index if its order matters, or otherwise 0.
    */
   static long hash(KeyType type, Element element, long position) {
     HashStream64 hash = HASHER.hashStream().putLong(position);
@@ -61,10 +59,7 @@ final class ElementHashes {
     return hash.getAsLong();
   }
 
-  /**
-   * Removes a HyperLogLog's cached cardinality, which PFCOUNT updates without a keyspace
-   * notification.
-   */
+  /** Removes a HyperLogLog's cached cardinality, which PFCOUNT updates without a notification. */
   private static ByteString withoutCachedCount(ByteString string) {
     return string.size() > CACHED_COUNT_END
             && string.byteAt(0) == 'H'
@@ -112,10 +107,7 @@ final class ElementHashes {
     return Arrays.binarySearch(hashes, 0, size, hash);
   }
 
-  /**
-   * Returns the hashes, in insertion order unless they were sorted, or an empty array after an
-   * overflow.
-   */
+  /** Returns the hashes, in insertion order unless they were sorted, or none after an overflow. */
   long[] toArray() {
     return Arrays.copyOf(hashes, hasOverflowed ? 0 : size);
   }

@@ -18,18 +18,16 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One page of a Redis key's elements, as read by a single command.
- *
- * @param next the cursor, index or stream id of the next page, or null if this page is the last
+ * One page of a Redis key's elements, as read by a single command. {@code next} is the cursor,
+ * index or stream id of the next page, or null if this page is the last.
  */
 record ElementPage(List<Element> elements, @Nullable String next) {
   /** The first position in a key of any type. */
   static final String START = "0";
 
   /**
-   * Returns the command that reads a page. A stream is read only up to {@code lastId}, its last id
-   * when the caller read its metadata, so that the entries match that metadata even if the stream
-   * grows.
+   * Returns the command that reads a page. A stream is read only up to {@code lastId}, so that the
+   * entries match the metadata that the caller has read, even if the stream grows.
    */
   static List<ByteString> request(
       KeyType type, ByteString key, String from, int count, TreeStream.Id lastId) {

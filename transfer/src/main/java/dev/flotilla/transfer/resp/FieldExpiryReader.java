@@ -37,9 +37,7 @@ public record FieldExpiryReader(boolean isEnabled, long offsetMillis, LongSuppli
     return new FieldExpiryReader(isEnabled, 0, targetMillis);
   }
 
-  /**
-   * Returns the time up to which an expiring field may legitimately be missing on either server.
-   */
+  /** Returns the time up to which an expiring field may rightly be missing on either server. */
   long expiringSoonCutoffMillis() {
     return targetMillis.getAsLong() + RespKey.EXPIRY_TOLERANCE_MILLIS;
   }
@@ -51,10 +49,7 @@ public record FieldExpiryReader(boolean isEnabled, long offsetMillis, LongSuppli
     return command;
   }
 
-  /**
-   * Adds the expiry times in an HPEXPIRETIME reply to a page, dropping the fields that no longer
-   * exist.
-   */
+  /** Adds the times of an HPEXPIRETIME reply to a page, and drops the fields that are gone. */
   ElementPage addTo(ElementPage page, Reply reply) {
     List<Element> fields = new ArrayList<>(page.elements().size());
     for (int i = 0; i < page.elements().size(); i++) {

@@ -8,8 +8,7 @@ import org.jspecify.annotations.Nullable;
  * Pages through a Redis list whose indexes shift as clients push and pop at its head. Pages
  * overlap, and each resumes after the previous page's last element; a page that lacks this element
  * is a miss. An unchanged list is read exactly. A changing list is usually read without a gap, so
- * that {@link ListSync}, which updates a copy of the list on another server, has to rewrite only
- * the copy's ends.
+ * that {@link ListSync} has to rewrite only the copy's ends.
  */
 final class ListCursor {
   private static final int OVERLAP_DIVISOR = 16;
@@ -24,10 +23,7 @@ final class ListCursor {
     return hasEnded;
   }
 
-  /**
-   * Returns the start index of the next page. After a miss, earlier and later pages are tried
-   * alternately.
-   */
+  /** Returns the next page's start index. After a miss, earlier and later ones alternate. */
   long start(int count) {
     long pages = misses % 2 == 0 ? misses / 2 : -(misses + 1) / 2;
     return overlaps(count) ? Math.max(0, next - count / OVERLAP_DIVISOR + pages * count) : next;

@@ -9,8 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Updates a copy of a long Redis list during a live migration, which copies a key again whenever a
- * keyspace notification from the source server reports a change. Keeps one run of elements that
+ * Updates a copy of a long Redis list during a live migration. Keeps one run of elements that
  * source and target share, and replaces everything before and after it. A list used as a queue thus
  * costs writes only for its pushes and pops.
  *
@@ -40,10 +39,7 @@ public final class ListSync {
   private final RedisLink target;
   private final RespWriter writer;
 
-  /**
-   * The hash of each source element read so far. The limit on their number derives from the heap
-   * size.
-   */
+  /** The hash of each source element read so far, up to a limit derived from the heap size. */
   private final ElementHashes sourceHashes = new ElementHashes(DeltaSync.MAX_ELEMENTS / 2);
 
   /** The source's elements before the shared run, which must be pushed in reverse. */
@@ -57,19 +53,14 @@ public final class ListSync {
   private Stage stage = Stage.HEAD;
   private long[] targetHashes;
 
-  /**
-   * The index in the target at which the shared run begins. The run ends before {@link #sharedTo}.
-   */
+  /** The target's index at which the shared run begins. It ends before {@link #sharedTo}. */
   private int sharedFrom;
 
   private int sharedTo;
 
   /**
-   * Creates a sync for one list.
-   *
-   * @param original reads the list from the source server
-   * @param cachedHashes the {@link #hashes} of the target's current elements, or empty if they are
-   *     unknown
+   * Creates a sync for one list. {@code cachedHashes} are the {@link #hashes} of the target's
+   * current elements, or empty if they are unknown.
    */
   public ListSync(RespKey original, long[] cachedHashes, RedisLink target, RespWriter writer) {
     this.original = original;
@@ -153,10 +144,7 @@ public final class ListSync {
     }
   }
 
-  /**
-   * Searches the copy for the most recently read source elements, and extends a match towards the
-   * head.
-   */
+  /** Searches the copy for the latest source elements, and extends a match towards the head. */
   private void findSharedRun() {
     long[] read = sourceHashes.toArray();
     int count = Math.min(MATCH_ELEMENTS, read.length);

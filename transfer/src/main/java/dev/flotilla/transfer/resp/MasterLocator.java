@@ -2,10 +2,7 @@ package dev.flotilla.transfer.resp;
 
 import java.time.Duration;
 
-/**
- * Finds the current master of a replicated Redis deployment, by querying its Sentinels or cluster
- * nodes.
- */
+/** Finds a replicated Redis's current master, by querying its Sentinels or cluster nodes. */
 public interface MasterLocator {
   /** The time after which an unresponsive server is skipped in favor of the others. */
   Duration TIMEOUT = Duration.ofSeconds(3);

@@ -2,9 +2,7 @@ package dev.flotilla.transfer.resp;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * Thrown when a server in a live Redis migration is unreachable or not ready. A retry may succeed.
- */
+/** Thrown when a migration's server is unreachable or not ready. A retry may succeed. */
 public final class OutageException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

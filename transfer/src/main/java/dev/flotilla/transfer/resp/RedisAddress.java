@@ -10,10 +10,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A parsed Redis URL. Neither {@link #toString} nor any error message reveals the password.
- *
- * @param user the user name, or empty for the default user
- * @param database the database number, or null if the URL has none
+ * A parsed Redis URL. Neither {@link #toString} nor any error message reveals the password. The
+ * user is empty for the default user, and the database is null if the URL has none.
  */
 public record RedisAddress(
     boolean tls,
@@ -28,12 +26,7 @@ public record RedisAddress(
           "(?i:(?:redis|valkey)(s)?)://(?:(?:([^:]*):)?(.*)@)?(\\[[\\p{XDigit}:.]+]|[\\w.-]+)(?::(\\d{1,5}))?"
               + "(?:(?:/|/?\\?db=)(\\d{1,5})|/)?");
 
-  /**
-   * Parses a URL.
-   *
-   * @param option the command-line option to name in an error message
-   * @throws TransferException if the URL is malformed
-   */
+  /** Parses a URL, or throws a {@link TransferException} that names the {@code option}. */
   public static RedisAddress parse(String option, String url) {
     Matcher parts = URL.matcher(url);
     if (!parts.matches()) {

@@ -7,16 +7,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client for one Redis-compatible server in a migration of keys between servers, with a main
- * connection that is opened on demand. After a broken connection or {@link #close}, the next call
- * reconnects. A failure that a retry may overcome is an {@link OutageException}, and a permanent
- * one is a {@link RefusalException}.
+ * A client for one Redis-compatible server in a migration, with a main connection that is opened on
+ * demand. After a broken connection or {@link #close}, the next call reconnects.
  */
 public final class RedisEndpoint implements AutoCloseable {
-  /**
-   * The initial limit on strings in replies, which is enough for INFO and for any key name that can
-   * be migrated.
-   */
+  /** The initial limit on strings in replies, enough for INFO and any key that can be migrated. */
   private static final int MIN_STRING_BYTES = 1 << 20;
 
   private final RedisTls tls;

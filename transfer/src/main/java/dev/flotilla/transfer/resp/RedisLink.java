@@ -18,16 +18,12 @@ import java.util.Set;
 
 /**
  * A blocking RESP2 connection for migrating keys between running servers. Replies use bounded
- * memory, regardless of how much data the server sends. Transient failures throw {@link
- * OutageException}, and permanent ones {@link RefusalException}.
+ * memory, regardless of how much data the server sends.
  */
 public final class RedisLink implements AutoCloseable {
   public static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
 
-  /**
-   * The placeholder for a reply that exceeded the memory limit. A request for fewer elements may
-   * succeed.
-   */
+  /** Replaces a reply that exceeded the memory limit. A request for fewer elements may succeed. */
   public static final Reply REPLY_TOO_LARGE = BoundedReplyReader.REPLY_TOO_LARGE;
 
   private static final int BUFFER_BYTES = 64 << 10;
@@ -44,10 +40,8 @@ public final class RedisLink implements AutoCloseable {
   private volatile boolean isBroken;
 
   /**
-   * Opens a connection.
-   *
-   * @param maxStringBytes the length limit. A longer string is truncated to one byte over the
-   *     limit, so that callers can detect it
+   * Opens a connection. A string longer than {@code maxStringBytes} is truncated to one byte over
+   * the limit, so that callers can detect it.
    */
   public RedisLink(RedisAddress address, RedisTls tls, int maxStringBytes) {
     this(address, tls, maxStringBytes, CALL_TIMEOUT);
@@ -91,8 +85,7 @@ public final class RedisLink implements AutoCloseable {
             address.user().isEmpty()
                 ? command("AUTH", password)
                 : command("AUTH", address.user(), password)));
-    // Show only the error code, because a server without AUTH echoes the arguments, including the
-    // password.
+    // Show only the error code, because a server without AUTH echoes the password.
     if (receive() instanceof Reply.Failure failure) {
       String refusal = "%s refused the login (%s)".formatted(address, code(failure));
       if (TRANSIENT_ERRORS.contains(code(failure))) {

@@ -53,10 +53,7 @@ public final class RedisReplies {
     throw unexpected(reply);
   }
 
-  /**
-   * Returns a scalar reply as one line that is safe to print, or an empty string for any other
-   * reply.
-   */
+  /** Returns a scalar reply as one line that is safe to print, or "" for any other reply. */
   public static String text(Reply reply) {
     return OneLine.printable(
         switch (reply) {

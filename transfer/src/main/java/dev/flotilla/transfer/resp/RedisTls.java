@@ -9,12 +9,9 @@ import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS settings for a {@code rediss} URL.
- *
- * @param context the TLS context, or null to trust the system's certificate authorities
- * @param serverName the name sent with SNI and expected in the certificate, or null for the URL's
- *     host
- * @param verifiesHostname whether to verify the host name in the certificate
+ * The TLS settings for a {@code rediss} URL. A null {@code context} trusts the system's certificate
+ * authorities. The {@code serverName} is sent with SNI and expected in the certificate, and is null
+ * for the URL's host.
  */
 public record RedisTls(
     @Nullable SSLContext context, @Nullable String serverName, boolean verifiesHostname) {

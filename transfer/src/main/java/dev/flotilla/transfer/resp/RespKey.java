@@ -22,10 +22,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one key from a Redis-compatible server during a live migration (which copies keys from a
- * source to a target server, and again whenever they change), and compares it with its copy. Keys
- * are opened in batches, which pipeline the reads of their types, expiry times and first pages of
- * elements.
+ * Reads one key from a Redis-compatible server during a live migration, and compares it with its
+ * copy. Keys are opened in batches, which pipeline the reads of type, expiry and first page.
  */
 public final class RespKey {
   /**
@@ -66,16 +64,10 @@ public final class RespKey {
   private StreamSummary stream = StreamSummary.NONE;
   private @Nullable ElementPage firstPage;
 
-  /**
-   * The expiry time computed by adding the TTL to {@link #clockMillis} (the target's clock), or 0
-   * if the key does not expire.
-   */
+  /** The TTL plus {@link #clockMillis} (the target's clock), or 0 if the key does not expire. */
   private long expiryFromTtlMillis;
 
-  /**
-   * The absolute expiry time on the server's clock, which Redis reports from 7.0 on, or 0 if it is
-   * unavailable.
-   */
+  /** The expiry time on the server's clock, which Redis reports from 7.0 on, or 0 if unknown. */
   private long serverExpiryMillis;
 
   private RespKey(
@@ -148,11 +140,8 @@ public final class RespKey {
   }
 
   /**
-   * Fills an instance created by {@link #absent} with a complete value that the caller has already
-   * read. Streams are not supported.
-   *
-   * @param expiresAtMillis the expiry time on the server's clock, or 0 if the key does not expire
-   * @param serverMillis the server's current time
+   * Fills an instance created by {@link #absent} with a complete value, which must not be a stream.
+   * The expiry time is on the server's clock, or 0 if the key does not expire.
    */
   public void preload(
       KeyType kind, List<Element> elements, long expiresAtMillis, long serverMillis) {
@@ -318,9 +307,7 @@ public final class RespKey {
     return stream;
   }
 
-  /**
-   * Returns whether the first page was dropped because the batch's replies exceeded the size limit.
-   */
+  /** Returns whether the first page was dropped because the batch's replies were too large. */
   public boolean wasFirstPageDropped() {
     return type != null && firstPage == null;
   }
@@ -354,10 +341,7 @@ public final class RespKey {
         : expiryFromTtlMillis;
   }
 
-  /**
-   * Returns whether the key is absent or about to expire, so that the other server may legitimately
-   * lack it.
-   */
+  /** Returns whether the key is absent or about to expire, so the other server may lack it. */
   public boolean isAbsentOrExpiring() {
     return type == null
         || (expiryFromTtlMillis != 0
@@ -395,11 +379,7 @@ public final class RespKey {
     }
   }
 
-  /**
-   * Reads the elements page by page.
-   *
-   * @param start the position of the first page, or null to read nothing
-   */
+  /** Reads the elements page by page from {@code start}, or nothing if that is null. */
   void readPages(@Nullable String start, Consumer<Element> elements) {
     if (type == KeyType.LIST) {
       readList(elements);
@@ -420,10 +400,7 @@ public final class RespKey {
     }
   }
 
-  /**
-   * Reads a list. Pushes and pops at the head shift the indexes between two pages, so the pages
-   * overlap, and {@link ListCursor} resumes each after the last element of the previous one.
-   */
+  /** Reads a list with a {@link ListCursor}, because its indexes may shift between two pages. */
   private void readList(Consumer<Element> elements) {
     ListCursor cursor = new ListCursor();
     if (firstPage != null) {

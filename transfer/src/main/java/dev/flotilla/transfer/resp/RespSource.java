@@ -31,8 +31,7 @@ public final class RespSource implements KeySource {
       RespKey key = keys.next();
       KeyType type = key.type();
       if (type != null) {
-        // The zeros are the revision and the line number in a file, which a Redis key does not
-        // have.
+        // The zeros are the revision and the line number, which a Redis key does not have.
         return new SourceKey(
             RedisKeys.of(database, key.name()),
             type,
@@ -48,8 +47,7 @@ public final class RespSource implements KeySource {
   private static @Nullable CollectionHeader read(RespKey key, Consumer<Element> elements) {
     key.read(elements);
     if (key.type() == null) {
-      // The key vanished or became unreadable during the read. The copy continues with the next
-      // key.
+      // The key vanished or became unreadable during the read.
       throw new AbandonedValueException();
     }
     return key.type() == KeyType.STREAM ? key.stream().header() : null;

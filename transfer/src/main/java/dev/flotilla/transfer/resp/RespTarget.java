@@ -27,10 +27,7 @@ public final class RespTarget implements KeyTarget {
 
   private final RespWriter writer;
 
-  /**
-   * The length of the prefix {@code redis/N/}, which the supplied names have and the server's keys
-   * lack.
-   */
+  /** The length of the prefix {@code redis/N/}, which only the supplied names have. */
   private final int prefixBytes;
 
   private final List<Element.Group> groups = new ArrayList<>();
@@ -45,9 +42,8 @@ public final class RespTarget implements KeyTarget {
   }
 
   /**
-   * Copies keys, and deletes those that the source lacks.
-   *
-   * @return the reason for each key that was not copied completely
+   * Copies keys, and deletes those that the source lacks. Returns the reason for each key that was
+   * not copied completely.
    */
   public static Map<ByteString, String> copy(int database, List<RespKey> keys, RespWriter writer)
       throws InterruptedException {
@@ -60,15 +56,13 @@ public final class RespTarget implements KeyTarget {
       if (problem != null) {
         problems.put(key.name(), problem);
       }
-      // Delete failed keys too, because a partial collection or a stale value could be mistaken for
-      // a valid copy.
+      // Delete failed keys too, because a partial or stale value could pass for a valid copy.
       if (key.type() == null || problems.containsKey(key.name())) {
         writer.send(key.name(), "DEL", key.name());
       }
     }
     writer.flush();
-    // A Flotilla server rejects consumer groups until its upgrade from an older release is
-    // finalized.
+    // A Flotilla server rejects consumer groups until its upgrade is finalized.
     writer
         .streamsWithRejectedConsumerGroups()
         .forEach(key ->
@@ -90,8 +84,6 @@ public final class RespTarget implements KeyTarget {
     groups.clear();
     placeholders = 0;
     writer.send(name, "DEL", name);
-    // read() passes each element to the callback, and for a stream returns its last id and
-    // counters.
     if (key.value().read(element -> add(name, key.type(), element))
         instanceof StreamHeader header) {
       if (isEmpty) {

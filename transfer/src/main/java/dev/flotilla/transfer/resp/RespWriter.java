@@ -39,7 +39,6 @@ public final class RespWriter {
   private final int maxValueBytes;
   private final boolean isFlotilla;
 
-  /** The target server's time in milliseconds, if the server reveals it. */
   private final TargetClock clock;
 
   private final List<List<ByteString>> commands = new ArrayList<>();
@@ -61,9 +60,7 @@ public final class RespWriter {
   private int expiringFieldCount;
   private long pipelineBytes;
 
-  /**
-   * The name of the last queued command if more elements can be appended to it, otherwise empty.
-   */
+  /** The name of the last queued command if more elements can be appended to it, or empty. */
   private String openCommand = "";
 
   private long commandBytes;
@@ -80,10 +77,7 @@ public final class RespWriter {
     return failures;
   }
 
-  /**
-   * Returns the streams whose consumer groups a Flotilla target rejected, because it enables that
-   * feature only once a rolling upgrade from an older release is finalized.
-   */
+  /** Returns the streams whose consumer groups a Flotilla target rejected during its upgrade. */
   Set<ByteString> streamsWithRejectedConsumerGroups() {
     return streamsWithRejectedConsumerGroups;
   }
@@ -270,10 +264,7 @@ public final class RespWriter {
     }
   }
 
-  /**
-   * Returns the size of the arguments plus a fixed overhead for each, so that empty arguments also
-   * count towards the limits.
-   */
+  /** Returns the size of the arguments plus an overhead for each, so that empty ones count too. */
   private static long bytesOf(List<ByteString> arguments) {
     long bytes = 0;
     for (ByteString argument : arguments) {

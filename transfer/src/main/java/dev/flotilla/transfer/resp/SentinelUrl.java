@@ -8,10 +8,8 @@ import java.util.regex.Pattern;
 
 /**
  * A URL that names Redis Sentinels and their master, in the form {@code
- * redis+sentinel://a,b/master/0} or in Lettuce's form {@code redis-sentinel://a,b/0#master}.
- *
- * @param sentinels the Sentinels' addresses. Each carries the URL's credentials and database, which
- *     apply to the master
+ * redis+sentinel://a,b/master/0} or in Lettuce's form {@code redis-sentinel://a,b/0#master}. Each
+ * Sentinel's address carries the URL's credentials and database, which apply to the master.
  */
 public record SentinelUrl(List<RedisAddress> sentinels, String master) {
   private static final int DEFAULT_PORT = 26_379;
@@ -29,10 +27,8 @@ public record SentinelUrl(List<RedisAddress> sentinels, String master) {
   }
 
   /**
-   * Parses a URL.
-   *
-   * @param option the command-line option to name in an error message
-   * @throws TransferException if the URL is malformed; the message omits the password
+   * Parses a URL, or throws a {@link TransferException} that names the {@code option}, and omits
+   * the password.
    */
   public static SentinelUrl parse(String option, String url) {
     Matcher parts =

@@ -16,12 +16,7 @@ public final class TargetClock implements LongSupplier {
   private final long startMillis;
   private final boolean hasServerTime;
 
-  /**
-   * Creates a clock.
-   *
-   * @param time the reply to TIME
-   * @param localMillis the local time, used if the server rejected TIME
-   */
+  /** Creates a clock from the reply to TIME, or from the local time if that was rejected. */
   public TargetClock(Reply time, LongSupplier nanoTime, long localMillis) {
 
     this.nanoTime = nanoTime;

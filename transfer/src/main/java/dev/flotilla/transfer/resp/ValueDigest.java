@@ -21,10 +21,7 @@ final class ValueDigest implements Consumer<Element> {
   private long sum;
   private long count;
 
-  /**
-   * Creates an empty digest. Two digests are comparable only if they have the same {@code
-   * startMillis}.
-   */
+  /** Creates a digest, which is comparable only to those with the same {@code startMillis}. */
   ValueDigest(KeyType type, long startMillis) {
     this.type = type;
     this.firstSecond = startMillis / 1_000;
@@ -46,10 +43,7 @@ final class ValueDigest implements Consumer<Element> {
     return count;
   }
 
-  /**
-   * Returns the digest without the fields that expire by {@code millis}, which must not precede the
-   * start time.
-   */
+  /** Returns the digest without the fields that expire by a time not before the start time. */
   long excludingExpiredBy(long millis) {
     long total = sum;
     for (long bucketSum : sumsByExpirySecond.tailMap(millis / 1_000, false).values()) {

@@ -4,14 +4,12 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.ValueType;
 
 /**
- * A cached copy of a key's stored record, without its parts (sub-records, such as the pages of a
- * collection's B+tree).
+ * A cached copy of a key's stored record, without its parts.
  *
  * @param revision the key's revision, which a change of only the expiry leaves unchanged
  * @param changeRevision the revision of the last change to the value or expiry, or 0 if the key is
  *     absent
- * @param expiresAtMillis the expiry time on the replicated clock of the key's group, or 0 if the
- *     key never expires
+ * @param expiresAtMillis the expiry time on the group's clock, or 0 if the key never expires
  * @param mayHaveParts false only if the key certainly has no parts
  */
 public record CachedRecord(

@@ -12,44 +12,28 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single group's records in a balancer's read cache. The group's leader keeps an invalidation log
- * ("journal" on the wire) of the keys that have changed, and this class tracks the position in that
- * log up to which the records are current.
- *
- * <p>This class builds the requests, called roll calls, that ask the leader for the newly changed
- * keys and for uncached records, and applies the responses. Responses are numbered in ascending
- * order, and each record stores the number of the response that brought it, its fill number. An
- * address is a record's location in the {@link RecordCache}, which all groups share.
+ * A single group's records in a balancer's {@link RecordCache}. The group's leader keeps an
+ * invalidation log ("journal" on the wire) of the keys that have changed, and this class tracks the
+ * position in that log up to which the records are current. It builds the roll calls' requests for
+ * the newly changed keys and for uncached records, and applies the responses.
  */
 final class GroupCache {
-  /**
-   * A position in the invalidation log, with the cache's {@link GroupCache#logEpoch} at that time.
-   */
+  /** A position in the invalidation log, with the {@link GroupCache#logEpoch} at that time. */
   record Cursor(long logEpoch, long position) {}
 
-  /**
-   * How a response relates to the cache, which other roll calls may have advanced since the request
-   * was sent.
-   */
+  /** How a response relates to the cache, which other roll calls may have advanced meanwhile. */
   enum AdvanceResult {
-    /**
-     * The response continues from the cache's position, so only the changed records are dropped.
-     */
+    /** The response continues from the cache's position, so only changed records are dropped. */
     CONTINUES,
     /** The leader did not recognise the cursor, so all records are dropped. */
     RESET,
-    /**
-     * The cache is further ahead in the same log. The response's records may have changed since.
-     */
+    /** The cache is further ahead in the same log, so the response's records may be stale. */
     OVERTAKEN,
     /** The response cannot be ordered relative to the cache, so it is ignored. */
     OUTDATED
   }
 
-  /**
-   * A sample of the slots of cache hits, which is sent to the leader so that it can detect slots
-   * with a large share of the requests.
-   */
+  /** A sample of the slots of cache hits, which lets the leader detect hot slots. */
   final ServedSlots servedSlots;
 
   private final int group;
@@ -100,17 +84,12 @@ final class GroupCache {
     return groupMillis + 1 + TimeUnit.NANOSECONDS.toMillis(nowNanos - lastSentNanos);
   }
 
-  /**
-   * Returns whether the last response belongs to a roll call that was sent after the given time.
-   */
+  /** Returns whether the last response belongs to a roll call sent after the given time. */
   boolean wasRefreshedAfter(long nanos) {
     return leadership != null && lastSentNanos - nanos > 0;
   }
 
-  /**
-   * Returns whether the leader last reported any reservations (advisory holds on contended keys,
-   * "claims" on the wire).
-   */
+  /** Returns whether the leader last reported any reservations. */
   boolean hasReservations() {
     return hasReservations;
   }
@@ -128,9 +107,7 @@ final class GroupCache {
     return new Cursor(minFillNumber, position);
   }
 
-  /**
-   * Returns a number that changes whenever the records are dropped because of an unknown cursor.
-   */
+  /** Returns a number that changes whenever an unknown cursor makes the cache drop all records. */
   long logEpoch() {
     return minFillNumber;
   }
@@ -151,8 +128,7 @@ final class GroupCache {
       return AdvanceResult.OUTDATED;
     }
     if (continues) {
-      // Each log position has one change. Skip those that overlapping roll calls have already
-      // applied.
+      // Each log position has one change. Skip those that other roll calls have applied.
       for (long i = position - sentCursor.position; i < page.getChangedHashesCount(); i++) {
         invalidate(page.getChangedHashes((int) i), page.getChangedRevisions((int) i));
       }
@@ -198,10 +174,7 @@ final class GroupCache {
     }
   }
 
-  /**
-   * Stores a record of the response that was just applied. Returns false if the leader omitted the
-   * record.
-   */
+  /** Stores a record of the response just applied. Returns false if the leader omitted it. */
   boolean fill(ByteString key, JournalRecord fetched, long fillNumber) {
     long hash = KeyHash.of(key);
     CachedRecord record =
@@ -232,10 +205,6 @@ final class GroupCache {
     return true;
   }
 
-  /**
-   * Converts a fetched record. The change revision also counts changes of only the expiry, and
-   * parts are sub-records, such as a collection's pages.
-   */
   private static CachedRecord recordOf(JournalRecord fetched) {
     return new CachedRecord(
         fetched.getType(),
@@ -246,18 +215,12 @@ final class GroupCache {
         fetched.getHasParts());
   }
 
-  /**
-   * Returns the address of the key's record, whether or not it may serve reads, or {@link
-   * RecordCache#NONE}.
-   */
+  /** Returns the address of the key's record, even an invalid one, or {@link RecordCache#NONE}. */
   long find(long hash, ByteString key) {
     return cache.find(hash, key, group, minFillNumber);
   }
 
-  /**
-   * Like {@link #find}, but only for a record that may serve a read, because it came from the
-   * leader and has not been invalidated since.
-   */
+  /** Like {@link #find}, but only for a record that may serve a read. */
   long findFilled(long hash, ByteString key) {
     long address = find(hash, key);
     return address != RecordCache.NONE && cache.state(address) == RecordCache.State.FILLED

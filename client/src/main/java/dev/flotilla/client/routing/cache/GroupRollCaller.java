@@ -26,14 +26,9 @@ import org.jspecify.annotations.Nullable;
  * confirmed the leader's term, the round's reads can be answered. A read that the cache cannot
  * serve falls back to the ordinary path, a normal query to the leader.
  *
- * <p>Within a data centre only one round runs at a time. Rounds that involve a distant node (one at
- * another site) are pipelined, because a read would otherwise wait for the round in flight and then
- * for its own. So are rounds that wait for the leader's disk.
- *
- * <p>"Journal" is the wire name of the leader's invalidation log, its list of recently changed
- * keys. A fill number identifies the response that brought a cached record, and an address is a
- * record's location in the cache. A {@link Lookup} is one read, with parallel arrays for the hash,
- * group and record of each key.
+ * <p>Within a data centre only one round runs at a time. Rounds that involve a distant node are
+ * pipelined, because a read would otherwise wait for the round in flight and then for its own. So
+ * are rounds that wait for the leader's disk.
  */
 final class GroupRollCaller {
   private static final int TIMEOUT_MILLIS = 1_000;
@@ -56,47 +51,25 @@ final class GroupRollCaller {
    */
   private static final int MAX_PIPELINED_ROUNDS = 8;
 
-  /**
-   * How long reads bypass the cache after a round has failed or found no leader, so that they do
-   * not pay for both paths.
-   */
+  /** How long reads bypass the cache after a failed or leaderless round, to avoid paying twice. */
   private static final long BYPASS_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /**
-   * The limit on the bytes of the keys that one round fetches, which keeps the request small.
-   * Further keys wait for the next round.
-   */
+  /** The most key bytes that one round fetches. Further keys wait for the next round. */
   private static final int MAX_FETCH_KEY_BYTES = 256 << 10;
 
   final int id;
 
-  /**
-   * This group's cached records, its last reported voters ({@code leadership}), and the cache's
-   * position in the invalidation log (the cursor). Its {@code advance} applies the invalidations in
-   * a leader's response.
-   */
   final GroupCache groupCache;
 
-  /**
-   * The keys of cache hits, which are reported to a leader that needs them for LRU eviction ({@code
-   * wantsUses}).
-   */
+  /** The keys of cache hits, which are reported to a leader that needs them for LRU eviction. */
   final ServedKeys servedKeys = new ServedKeys();
 
-  /**
-   * Schedules the rounds of all groups, sends their requests, and completes the reads. Once every
-   * group of a read has called {@code onGroupDone}, the read completes, or is retried or falls back
-   * if it lacks a record.
-   */
   private final RollCalls rollCalls;
 
   private final RecordCache cache;
   private List<Lookup> waiting = new ArrayList<>();
 
-  /**
-   * The rounds in flight, oldest first. All have the same leader, and a stalled round is the only
-   * element.
-   */
+  /** The rounds in flight, oldest first. All have one leader, and a stalled round is alone. */
   private final Deque<RollCallRound> rounds = new ArrayDeque<>();
 
   private boolean leaderReadsSlowly;
@@ -215,10 +188,7 @@ final class GroupRollCaller {
     return round.blocksOtherGroups;
   }
 
-  /**
-   * Probes unresponsive voters, so that a near voter that was slow once is not replaced by a
-   * distant one forever.
-   */
+  /** Probes unresponsive voters, so that a near voter that was slow once is not lost forever. */
   private void probeUnresponsiveVoters(RollCallRound round) {
     Leadership leadership = groupCache.leadership();
     for (Voter voter : leadership == null ? List.<Voter>of() : leadership.getVotersList()) {
@@ -268,12 +238,9 @@ final class GroupRollCaller {
       rollCalls.fallBack(lookup);
       return false;
     }
-    // A speculative record is the unconfirmed result of this balancer's own write, and cannot serve
-    // a read. From its second round on, a read also fetches its cached keys, because each round
-    // could otherwise invalidate one of them and force yet another round. An atomic read of several
-    // groups (needsOlderRecords) gains nothing from that. The groups respond at different times, so
-    // it may use only records that were cached before it began to wait: those that no response
-    // invalidates were all current at that instant.
+    // From its second round on, a read also fetches its cached keys, because each round could
+    // otherwise invalidate one of them and force yet another round. An atomic read of several
+    // groups gains nothing from that; see Lookup.needsOlderRecords.
     return cache.state(address) == RecordCache.State.SPECULATIVE
         || (lookup.rounds > 1 && !lookup.needsOlderRecords);
   }
@@ -321,9 +288,7 @@ final class GroupRollCaller {
     long fillNumber = rollCalls.nextFillNumber();
     GroupCache.AdvanceResult result =
         groupCache.advance(round.cursor, reply, page, fillNumber, round.sentNanos);
-    // Pipelined responses may arrive out of order. OUTDATED means that it is unknown whether the
-    // response is older than the cache's content. OVERTAKEN means that it is older, so its records
-    // are not stored.
+    // Pipelined responses may arrive out of order.
     if (result == GroupCache.AdvanceResult.OUTDATED) {
       end(round);
       round.lookups.forEach(rollCalls::fallBack);
@@ -337,7 +302,6 @@ final class GroupRollCaller {
     }
     round.leadership = groupCache.leadership();
     round.term = groupCache.term();
-    // The epoch changes whenever the cache loses its position in the invalidation log and is reset.
     round.logEpoch = groupCache.logEpoch();
     round.leaderHasAnswered = true;
     collectRecords(round);
@@ -460,9 +424,7 @@ final class GroupRollCaller {
 
   // ---- timeouts and failures ----
 
-  /**
-   * Hedges slow rounds and detects stalled ones. Called every few milliseconds while a round runs.
-   */
+  /** Hedges slow rounds and detects stalled ones. Called every few milliseconds in a round. */
   void check(long nowNanos) {
     for (RollCallRound current : rounds) {
       long waitedNanos = nowNanos - current.sentNanos;
@@ -511,9 +473,7 @@ final class GroupRollCaller {
     fallBackAll(List.of(failed));
   }
 
-  /**
-   * Sends the reads of these rounds, and those waiting for the next round, down the ordinary path.
-   */
+  /** Sends the reads of these rounds, and those that await the next, down the ordinary path. */
   private void fallBackAll(List<RollCallRound> abandoned) {
     List<Lookup> all = new ArrayList<>();
     for (RollCallRound round : abandoned) {

@@ -5,8 +5,7 @@ import java.util.List;
 
 /**
  * A single-use read of some keys through a balancer's cache. For each group of its keys, the read
- * waits for a round of the roll call (the balancer's ReadIndex-style quorum check, which confirms
- * the leader and returns the invalidated keys).
+ * waits for a round of the {@linkplain GroupRollCaller roll call}.
  */
 public abstract class Lookup {
   /** The number of keys above which the read falls back to an uncached read at the leaders. */
@@ -32,11 +31,7 @@ public abstract class Lookup {
    */
   boolean needsOlderRecords;
 
-  /**
-   * The cache's fill number (its count of the leaders' responses that have brought it records) when
-   * the read arrived. Each cached record has the number of the response that brought it, so records
-   * with a higher number were cached later.
-   */
+  /** The cache's fill number when the read arrived. Records with a higher one came later. */
   long fillNumberAtArrival;
 
   /** The cache's fill number when the read last began to wait. */
@@ -50,20 +45,13 @@ public abstract class Lookup {
 
   boolean ended;
 
-  /**
-   * The number of keys that count as cache misses, because they were fetched after the read
-   * arrived.
-   */
+  /** The number of cache misses: the keys that were fetched after the read arrived. */
   int fetchedKeys;
 
   int valueBytes;
   long groupMillis;
 
-  /**
-   * Creates a read.
-   *
-   * @param atomic false if each group may be read at a different instant
-   */
+  /** Unless {@code atomic} is set, each group may be read at a different instant. */
   protected Lookup(List<ByteString> keys, boolean atomic) {
     this.keys = keys;
     this.atomic = atomic;
@@ -72,10 +60,7 @@ public abstract class Lookup {
     this.records = new CachedRecord[keys.size()];
   }
 
-  /**
-   * Returns whether to read this key's record. If not, the read gets only the current time of the
-   * key's group, against which its keys expire.
-   */
+  /** If this returns false, the read gets only the current time of the key's group. */
   protected boolean needsRecord(int index) {
     return true;
   }
@@ -96,9 +81,7 @@ public abstract class Lookup {
     return groupMillis;
   }
 
-  /**
-   * Returns the clock of one key's group, as its leader last reported it. Call on the event loop.
-   */
+  /** Returns the last reported clock of one key's group. Call on the event loop. */
   public final long groupMillis(int index) {
     return groups[index].groupCache.groupMillis();
   }

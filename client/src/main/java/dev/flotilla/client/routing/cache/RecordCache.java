@@ -41,9 +41,7 @@ final class RecordCache {
 
   private static final State[] STATES = State.values();
 
-  // The offsets of a record's header fields, which its key and value follow. CHANGE_REVISION is the
-  // revision of the last change to the value or expiry, or 0 for an absent key. HAS_PARTS is set if
-  // the key may have sub-records, such as the pages of a collection.
+  // The offsets of a CachedRecord's header fields, which its key and value follow.
   private static final int FILL_NUMBER = 0;
   private static final int REVISION = 8;
   private static final int CHANGE_REVISION = 16;
@@ -64,10 +62,7 @@ final class RecordCache {
   private static final int SEGMENT_BYTES = 1 << SEGMENT_SHIFT;
   private static final int MIN_SEGMENTS = 4;
 
-  /**
-   * The limit on linear probing, which bounds the cost of deliberately colliding keys. Such keys
-   * only evict each other.
-   */
+  /** Bounds the cost of deliberately colliding keys, which then only evict each other. */
   private static final int MAX_PROBES = 16;
 
   private static final int PREFETCHED_BYTES = 256;
@@ -168,9 +163,7 @@ final class RecordCache {
     prefetched = sum;
   }
 
-  /**
-   * Returns the address of the record with this hash, whatever its key and state, or {@link #NONE}.
-   */
+  /** Returns the address of the record with this hash, whatever its key, or {@link #NONE}. */
   long find(long hash) {
     int mask = index.length - 1;
     for (int i = 0, at = 2 * (int) hash & mask; i < MAX_PROBES; i++, at = (at + 2) & mask) {
@@ -301,10 +294,7 @@ final class RecordCache {
     reinsertBelow = head + SEGMENT_BYTES - (long) maxSegments * SEGMENT_BYTES / 4 * 3;
   }
 
-  /**
-   * Adds an index entry. If no probed slot is free, replaces the entry of the oldest record among
-   * them.
-   */
+  /** Adds an index entry. If no probed slot is free, replaces that of the oldest record. */
   private void addToIndex(long hash, long address) {
     if (usedSlots > index.length / 4 && index.length / 2 < maxSlots) {
       grow();

@@ -11,11 +11,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The state of one round of a group's roll call (the balancer's ReadIndex-style quorum check, which
- * confirms the leader and returns the keys to invalidate in the balancer's read cache). A round
- * serves the reads that arrived before it was sent.
- */
+/** One round of a group's roll call, which serves the reads that arrived before it was sent. */
 final class RollCallRound {
   private enum ReplyState {
     PENDING,
@@ -85,9 +81,8 @@ final class RollCallRound {
 
   boolean leaderHasAnswered;
 
-  // The voters and term that the leader reported, and the cache's epoch, which changes whenever the
-  // cache loses its cursor and drops the group's records. They are copied because later rounds may
-  // change them before this round is confirmed.
+  // The leadership and the cache's epoch are copied, because later rounds may change them before
+  // this round is confirmed.
   @Nullable Leadership leadership;
   long term;
   long logEpoch;
@@ -95,10 +90,7 @@ final class RollCallRound {
   /** Whether all voters have been queried, because one was slow. */
   boolean hedged;
 
-  /**
-   * Whether other groups delay their next rounds until this one ends, so that the rounds of all
-   * groups begin together and share messages.
-   */
+  /** Whether other groups delay their next rounds until this one ends, to share messages. */
   boolean blocksOtherGroups;
 
   /** Whether this round has taken so long that the group's reads bypass the cache. */
@@ -143,11 +135,7 @@ final class RollCallRound {
         && missingVotes(leadership.getOutgoingVotersList(), term, false) <= 0;
   }
 
-  /**
-   * Returns how many more of these voters must confirm the leader to form a majority.
-   *
-   * @param countPending whether to count pending replies as confirmations
-   */
+  /** Returns how many more of these voters must confirm the leader to form a majority. */
   int missingVotes(List<Voter> voters, long term, boolean countPending) {
     int missing = voters.isEmpty() ? 0 : voters.size() / 2 + 1;
     for (Voter voter : voters) {

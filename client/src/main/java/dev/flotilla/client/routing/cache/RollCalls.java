@@ -26,42 +26,27 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The linearizable read cache of one event loop, validated by roll calls: ReadIndex-style quorum
- * checks by the balancer, which confirm a group's leader and return the invalidated keys. Only that
- * loop may use an instance. Roll calls need the feature level (the cluster-wide version that
- * enables new formats) of release 0.5.
+ * The linearizable read cache of one event loop, validated by roll calls. Only that loop may use an
+ * instance. Roll calls need the feature level of release 0.5.
  *
  * <p>A round is one roll call of one group. The rounds of all groups begin together, so that each
  * node gets one message for all of them. A slow group delays the others only until the next
- * periodic check, and a group at another site not at all. A {@link Lookup} is one read of some
- * keys, and an address is a record's location in the {@link RecordCache}.
+ * periodic check, and a group at another site not at all.
  */
 public final class RollCalls {
   /** How old the records of {@link #readStale} may be, unless the nodes are at other sites. */
   public static final Duration STALE_BOUND = Duration.ofMillis(100);
 
-  /**
-   * The shortest round-trip time that is added to {@link #STALE_BOUND}. The bound already allows
-   * for shorter round trips.
-   */
+  /** The shortest round trip that is added to {@link #STALE_BOUND}, which covers shorter ones. */
   private static final long FAR_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
-  /**
-   * The number of rounds after which a read that still lacks a record falls back to an uncached
-   * read at the leader.
-   */
+  /** The rounds after which a read that still lacks a record falls back to the leader. */
   private static final int MAX_ROUNDS = 3;
 
-  /**
-   * The interval of the periodic check, which queries more voters for slow rounds, and detects
-   * stalled rounds.
-   */
+  /** The interval of the check that hedges slow rounds and detects stalled ones. */
   static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  /**
-   * The interval of the background rounds that let speculative reads (unconfirmed reads for a
-   * write, which its commit validates) see other balancers' writes.
-   */
+  /** The interval of background rounds, which show speculative reads other balancers' writes. */
   private static final long SPECULATIVE_REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private static final long STALE_REFRESH_NANOS = STALE_BOUND.toNanos() / 3;
@@ -77,7 +62,6 @@ public final class RollCalls {
   final RecordCache cache;
   final CacheEvents events;
 
-  /** Chooses the voters that a roll call queries. */
   final VoterSelector voters;
 
   final IntFunction<GroupView.@Nullable Leader> leaders;
@@ -94,10 +78,7 @@ public final class RollCalls {
   /** The groups that have waiting reads, a running round or background rounds. */
   private final List<GroupRollCaller> active = new ArrayList<>();
 
-  /**
-   * The group of each slot, filled lazily and cleared when the layout (the groups and slot table)
-   * changes.
-   */
+  /** The group of each slot, filled lazily and cleared when the layout changes. */
   private final @Nullable GroupRollCaller[] owners = new GroupRollCaller[Slots.COUNT];
 
   /** A scratch buffer for a key, because an array is faster to read than a {@code ByteString}. */
@@ -105,11 +86,7 @@ public final class RollCalls {
 
   private @Nullable Layout ownersLayout;
 
-  /**
-   * The number of leader responses so far. Such a response also brings the records that reads found
-   * missing from the cache. These records are called "filled", and are tagged with the response's
-   * number.
-   */
+  /** The number of leader responses so far, with which each response's records are tagged. */
   private long fillNumber;
 
   private long reportedBytes;
@@ -147,10 +124,7 @@ public final class RollCalls {
     this.voters = new VoterSelector(nodes);
   }
 
-  /**
-   * Returns how old the records of {@link #readStale} may be. A long round-trip time to the nodes
-   * is added to the bound, up to a limit.
-   */
+  /** Returns how old the records of {@link #readStale} may be, given the round-trip time. */
   public static long staleBoundNanos(long roundTripNanos) {
     return STALE_BOUND.toNanos()
         + (roundTripNanos < FAR_NANOS ? 0 : RoundTrip.wanRtt(roundTripNanos));
@@ -158,10 +132,7 @@ public final class RollCalls {
 
   // ---- reads ----
 
-  /**
-   * Starts a linearizable read. Returns false, and never calls back, if the read needs an uncached
-   * query to the leader.
-   */
+  /** Starts a linearizable read. Returns false, with no callback, if the leader must serve it. */
   public boolean read(Lookup lookup) {
     lookup.fillNumberAtArrival = fillNumber;
     if (!locate(lookup) || !enqueue(lookup)) {
@@ -203,8 +174,7 @@ public final class RollCalls {
         return false;
       }
       lookup.records[i] = record;
-      // Report the hit to the leader, which may evict the least recently used keys to enforce a
-      // storage quota.
+      // Report the hit to the leader, which may evict the least recently used keys for a quota.
       group.servedKeys.add(lookup.hashes[i]);
     }
     lookup.groupMillis = millis;
@@ -213,10 +183,7 @@ public final class RollCalls {
     return true;
   }
 
-  /**
-   * Samples the slots of cache hits for the leaders, which do not see these reads but must detect
-   * hot slots.
-   */
+  /** Samples the slots of cache hits for the leaders, which must detect hot slots. */
   private static void countServed(Lookup lookup) {
     for (int i = 0; i < lookup.groups.length; i++) {
       // A lookup may include a key only to learn the current time of the key's group.
@@ -296,9 +263,7 @@ public final class RollCalls {
       activate(group);
       lookup.awaitedGroups += group.add(lookup) ? 1 : 0;
     }
-    // Each group's round confirms its records at a different instant. But a record that was cached
-    // before now, and that a later round confirms, is current now. An atomic read of several groups
-    // therefore uses only such older records.
+    // See Lookup.needsOlderRecords.
     lookup.needsOlderRecords = lookup.atomic && lookup.awaitedGroups > 1;
     lookup.fillNumberAtWait = fillNumber;
     lookup.rounds++;
@@ -309,10 +274,7 @@ public final class RollCalls {
     return true;
   }
 
-  /**
-   * Notes that one group is done with the read. After the last group, completes, retries or
-   * abandons the read.
-   */
+  /** After the read's last group, completes, retries or abandons the read. */
   void onGroupDone(Lookup lookup) {
     if (--lookup.awaitedGroups > 0) {
       return;
@@ -334,9 +296,7 @@ public final class RollCalls {
     }
   }
 
-  /**
-   * Calls the read's callback and contains any exception, so that the other reads still complete.
-   */
+  /** Calls the read's callback and contains any exception, so that other reads still complete. */
   private void end(Lookup lookup, boolean found) {
     lookup.ended = true;
     try {
@@ -381,18 +341,13 @@ public final class RollCalls {
     return record;
   }
 
-  /**
-   * Returns an upper estimate of the clock of the key's group, or 0 if no leader has reported it.
-   */
+  /** Returns an upper estimate of the clock of the key's group, or 0 if none was reported. */
   public long latestMillis(ByteString key) {
     GroupCache view = ownerOf(key, layout()).groupCache;
     return view.leadership() == null ? 0 : view.latestMillis(now());
   }
 
-  /**
-   * Returns whether the key's group recently had no reservations (advisory holds on contended
-   * keys), so that a write need not yield to any.
-   */
+  /** Returns whether the key's group recently had no reservations for a write to yield to. */
   public boolean isUnreserved(ByteString key) {
     Layout layout = layout();
     if (layout.level() < Levels.V0_5) {
@@ -422,10 +377,7 @@ public final class RollCalls {
     return address != RecordCache.NONE && cache.state(address) == RecordCache.State.SPECULATIVE;
   }
 
-  /**
-   * Drops a key that has probably changed, so that the next read need not spend a round to find
-   * that out.
-   */
+  /** Drops a key that has probably changed, which saves the next read a round. */
   public void invalidate(ByteString key) {
     long address = cache.isEmpty() ? RecordCache.NONE : cache.find(KeyHash.of(key));
     if (address != RecordCache.NONE) {
@@ -458,7 +410,6 @@ public final class RollCalls {
           group.hasWaiting()
               || (isWarm && now - group.lastRoundStartNanos >= group.refreshIntervalNanos);
       if (isDue && (group.hasWaiting() || group.acceptsReads(now)) && group.mayStartRound(now)) {
-        // startRound returns whether the other groups' next rounds should wait for this one.
         blockingRounds += group.startRound(now) ? 1 : 0;
       } else if (!isDue && !isWarm && !group.needsChecks()) {
         active.remove(group);
@@ -517,10 +468,7 @@ public final class RollCalls {
     }
   }
 
-  /**
-   * Sends a roll call's query. The callback runs as a task of the event loop, so never before this
-   * method returns.
-   */
+  /** The callback runs as a task of the event loop, so never before this method returns. */
   void send(int node, int group, ByteString request, int timeoutMillis, Consumer<Reply> onReply) {
     nodes
         .to(node)
@@ -533,10 +481,6 @@ public final class RollCalls {
             reply -> loop.timer().after(0, () -> onReply.accept(reply)));
   }
 
-  /**
-   * Returns the fill number for a leader's response, which marks the records that the response
-   * brings.
-   */
   long nextFillNumber() {
     return ++fillNumber;
   }

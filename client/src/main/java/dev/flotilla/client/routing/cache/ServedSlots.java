@@ -8,9 +8,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Samples the slots of the reads that a balancer's cache has served, which the group's leader would
- * otherwise not see. The leader's request counts are used to detect hot (heavily used) slots, and
- * to slow down slot migrations while clients are busy. The samples are piggybacked on the requests
- * with which the cache polls the leader's journal, its log of changed keys.
+ * otherwise not see. The leader uses its request counts to detect hot slots, and to slow down slot
+ * migrations while clients are busy. The samples are piggybacked on roll calls.
  */
 final class ServedSlots {
   /**

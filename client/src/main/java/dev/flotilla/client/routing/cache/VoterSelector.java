@@ -11,10 +11,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Chooses the voters for a roll call (the ReadIndex-style quorum check with which a balancer
- * confirms a group's leader before serving cached reads). It prefers the nearest voter, and among
- * equally near ones the least recently slow. All groups use the same ranking of the nodes, so that
- * their queries go to the same nodes and can share messages.
+ * Chooses the voters for a roll call. It prefers the nearest voter, and among equally near ones the
+ * least recently slow. All groups use the same ranking of the nodes, so that their queries go to
+ * the same nodes and can share messages.
  */
 final class VoterSelector {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -38,10 +37,7 @@ final class VoterSelector {
     return RoundTrip.wanRtt(nodes.to(node).roundTripNanos());
   }
 
-  /**
-   * Returns the best voter that this round (one execution of the roll call) has not queried, or 0
-   * if none is left.
-   */
+  /** Returns the best voter that this round has not queried, or 0 if none is left. */
   int next(List<Voter> voters, RollCallRound round) {
     int best = 0;
     for (Voter voter : voters) {
@@ -68,7 +64,6 @@ final class VoterSelector {
   }
 
   void recordReply(int node, Reply reply, long nowNanos) {
-    // APPLIED is the outcome of any successful request, including a query.
     if (reply.getOutcome() != Outcome.OUTCOME_APPLIED) {
       recordSlow(node, nowNanos);
     } else if (!unresponsive.isEmpty()) {
@@ -76,10 +71,7 @@ final class VoterSelector {
     }
   }
 
-  /**
-   * Returns whether to probe an unresponsive node for recovery now, although no round relies on it.
-   * If so, schedules the next probe.
-   */
+  /** Returns whether to probe an unresponsive node now. If so, schedules the next probe. */
   boolean tryStartProbe(int node, long nowNanos) {
     Long dueNanos = unresponsive.get(node);
     if (dueNanos == null || nowNanos - dueNanos < 0) {

@@ -40,7 +40,6 @@ final class BatchCall {
   /** The limit on a batch's keys and values. A larger write is sent individually. */
   static final int MAX_BYTES = 64 << 10;
 
-  /** Sends each request to its group's leader, and retries it. */
   private final Router router;
 
   private final CallOptions options;
@@ -90,8 +89,7 @@ final class BatchCall {
   private static boolean isWorthSplitting(KvAnswer.Failed failed) {
     return failed.outcome() == OutcomeCode.NOT_APPLIED
         && switch (failed.code()) {
-          // A full disk is reported as UNAVAILABLE, and still accepts the batch's deletes if they
-          // are sent individually.
+          // A full disk is reported as UNAVAILABLE, and still accepts deletes that are sent alone.
           case WRONG_SHARD, SLOT_MOVING, TOO_LARGE, BAD_REQUEST, UNAVAILABLE -> true;
           default -> false;
         };
@@ -111,7 +109,6 @@ final class BatchCall {
     private int lowestSlot = Slots.COUNT;
 
     boolean canAdd(KvRequest.Write write) {
-      // A write is combinable if its response carries no value.
       return write.combinable()
           && writes.getFirst().combinable()
           && writes.size() < MAX_WRITES

@@ -13,9 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Serves a single-key read from a balancer's cache, after a roll call (the balancer's
- * ReadIndex-style quorum check, which confirms the leader and returns the invalidated keys). If the
- * cache cannot serve it, the read goes to the leader with the remaining time.
+ * Serves a single-key read from a balancer's cache, after a roll call. If the cache cannot serve
+ * it, the read goes to the leader with the remaining time.
  */
 final class CachedCall extends Lookup {
   /**
@@ -33,14 +32,8 @@ final class CachedCall extends Lookup {
   /** Enforces the timeout, which the roll calls could exceed over a slow link. */
   private final RouterEnvironment.Cancellable deadline;
 
-  /**
-   * Creates a call.
-   *
-   * @param router sends the read to its group's leader if the cache cannot serve it
-   * @param options the call's options, with a non-zero timeout
-   */
+  /** The options must have a non-zero timeout. */
   CachedCall(Router router, KvRequest.Read read, CallOptions options) {
-    // A lookup of one key, whose index is 0. The cache later calls onFound() or onFallback().
     super(List.of(read.key()), /* atomic= */ true);
     this.router = router;
     this.read = read;
@@ -59,10 +52,7 @@ final class CachedCall extends Lookup {
     }
   }
 
-  /**
-   * Returns whether a read may use the cache. A lease read may not, because its caller wants to
-   * wait only for the leader and not for a majority.
-   */
+  /** A lease read may not use the cache, because its caller does not want to await a majority. */
   static boolean isEligible(KvRequest.Read read, long timeoutNanos) {
     return read.message().hasGet()
         && read.consistency() == KvRequest.Consistency.LINEARIZABLE
@@ -87,8 +77,7 @@ final class CachedCall extends Lookup {
     }
     KvAnswer result = answerOf(record(0), group(0), term(0));
     try {
-      // This metric counts requests whose leader was already known, not hits in the cache of
-      // values.
+      // This metric counts requests whose leader was known, not hits in the cache of values.
       router.events.leaderCacheHit(group(0));
       router.events.finished(read.op(), result, router.now() - startNanos);
     } finally {
@@ -100,14 +89,11 @@ final class CachedCall extends Lookup {
     if (!record.isPresent()) {
       return new KvAnswer.Absent(group, term);
     }
-    // A Redis collection is an error, unless the caller has declared that it handles all value
-    // types.
+    // A Redis collection is an error, unless the caller handles all value types.
     if (record.type() != ValueType.VALUE_TYPE_STRING && !read.message().getKnowsTypes()) {
       return KvAnswer.Failed.wrongType(group, term, record.type());
     }
     ByteString value = record.value();
-    // groupMillis is the group's current time, to which expiry times refer. The revision is that of
-    // the value, while the change revision also covers expiry changes.
     return new KvAnswer.Found(
         group,
         term,

@@ -19,10 +19,7 @@ public final class ClientSession {
   private final long clientHigh;
   private final long clientLow;
 
-  /**
-   * A circular bitmap of the window [lowest, lowest + window), with a bit set for each number in
-   * flight.
-   */
+  /** A circular bitmap of [lowest, lowest + window), with a bit for each number in flight. */
   private final long[] inFlight;
 
   private final int window;
@@ -30,10 +27,8 @@ public final class ClientSession {
   private long next = 1;
 
   /**
-   * Creates a session with a random client id.
-   *
-   * @param window limit of the distance between the lowest and the newest number in flight; a power
-   *     of two, 64 or more
+   * Creates a session with a random client id. The {@code window}, a power of two and at least 64,
+   * limits the distance between the lowest and the newest number in flight.
    */
   public ClientSession(RandomGenerator random, int window) {
     if (window < 64 || Integer.bitCount(window) != 1) {

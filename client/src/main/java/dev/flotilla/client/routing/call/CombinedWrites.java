@@ -16,8 +16,7 @@ import java.util.stream.Stream;
 
 /**
  * Combines the writes of independent callers into batches (group commit), which need one
- * deduplication record and one request per group instead of one per write. The {@link Router} sends
- * each request to its group's leader. Thread-safe.
+ * deduplication record and one request per group instead of one per write. Thread-safe.
  */
 final class CombinedWrites {
   private record Pending(
@@ -26,10 +25,7 @@ final class CombinedWrites {
       long startNanos,
       CompletableFuture<KvAnswer> answer) {}
 
-  /**
-   * Reports a batch's waits and retries to each unanswered write's {@link PhaseTimer}, which breaks
-   * down that write's latency. Implements {@link RetryPolicy} only to be notified of them.
-   */
+  /** Reports a batch's waits and retries to each unanswered write's {@link PhaseTimer}. */
   private record SharedTimer(List<Pending> writes) implements RetryPolicy {
     @Override
     public void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {

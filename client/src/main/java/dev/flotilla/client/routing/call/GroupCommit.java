@@ -21,10 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the type of a write
  */
 public final class GroupCommit<T> {
-  /**
-   * The number of writes in flight below which nothing is delayed, because batching would save too
-   * little.
-   */
+  /** Below this many writes in flight nothing is delayed, as batching would save too little. */
   static final int MIN_IN_FLIGHT = 16;
 
   static final int MAX_QUEUED = 256;
@@ -78,11 +75,7 @@ public final class GroupCommit<T> {
     this.send = send;
   }
 
-  /**
-   * Queues a write.
-   *
-   * @param answer completes once the write has been sent and answered
-   */
+  /** Queues a write. {@code answer} completes once the write has been sent and answered. */
   public void add(T write, CompletableFuture<?> answer) {
     flushIf(enqueue(write, answer));
   }
@@ -113,9 +106,8 @@ public final class GroupCommit<T> {
   }
 
   /**
-   * Stops counting the writes in flight, which are overdue. If they are stuck at an unavailable
-   * group, they would keep {@link #inFlight} high, and every later batch would be delayed until its
-   * timeout too.
+   * Stops counting the overdue writes in flight. If they are stuck at an unavailable group, they
+   * would keep {@link #inFlight} high, and delay every later batch until its timeout too.
    */
   private synchronized boolean onTimeout() {
     generation++;

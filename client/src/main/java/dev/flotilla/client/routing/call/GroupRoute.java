@@ -48,13 +48,8 @@ final class GroupRoute {
 
   final LeaderFinder finder;
 
-  /** Chooses a nearby voter for stale reads while the leader is in another data centre. */
   final NearReplica nearReplicas;
 
-  /**
-   * Detects when watches, which poll the leader for changed keys, have seen no new log entry for so
-   * long that the leader may be partitioned from the group.
-   */
   final IdlePollDetector idlePolls = new IdlePollDetector();
 
   private final AtomicInteger inFlight = new AtomicInteger();
@@ -86,10 +81,7 @@ final class GroupRoute {
     maxInFlight = options.maxInFlightPerGroup();
   }
 
-  /**
-   * Returns a nearby replica for a stale read; see {@link NearReplica#choose}. Reads of the
-   * metadata group (the Raft group that stores the cluster's configuration) stay with its leader.
-   */
+  /** See {@link NearReplica#choose}. Reads of the metadata group stay with its leader. */
   int nearReplica(GroupView.@Nullable Leader leader, long nowNanos) {
     return GroupView.isMeta(name, kind) ? NearReplica.NONE : nearReplicas.choose(leader, nowNanos);
   }
@@ -123,9 +115,8 @@ final class GroupRoute {
   record Refusal(FailureCode code, String message) {}
 
   /**
-   * Counts a request as in flight and returns null, or returns why it is rejected. When an admitted
-   * request ends, either report to the breaker and call {@link #release}, or call {@link
-   * #withdraw}.
+   * Counts a request as in flight and returns null, or returns why it is rejected. When the request
+   * ends, either report to the breaker and call {@link #release}, or call {@link #withdraw}.
    */
   @Nullable Refusal admit(int bytes) {
     int requests = inFlight.incrementAndGet();

@@ -14,9 +14,8 @@ final class IdlePollDetector {
   private long idleSinceNanos;
 
   /**
-   * Records the end of a poll, and returns whether to check the leader now.
-   *
-   * @param index the log index of the response, or 0 if there was no response
+   * Records a poll's end at a log index, or 0 without a response. Returns whether to check the
+   * leader now.
    */
   synchronized boolean onPollEnded(long index, long nowNanos) {
     if (index > newestIndex) {

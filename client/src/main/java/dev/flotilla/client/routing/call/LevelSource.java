@@ -2,11 +2,7 @@ package dev.flotilla.client.routing.call;
 
 import java.util.concurrent.CompletableFuture;
 
-/**
- * Refreshes the feature level (the cluster-wide version that enables new formats) before a router
- * (the component that sends each request to its group's leader) rejects a request that needs a
- * higher level. Thread-safe.
- */
+/** Refreshes the feature level before a router rejects a request for its level. Thread-safe. */
 public interface LevelSource {
   /** The source for a router whose feature level is always up to date. */
   LevelSource NONE =
@@ -22,10 +18,7 @@ public interface LevelSource {
         }
       };
 
-  /**
-   * Returns whether the router knows the cluster's level. Until then, the router assumes the
-   * lowest.
-   */
+  /** Returns whether the router knows the cluster's level. Until then, it assumes the lowest. */
   boolean isKnown();
 
   /**

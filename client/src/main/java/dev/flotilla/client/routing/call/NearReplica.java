@@ -25,9 +25,7 @@ final class NearReplica {
 
   private final GroupMembership members;
 
-  /**
-   * The round-trip time to the farthest member, which is 0 if all are in this site (data centre).
-   */
+  /** The round-trip time to the farthest member, or 0 if all are in this site. */
   private final WanRtt wanRtt;
 
   private final NodeConnections nodes;

@@ -46,10 +46,7 @@ final class RetryBudget {
     lastNanos = ticker.nanoTime();
   }
 
-  /**
-   * Returns a back-off that doubles up to the maximum, with jitter between 50% and 100% of each
-   * delay.
-   */
+  /** Returns a back-off that doubles up to the maximum, with jitter between 50% and 100%. */
   private static IntervalFunction backoff(RandomGenerator random) {
     return attempt -> {
       long full = Math.min(MAX_BACKOFF_MILLIS, FIRST_BACKOFF_MILLIS << Math.min(attempt - 1, 16));
@@ -74,10 +71,7 @@ final class RetryBudget {
     return true;
   }
 
-  /**
-   * Returns a context that counts one request's attempts, and after each yields the back-off in
-   * milliseconds or {@link #NONE_LEFT}.
-   */
+  /** Returns a counter of attempts, which yields the back-off in ms or {@link #NONE_LEFT}. */
   Retry.AsyncContext<RetryReason> begin() {
     return retry.asyncContext();
   }

@@ -26,9 +26,8 @@ final class RetryState {
   static final RetryState INITIAL = new RetryState(null, "", null);
 
   /**
-   * The reasons that a healthy group gives when it cannot serve a key at present. Each is
-   * identified by its failure code, is waited for like a handover, and does not count against a
-   * circuit breaker.
+   * The reasons that a healthy group gives when it cannot serve a key at present. Each is waited
+   * for like a handover, and does not count against a circuit breaker.
    */
   private static final Set<RetryReason> KEY_REASONS =
       EnumSet.of(RetryReason.WRONG_SHARD, RetryReason.SLOT_MOVING, RetryReason.KEY_LOCKED);
@@ -74,13 +73,7 @@ final class RetryState {
     return null;
   }
 
-  /**
-   * Returns how long a request waits for a response before its first or next search for a newer
-   * leader.
-   *
-   * @param wanRttNanos the round-trip time to the group's farthest member, or 0 within a data
-   *     centre
-   */
+  /** Returns how long a request waits for a response before it searches for a newer leader. */
   static long leaderCheckDelay(Op op, boolean again, long wanRttNanos) {
     if (op == Op.MVCC_WATCH) {
       return POLL_LEADER_CHECK_NANOS;
@@ -109,9 +102,8 @@ final class RetryState {
   }
 
   /**
-   * Resumes the request after a pause for a handover, or lets it time out if the deadline is near.
-   * The pause grows with the wait so far: a short handover adds little, and a stuck one causes
-   * little load.
+   * Resumes the request after a pause for a handover, or times it out if the deadline is near. The
+   * pause grows with the wait: a short handover adds little, and a stuck one causes little load.
    */
   static void pause(
       Router router, GroupRoute group, long startNanos, long deadlineNanos, Runnable resume) {

@@ -37,7 +37,6 @@ import org.jspecify.annotations.Nullable;
  * never held during calls to other objects.
  */
 final class RouteCall<A extends GroupAnswer> {
-  /** Holds what all calls share: the routing table, the known leaders and the connections. */
   private final Router router;
 
   private final GroupRequest<A> request;
@@ -328,8 +327,7 @@ final class RouteCall<A extends GroupAnswer> {
 
   private void onUnknown(int sent, GroupRoute group, Leader from, Reply reply) {
     if (reply.getError() == ErrorCode.ERROR_CODE_TIMEOUT) {
-      // The attempt had all the remaining time. A slow leader is still the leader, so it stays
-      // cached.
+      // The attempt had all the remaining time. A slow leader still leads, so it stays cached.
       expire();
       return;
     }
@@ -435,9 +433,8 @@ final class RouteCall<A extends GroupAnswer> {
       group.nearReplicas.exclude(asked.node(), router.now());
       retry(suspected, false, RetryReason.NODE_LOST, "the nearest replica does not answer");
     } else if (suspicious) {
-      // The leader may be frozen, or partitioned from its group but not from this client. The
-      // attempt is abandoned only if there is a leader of a newer term: a slow disk is no reason to
-      // send everything twice.
+      // The leader may be frozen, or partitioned from its group. The attempt is abandoned only for
+      // a leader of a newer term: a slow disk is no reason to send everything twice.
       group.idlePolls.leaderChecked();
       group.finder.find(() -> onSuspicionChecked(suspected));
     }
@@ -477,8 +474,7 @@ final class RouteCall<A extends GroupAnswer> {
     } else {
       group.breaker.succeeded(took);
     }
-    // The request has ended, so maybeApplied can be read without the monitor. markInDoubt lets the
-    // response say that an earlier attempt may still take effect.
+    // The request has ended, so maybeApplied can be read without the monitor.
     deliver(maybeApplied ? request.markInDoubt(result) : result, took);
   }
 

@@ -24,11 +24,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The layout (the groups, their members and the owner of each slot) by which a client routes
- * requests, with one {@link GroupRoute} (the state for reaching a group's leader) per group. Both
+ * The {@link Layout} by which a client routes requests, with one {@link GroupRoute} per group. Both
  * are replaced together, so a request reads them without a lock and always finds a route for the
- * owner of its slot. The layout also has the feature level (the cluster-wide version that enables
- * new formats), and says whether moves (slot migrations) are allowed.
+ * owner of its slot.
  */
 final class RouteTable implements LiveLayout {
   /** A layout and its routes, in ascending order of group id. */
@@ -42,11 +40,7 @@ final class RouteTable implements LiveLayout {
   private final Map<Integer, String> configuredAddresses = new HashMap<>();
   private final List<Consumer<Layout>> listeners = new ArrayList<>();
 
-  /**
-   * Creates a table.
-   *
-   * @param initial the initial layout, whose addresses take precedence over those reported later
-   */
+  /** The addresses of the {@code initial} layout take precedence over those reported later. */
   RouteTable(
       Layout initial,
       NodeConnections nodes,
@@ -91,9 +85,7 @@ final class RouteTable implements LiveLayout {
     return state.routes.get(group);
   }
 
-  /**
-   * Returns the route of the group that serves the request now, or null if there is no such group.
-   */
+  /** Returns the route of the group that serves the request now, or null if there is none. */
   @Nullable GroupRoute route(GroupRequest<?> request) {
     State current = state;
     return current.routes.get(request.group(current.layout.slots()));
@@ -112,8 +104,7 @@ final class RouteTable implements LiveLayout {
     }
     SortedMap<Integer, GroupRoute> routes = new TreeMap<>();
     if (next.level() < Levels.V0_2) {
-      // Groups cannot be removed before release 0.2, so keep the configured groups that the new
-      // layout omits.
+      // Groups cannot be removed before release 0.2, so keep those that the new layout omits.
       routes.putAll(state.routes);
     }
     for (GroupView group : next.groups()) {
@@ -145,10 +136,7 @@ final class RouteTable implements LiveLayout {
     }
   }
 
-  /**
-   * Replaces the configured addresses by those of a layout that was fetched again because node
-   * addresses may have changed. Adopts that layout if its epoch is newer.
-   */
+  /** Replaces the configured addresses by the layout's, and adopts it if its epoch is newer. */
   synchronized void onRediscovered(Layout found) {
     for (GroupView group : found.groups()) {
       group.members().forEach(member -> configuredAddresses.put(member.node(), member.address()));
@@ -169,14 +157,9 @@ final class RouteTable implements LiveLayout {
     publish(state.layout, state.routes);
   }
 
-  /**
-   * Installs the layout, with its groups replaced by those of the routes, and notifies the
-   * listeners of any change.
-   */
+  /** Installs the layout with the routes' groups, and notifies the listeners of any change. */
   private void publish(Layout layout, Map<Integer, GroupRoute> routes) {
-    // The addresses that this client was configured with take precedence over those that nodes
-    // report; among groups, the lowest id wins. allKnown() includes configured members that have
-    // since left the group.
+    // Configured addresses take precedence over reported ones; among groups, the lowest id wins.
     Map<Integer, String> addresses = new TreeMap<>();
     List<GroupView> groups = new ArrayList<>();
     for (GroupRoute route : routes.values()) {

@@ -42,17 +42,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends each request to the leader of the group that owns its key's slot, or of the named keyspace
- * (an etcd-compatible MVCC store in one Raft group). {@link #learn(Layout)} supplies each new
- * layout (the groups, their members and the owner of each slot), and requests in flight follow
- * their slots. A request that needs a higher feature level (the cluster-wide version that enables
- * new formats) is rejected.
+ * Sends each request to the leader of the group that owns its key's slot, or of the named keyspace.
+ * {@link #learn(Layout)} supplies each new layout, and requests in flight follow their slots. A
+ * request that needs a higher feature level is rejected.
  */
 public final class Router implements KvService, MvccService, LiveLayout {
-  /**
-   * The layout, and each group's route: its members, leader finder, circuit breaker, limits on
-   * requests in flight, and client session for deduplicating retries.
-   */
   final RouteTable table;
 
   final LeaderCache leaders = new LeaderCache();
@@ -74,11 +68,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
    *
    * @param initial the initial layout, whose addresses take precedence over those that the cluster
    *     reports later
-   * @param events the metrics listener
-   * @param coordinator creates the transaction coordinator, normally {@code Coordinator::new}, from
-   *     the view of this router through which it sends the steps of two-phase commits
-   * @throws IllegalArgumentException when the table assigns slots to a group that is not in the
-   *     layout
+   * @param coordinator creates the transaction coordinator, normally {@code Coordinator::new}
+   * @throws IllegalArgumentException when the table assigns slots to an unknown group
    */
   public Router(
       Layout initial,
@@ -203,10 +194,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
     });
   }
 
-  /**
-   * Sets the way to fetch the cluster's current feature level, which is done before a request is
-   * rejected for needing a higher one.
-   */
+  /** Sets the source that refreshes the feature level before a request is rejected for it. */
   public void setLevelSource(LevelSource source) {
     levels = source;
   }
@@ -235,10 +223,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
         : KvService.super.executeAll(requests, call);
   }
 
-  /**
-   * Executes a write that may share a batch with other callers' writes. The timer records where its
-   * latency is spent.
-   */
+  /** Executes a write that may share a batch with other callers' writes. */
   @Override
   public CompletableFuture<KvAnswer> executeCombined(KvRequest.Write write, PhaseTimer phaseTimer) {
     return combinedWrites.accepts(write) && combinesWrites(CallOptions.DEFAULT)
@@ -259,8 +244,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
   /**
    * Rejects new transactions and retries of running ones. Completes when those in progress have
    * released their locks, which they do after responding. If the connections close earlier, the
-   * keys stay locked until the lock resolver (the task on the nodes that finishes abandoned
-   * transactions) finds them.
+   * keys stay locked until the lock resolver finds them.
    */
   public CompletableFuture<Void> closeTransactions() {
     return transactions.close();
@@ -285,10 +269,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
         table.route(request.group()), new KeyspaceRequest(request, layout().level()), call);
   }
 
-  /**
-   * Executes an already encoded request. The future always completes normally, by the deadline or
-   * shortly after.
-   */
+  /** Executes an encoded request. Always completes normally, by the deadline or shortly after. */
   public CompletableFuture<RawAnswer> execute(RawRequest request, CallOptions call) {
     return execute(table.route(request.group()), new BytesRequest(request), call);
   }
@@ -298,13 +279,11 @@ public final class Router implements KvService, MvccService, LiveLayout {
     if (route == null) {
       return reject(request, 0, FailureCode.BAD_REQUEST, "there is no such group");
     }
-    // admit() counts the request against the group's limits, and withdraw() undoes that.
     GroupRoute.Refusal refusal = route.admit(request.bytes());
     if (refusal != null) {
       return reject(
           request, route.id, refusal.code(), withCause(route, refusal.code(), refusal.message()));
     }
-    // An identity is the client id and sequence number by which the group recognizes a retry.
     CallerIdentity identity = call.identity();
     boolean routerAssigned = request.needsSequenceNumber() && identity == null;
     if (routerAssigned) {
@@ -355,11 +334,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
     table.learnLevel(level);
   }
 
-  /**
-   * Adopts a slot table of the same or a newer epoch.
-   *
-   * @throws IllegalArgumentException when it assigns slots to an unknown group
-   */
+  /** Adopts a slot table of the same or a newer epoch. Fails as {@link #learn(Layout)} does. */
   public void learn(SlotTable slots) {
     learn(new Layout(layout().clusterId(), slots, List.of()));
   }
@@ -383,9 +358,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
     table.onRediscovered(layout);
   }
 
-  /**
-   * Sets an action that runs repeatedly while some group is unreachable. The action must not block.
-   */
+  /** Sets a non-blocking action that runs repeatedly while some group is unreachable. */
   public void setUnreachableAction(Runnable action) {
     onUnreachable = action;
   }
@@ -446,10 +419,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
     return table.routes().stream().map(route -> route.breaker.breaker()).toList();
   }
 
-  /**
-   * Returns the number of requests in flight, excluding those to the metadata group, where a long
-   * poll for configuration changes is open even when the router is idle.
-   */
+  /** Excludes the requests to the metadata group, where a long poll is always open. */
   public int inFlight() {
     return table.routes().stream()
         .filter(route -> !GroupView.isMeta(route.name, route.kind))

@@ -5,10 +5,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.Op;
 import dev.flotilla.client.routing.request.RetryReason;
 
-/**
- * Receives metrics events from the router, which sends each request to its group's leader. Called
- * on the hot path, from any thread; must be fast.
- */
+/** Receives the router's metrics events. Called on the hot path, from any thread; must be fast. */
 public interface RouterEvents {
   RouterEvents NONE = new RouterEvents() {};
 
@@ -18,16 +15,12 @@ public interface RouterEvents {
   /** Records that a request had to wait for leader discovery. */
   default void leaderCacheMiss(int group) {}
 
-  /**
-   * Records that a node rejected a request because it is not the leader or does not own the slot.
-   */
+  /** Records that a node rejected a request because it does not lead or does not own the slot. */
   default void redirected(int group) {}
 
   default void retried(int group, RetryReason reason) {}
 
-  /**
-   * Records that a transaction attempt must wait for this router's other attempts on the same keys.
-   */
+  /** Records that an attempt must wait for this router's other attempts on the same keys. */
   default void attemptQueued() {}
 
   /** Records the start of a transaction attempt, whether the first or a retry. */
@@ -36,17 +29,12 @@ public interface RouterEvents {
   /**
    * Records the end of a transaction. The transaction and each of its requests are also reported to
    * {@link #finished}.
-   *
-   * @param path how the transaction ran, such as in one group or with two-phase commit
    */
   default void transactionEnded(TxnPath path, KvAnswer answer) {}
 
   /** Records the end of a request that was sent or that waited for a leader. */
   default void finished(Op op, GroupAnswer answer, long durationNanos) {}
 
-  /**
-   * Records that a request was rejected immediately, without being sent. Its duration must not
-   * count in latency metrics.
-   */
+  /** Records a request that was rejected unsent. It must not count in latency metrics. */
   default void refused(Op op, KvAnswer.Failed answer) {}
 }

@@ -10,9 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
 /**
- * The view of a {@link Router} (which sends each request to its group's leader) that the
- * transaction coordinator uses to send steps (the individual requests of a two-phase commit or
- * snapshot read).
+ * The view of a {@link Router} that the transaction coordinator uses to send steps (the individual
+ * requests of a two-phase commit or snapshot read).
  */
 public final class StepRouter {
   /** The limit on the bytes of the requests in flight to one group. */
@@ -43,7 +42,6 @@ public final class StepRouter {
     return router.slots();
   }
 
-  /** Returns the feature level (the cluster-wide version that enables new formats). */
   public int featureLevel() {
     return router.layout().level();
   }
@@ -53,10 +51,7 @@ public final class StepRouter {
     return router.leaders.term(group);
   }
 
-  /**
-   * Returns the router's retry session (a client session for deduplication) with the slot's current
-   * owner.
-   */
+  /** Returns the router's retry session with the slot's current owner. */
   public ClientSession sessionOf(int slot) {
     return router.table.ownerOf(slot).session;
   }
@@ -82,7 +77,6 @@ public final class StepRouter {
     return random;
   }
 
-  /** Returns the listener that records the router's metrics. */
   public RouterEvents events() {
     return router.events;
   }

@@ -6,17 +6,11 @@ import java.util.Locale;
 public enum TxnPath {
   /** A writing transaction within one group, which commits in one phase. */
   ONE_GROUP,
-  /**
-   * A writing transaction that uses two-phase commit. One group records the decision, and the keys
-   * in the other groups are locked.
-   */
+  /** A writing transaction that uses two-phase commit. */
   SEVERAL_GROUPS,
   /** A read-only transaction that writes to no log. */
   SNAPSHOT,
-  /**
-   * A read-only transaction that fell back to locking, because its keys kept changing or were
-   * locked.
-   */
+  /** A read-only transaction that took locks, because its keys kept changing or were locked. */
   LOCKING_SNAPSHOT;
 
   public String text() {

@@ -22,7 +22,6 @@ import java.util.concurrent.atomic.AtomicLong;
  * until their deadline for a node that is gone, while the group has already recovered.
  */
 public final class GroupBreaker {
-  /** The number of recent requests in the sliding window. */
   static final int WINDOW = 64;
 
   static final Duration TIMEOUT = Duration.ofSeconds(1);
@@ -89,17 +88,13 @@ public final class GroupBreaker {
     successesInARow.incrementAndGet();
     breaker.onSuccess(durationNanos, TimeUnit.NANOSECONDS);
     if (breaker.getState() == CircuitBreaker.State.HALF_OPEN) {
-      // One answer is enough: waiting for the other probes would refuse requests that the leader
-      // can serve.
+      // One answer is enough: waiting for more would refuse requests that the leader can serve.
       breaker.transitionToClosedState();
       successesInARow.set(0);
     }
   }
 
-  /**
-   * Records a request without a response, which counts as a failure only if it lasted {@code
-   * TIMEOUT}.
-   */
+  /** Records a request without a response, which is a failure only after {@code TIMEOUT}. */
   public void failed(long durationNanos) {
     if (durationNanos >= TIMEOUT.toNanos()) {
       successesInARow.set(0);

@@ -38,11 +38,7 @@ public final class GroupMembership {
   private record State(
       List<Member> members, long term, long index, @Nullable Member hintedLeader) {}
 
-  /**
-   * Creates a membership from the configuration.
-   *
-   * @param onChange called after every change of {@link #allKnown}, on the thread that caused it
-   */
+  /** {@code onChange} runs after each change of {@link #allKnown}, on the thread that caused it. */
   public GroupMembership(List<Member> configured, Runnable onChange) {
     if (configured.isEmpty()) {
       throw new IllegalArgumentException("a group has members");
@@ -52,10 +48,7 @@ public final class GroupMembership {
     this.state = new State(this.configured, 0, -1, null);
   }
 
-  /**
-   * Creates the membership of a group that was added after the configuration was read. Later
-   * reports may change its addresses.
-   */
+  /** Creates the membership of an unconfigured group. Later reports may change its addresses. */
   public static GroupMembership reported(List<Member> initial, Runnable onChange) {
     GroupMembership membership = new GroupMembership(initial, onChange);
     membership.configured = List.of();
@@ -139,10 +132,7 @@ public final class GroupMembership {
         || (reported.getTerm() == current.term && reported.getIndex() < current.index);
   }
 
-  /**
-   * Decodes the members, omitting those without a known address. Returns an empty list if the
-   * report is invalid.
-   */
+  /** Omits the members without a known address. Returns an empty list if the report is invalid. */
   private List<Member> members(Members reported) {
     if (reported.getMembersCount() > MAX_MEMBERS) {
       return List.of();
@@ -179,11 +169,7 @@ public final class GroupMembership {
     return ADDRESS.matcher(text).matches();
   }
 
-  /**
-   * Records a hinted leader that is not a known member, replacing the previous one.
-   *
-   * @param address empty when unknown
-   */
+  /** Replaces the hinted leader that is not a known member. The address is empty if unknown. */
   public void addHintedLeader(int node, String address) {
     synchronized (this) {
       State current = state;

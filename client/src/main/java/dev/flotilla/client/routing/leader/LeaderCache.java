@@ -18,17 +18,13 @@ import org.jspecify.annotations.Nullable;
 public final class LeaderCache {
   private static final int NO_LEADER = 0;
 
-  /**
-   * The cache's capacity, far above a cluster's group count. It bounds the entries of removed
-   * groups.
-   */
+  /** The capacity is far above a cluster's group count. It bounds removed groups' entries. */
   private static final int MAX_GROUPS = 1 << 15;
 
   private final Cache<Integer, Leader> leaders;
 
   public LeaderCache() {
-    // Maintenance runs on the calling thread instead of Caffeine's pool, so that simulations stay
-    // deterministic.
+    // Maintenance runs on the calling thread, so that simulations stay deterministic.
     leaders = Caffeine.newBuilder().maximumSize(MAX_GROUPS).executor(Runnable::run).build();
   }
 

@@ -117,10 +117,7 @@ public final class LeaderFinder {
     return failureCause;
   }
 
-  /**
-   * Returns the pause between rounds, with jitter so that balancers that lost the same leader do
-   * not query in lockstep.
-   */
+  /** The pause has jitter, so that balancers that lost one leader do not query in lockstep. */
   private long pauseNanos() {
     long full = Math.min(MAX_SPACING_NANOS, MIN_SPACING_NANOS << Math.min(failedRounds, 8));
     return full / 2 + environment.random().nextLong(full / 2 + 1);
@@ -181,8 +178,7 @@ public final class LeaderFinder {
           return;
         }
       } else {
-        // A hint of a newer term directs requests to that node, but is no proof and does not end
-        // the round.
+        // A hint of a newer term directs requests to that node, but does not end the round.
         leaders.learnHint(group, members, reply);
       }
       boolean last;

@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Independent writes that are sent as one command, {@code Batch} in kv.proto. The response is
  * {@link Results}, or a failure that applies to all writes.
  *
- * @param sessionSlot the slot that stores the command's retry session (a client session for
- *     deduplication), and by which retries are therefore routed
+ * @param sessionSlot the slot that stores the command's retry session, and so routes retries
  * @param bytes the size of the writes' keys and values
  */
 public record BatchRequest(List<KvRequest.Write> writes, int sessionSlot, int bytes)
@@ -31,7 +30,6 @@ public record BatchRequest(List<KvRequest.Write> writes, int sessionSlot, int by
     return slots.groupOf(sessionSlot);
   }
 
-  /** Returns the type of operation, for metrics and the audit log. */
   @Override
   public Op op() {
     return Op.BATCH;
@@ -47,10 +45,7 @@ public record BatchRequest(List<KvRequest.Write> writes, int sessionSlot, int by
     return KvRequest.Consistency.LINEARIZABLE;
   }
 
-  /**
-   * Returns false, so that the batch fails instead of waiting while {@code sessionSlot} migrates.
-   * One migrating slot must not delay the writes to all others.
-   */
+  /** The batch fails instead of waiting, so that one migrating slot does not delay the others. */
   @Override
   public boolean waitsForMigration() {
     return false;

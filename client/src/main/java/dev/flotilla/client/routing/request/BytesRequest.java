@@ -7,11 +7,7 @@ import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.proto.client.v1.Reply;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Adapts a {@link RawRequest}, which is already encoded for a group's state machine, to the router
- * that sends each request to its group's leader. The bytes of the request and the response pass
- * through unchanged.
- */
+/** Adapts a {@link RawRequest} to the router. The request's and response's bytes pass unchanged. */
 public record BytesRequest(RawRequest request) implements GroupRequest<RawAnswer> {
   @Override
   public int group(SlotTable slots) {
@@ -23,7 +19,6 @@ public record BytesRequest(RawRequest request) implements GroupRequest<RawAnswer
     return request instanceof RawRequest.Command ? Op.RAW_COMMAND : Op.RAW_QUERY;
   }
 
-  /** Returns whether the response may exceed {@link KvRequest#SMALL_RESPONSE_BYTES}. */
   @Override
   public boolean largeAnswer() {
     return request instanceof RawRequest.Query query && query.large();

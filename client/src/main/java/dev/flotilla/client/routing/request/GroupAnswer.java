@@ -7,10 +7,7 @@ public interface GroupAnswer {
   /** Returns the id of the group that responded or was addressed, or 0 if there is none. */
   int group();
 
-  /**
-   * Returns the term of the leader that responded, otherwise the newest known term, or 0 if none is
-   * known.
-   */
+  /** Returns the responding leader's term, otherwise the newest known term, or else 0. */
   long term();
 
   /** Returns whether the request took effect. By default it did, or the read succeeded. */

@@ -9,10 +9,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to one Raft group, whatever its state machine. The router is the component that sends
- * such requests to the group's leader and retries them.
- *
- * @param <A> the answer type, which includes {@link KvAnswer.Failed}
+ * A request that the router sends to one Raft group, whatever its state machine. The answer type
+ * {@code A} includes {@link KvAnswer.Failed}.
  */
 public interface GroupRequest<A extends GroupAnswer> {
   /** Returns the group that serves the request under this slot table. */
@@ -25,10 +23,7 @@ public interface GroupRequest<A extends GroupAnswer> {
     return op().isWrite();
   }
 
-  /**
-   * Returns whether the router must assign a sequence number for deduplication if the call's
-   * options have none.
-   */
+  /** Returns whether the router must assign a sequence number if the call's options have none. */
   default boolean needsSequenceNumber() {
     return isWrite();
   }
@@ -36,10 +31,7 @@ public interface GroupRequest<A extends GroupAnswer> {
   /** Returns whether the answer may have more than {@link KvRequest#SMALL_RESPONSE_BYTES}. */
   boolean largeAnswer();
 
-  /**
-   * Returns the size of the keys and values, which counts against the router's limit on bytes in
-   * flight.
-   */
+  /** Returns the size of the keys and values, for the router's limit on bytes in flight. */
   int bytes();
 
   KvRequest.Consistency consistency();
@@ -57,10 +49,7 @@ public interface GroupRequest<A extends GroupAnswer> {
     return 0;
   }
 
-  /**
-   * Returns whether this is a stale read that a nearby replica should serve instead of a leader in
-   * another data centre.
-   */
+  /** Returns whether this is a stale read that a near replica should serve, not a far leader. */
   default boolean prefersNearReplica() {
     return false;
   }
@@ -73,20 +62,14 @@ public interface GroupRequest<A extends GroupAnswer> {
     return true;
   }
 
-  /**
-   * Encodes the request for the state machine.
-   *
-   * @param identity the client id and sequence number, required for commands
-   */
+  /** Encodes the request for the state machine. Commands require an {@code identity}. */
   ByteString encode(@Nullable CallerIdentity identity);
 
   /**
-   * Returns the bytes for the next attempt, after an attempt found its key locked by a transaction.
-   * A read adds that lock's identity, so that the group does not also make it wait for locks taken
+   * Returns the bytes for the next attempt, after the attempt {@code sent} found its key locked. A
+   * read adds that lock's identity, so that the group does not also make it wait for locks taken
    * later. Their transactions had not committed when the read began, and waiting for each in turn
    * could starve the read.
-   *
-   * @param sent the bytes of the last attempt
    */
   default ByteString encodeAfterLock(ByteString sent, Reply reply) {
     return sent;
@@ -107,10 +90,7 @@ public interface GroupRequest<A extends GroupAnswer> {
     }
   }
 
-  /**
-   * Returns the response to report when an earlier, unanswered attempt to send the command may
-   * still take effect.
-   */
+  /** Returns the response to report when an earlier, unanswered attempt may still take effect. */
   default A markInDoubt(A answer) {
     return answer;
   }

@@ -16,10 +16,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes and encodes a request to a keyspace (an etcd-compatible MVCC store in one Raft group), and
- * decodes the response.
- *
- * @param level the cluster's feature level (the cluster-wide version that enables new formats)
+ * Routes and encodes a request to an etcd keyspace at a feature level, and decodes the response.
  */
 public record KeyspaceRequest(MvccRequest request, int level) implements GroupRequest<MvccAnswer> {
   @Override
@@ -27,7 +24,6 @@ public record KeyspaceRequest(MvccRequest request, int level) implements GroupRe
     return request.group();
   }
 
-  /** Returns the type of operation, for metrics and the audit log. */
   @Override
   public Op op() {
     return switch (request) {
@@ -54,9 +50,6 @@ public record KeyspaceRequest(MvccRequest request, int level) implements GroupRe
     return request instanceof MvccRequest.Read read ? read.consistency() : Consistency.LINEARIZABLE;
   }
 
-  /**
-   * Returns the log index that a replica must have applied before it responds, or 0 if any will do.
-   */
   @Override
   public long minIndex() {
     return request instanceof MvccRequest.Read read ? read.minIndex() : 0;
@@ -104,10 +97,9 @@ public record KeyspaceRequest(MvccRequest request, int level) implements GroupRe
   }
 
   /**
-   * Derives a positive etcd lease id from the command's identity (its client id and sequence number
-   * for deduplication). Every retry of the command therefore gets the same lease id. Client ids are
-   * random, so the lease id collides with no existing one, even if leases were imported from
-   * another cluster. Hashing keeps the client id secret.
+   * Derives a positive etcd lease id from the command's identity, so that every retry gets the same
+   * one. Client ids are random, so the lease id collides with no existing one, even if leases were
+   * imported from another cluster. Hashing keeps the client id secret.
    */
   private static long leaseId(CallerIdentity identity) {
     ByteBuffer command =

@@ -14,9 +14,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a request to a group of the sharded store, whose keys are spread over the groups by
- * slot, unlike etcd's keys. Keys expire by the group's clock, a replicated time that advances with
- * the timestamps of its log entries.
+ * The result of a request to a group of the sharded store. Keys expire by the group's clock, a
+ * replicated time that advances with the timestamps of its log entries.
  */
 public sealed interface KvAnswer extends GroupAnswer {
   /** Converts a state machine's command result to a response. */
@@ -24,11 +23,7 @@ public sealed interface KvAnswer extends GroupAnswer {
     return SlotRequest.decodeCommand(group, term, result);
   }
 
-  /**
-   * A write took effect, or found no key to change.
-   *
-   * @param result the state machine's result; kv.proto documents which fields each operation sets
-   */
+  /** A write took effect, or found no key to change. kv.proto documents the result's fields. */
   record Written(int group, long term, CommandResult result) implements KvAnswer {
     public Written(int group, long term, long revision, boolean existed) {
       this(group, term, revision, existed, 0);
@@ -56,20 +51,14 @@ public sealed interface KvAnswer extends GroupAnswer {
     }
   }
 
-  /**
-   * A write took effect and returned the value.
-   *
-   * @param revision the revision of the returned value
-   */
+  /** A write took effect, and returned the value with its revision. */
   record WrittenWithValue(int group, long term, long revision, ByteString value)
       implements KvAnswer {}
 
   /**
-   * An increment of a counter had no effect, because the sum would leave the requested bounds or
-   * overflow 64 bits.
-   *
-   * @param revision the key's revision, or 0 if the key is absent
-   * @param value the counter's current value
+   * An increment had no effect, because the sum would leave the requested bounds or overflow 64
+   * bits. The counter's current value is returned with its revision, which is 0 if the key is
+   * absent.
    */
   record OutOfBounds(int group, long term, long revision, long value) implements KvAnswer {
     @Override
@@ -78,11 +67,7 @@ public sealed interface KvAnswer extends GroupAnswer {
     }
   }
 
-  /**
-   * A write had no effect because its condition did not hold.
-   *
-   * @param revision the key's revision, or 0 if the key is absent
-   */
+  /** A write's condition did not hold. The key's revision is 0 if the key is absent. */
   record ConditionFailed(int group, long term, long revision) implements KvAnswer {
     @Override
     public OutcomeCode outcome() {
@@ -96,7 +81,6 @@ public sealed interface KvAnswer extends GroupAnswer {
    * @param value empty when it exceeds the request's {@code maxValueBytes}
    * @param valueBytes size of the stored value
    * @param expiresAtMillis the expiry time on the group's clock, or 0 if the key never expires
-   * @param clockMillis the group's clock
    * @param changeRevision the revision of the last change to the value or the expiry
    */
   record Found(
@@ -168,10 +152,8 @@ public sealed interface KvAnswer extends GroupAnswer {
   }
 
   /**
-   * A transaction had no effect because of one of its operations.
-   *
-   * @param op the operation's index
-   * @param cause {@link ConditionFailed}, {@link OutOfBounds} or {@link Failed}
+   * A transaction had no effect because of its operation at index {@code op}. The cause is {@link
+   * ConditionFailed}, {@link OutOfBounds} or {@link Failed}.
    */
   record OpFailed(int group, long term, int op, KvAnswer cause) implements KvAnswer {
     @Override
@@ -182,9 +164,7 @@ public sealed interface KvAnswer extends GroupAnswer {
 
   /**
    * A transaction had no effect, because a writer that started earlier has a reservation for a key
-   * that the transaction writes. Reservations are advisory holds on contended keys, which keep
-   * optimistic writers from starving. Only a transaction that takes part in this scheme, by naming
-   * a reservation in its request, gets this response.
+   * that the transaction writes. Only a transaction that names a reservation gets this response.
    */
   record KeyReserved(int group, long term) implements KvAnswer {
     @Override
@@ -223,10 +203,7 @@ public sealed interface KvAnswer extends GroupAnswer {
   /** The total sizes per key prefix, and the largest keys, from one step of a scan. */
   record KeySizes(int group, long term, SizeSums sums) implements KvAnswer {}
 
-  /**
-   * The numbers of a group's keys in the Redis databases. {@code epoch} and {@code frozen} are as
-   * in {@link Keys}.
-   */
+  /** A group's key counts in the Redis databases. See {@link Keys} for the other fields. */
   record KeyCounts(int group, long term, KeyspaceCount count, long epoch, boolean frozen)
       implements KvAnswer {}
 
@@ -281,10 +258,8 @@ public sealed interface KvAnswer extends GroupAnswer {
   }
 
   /**
-   * The state machine gave no answer, or refused the request.
-   *
-   * @param outcome never {@link OutcomeCode#APPLIED}
-   * @param message a one-sentence explanation
+   * The state machine gave no answer, or refused the request. The outcome is never {@link
+   * OutcomeCode#APPLIED}, and the message is one sentence.
    */
   record Failed(int group, long term, FailureCode code, OutcomeCode outcome, String message)
       implements KvAnswer, MvccAnswer, RawAnswer {
@@ -297,8 +272,7 @@ public sealed interface KvAnswer extends GroupAnswer {
     }
 
     /**
-     * Returns the failure for a missing or unreadable response. A command may then have taken
-     * effect, whereas a query has none.
+     * Returns the failure for a missing or unreadable response, which leaves a command in doubt.
      */
     public static Failed unanswered(
         int group, long term, FailureCode code, boolean isWrite, String message) {
@@ -340,14 +314,9 @@ public sealed interface KvAnswer extends GroupAnswer {
     TOO_LARGE(/* retryable= */ false),
     /** An add to a value that is not a number. */
     NOT_A_NUMBER(/* retryable= */ false),
-    /**
-     * The operation needs a string, but the key holds a Redis collection. The message names its
-     * type.
-     */
+    /** The operation needs a string, but the key holds the collection type in the message. */
     WRONG_TYPE(/* retryable= */ false),
-    /**
-     * The write would add bytes under a prefix whose quota is full. The message names the quota.
-     */
+    /** The write would add bytes under a prefix whose quota is full. The message names it. */
     QUOTA_EXCEEDED(/* retryable= */ false),
     /** A limit on load, such as on requests in flight or their memory, is exceeded. */
     OVERLOADED(/* retryable= */ true),
@@ -360,10 +329,7 @@ public sealed interface KvAnswer extends GroupAnswer {
     SLOT_MOVING(/* retryable= */ true),
     /** Transactions held a key until the deadline. */
     KEY_LOCKED(/* retryable= */ true),
-    /**
-     * The state machine no longer knows whether the command with this client id and sequence number
-     * took effect.
-     */
+    /** The state machine no longer knows whether this client id and number took effect. */
     SESSION_EXPIRED(/* retryable= */ false),
     /** The group cannot serve the request now; the message gives the reason. */
     UNAVAILABLE(/* retryable= */ true),

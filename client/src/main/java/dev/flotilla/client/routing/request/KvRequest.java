@@ -22,16 +22,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to the sharded store, whose keys are spread over the groups by slot, unlike etcd's
- * keys. The kinds of request differ in how the router (the component that sends a request to its
- * group's leader) handles them. An operation on a key is a message of kv.proto that passes through
- * unchanged; its {@link Operation} describes it.
+ * A request to the sharded store. The kinds of request differ in how the router handles them. An
+ * operation on a key is a message of kv.proto that passes through unchanged; see {@link Operation}.
  */
 public sealed interface KvRequest {
-  /**
-   * The size up to which a response counts as small. A balancer reserves memory before it reads a
-   * larger one.
-   */
+  /** The limit of a small response. A balancer reserves memory before it reads a larger one. */
   int SMALL_RESPONSE_BYTES = 16 << 10;
 
   /** Returns the type of operation, for metrics and the audit log. */
@@ -50,10 +45,7 @@ public sealed interface KvRequest {
     return false;
   }
 
-  /**
-   * Returns whether this write may be batched with others into one Raft command, which requires
-   * that its answer has no value.
-   */
+  /** Returns whether this write may be batched, which requires that its answer has no value. */
   default boolean combinable() {
     return false;
   }
@@ -68,12 +60,7 @@ public sealed interface KvRequest {
     }
   }
 
-  /**
-   * A command on one key.
-   *
-   * @param message the command without a client id and sequence number, which the router or the
-   *     {@code CallOptions} supply
-   */
+  /** A command on one key, to which the router adds the client id and sequence number. */
   record Write(Command message) implements SingleKey {
     public Write {
       requireSingleKey(CommandOperation.of(message));
@@ -119,11 +106,7 @@ public sealed interface KvRequest {
       requireSingleKey(QueryOperation.of(message));
     }
 
-    /**
-     * Reads a key's value. The array is not copied and must not be changed afterwards.
-     *
-     * @param maxValueBytes see {@link #maxValueBytes}
-     */
+    /** Reads a key's value. The array is not copied and must not be changed afterwards. */
     public static Read ofValue(byte[] key, int maxValueBytes, Consistency consistency) {
       if (maxValueBytes < 0) {
         throw new IllegalArgumentException("maxValueBytes is negative: " + maxValueBytes);
@@ -135,10 +118,7 @@ public sealed interface KvRequest {
       return new Read(Query.newBuilder().setGet(get).build(), consistency);
     }
 
-    /**
-     * Reads the revisions and the expiry of a key. {@code knowsTypes} makes the group accept a key
-     * of any type, including a Redis collection.
-     */
+    /** Reads the revisions and the expiry of a key of any type. */
     public static Read withoutValue(ByteString key, Consistency consistency) {
       Query.Builder get = Query.newBuilder().setGet(Get.newBuilder().setKey(key));
       return new Read(get.setKnowsTypes(true).build(), consistency);
@@ -148,10 +128,7 @@ public sealed interface KvRequest {
       return QueryOperation.of(message);
     }
 
-    /**
-     * Returns the size above which the response gives only the value's size. A limit of 0 requests
-     * no value.
-     */
+    /** Returns the size above which only the value's size is returned. 0 requests no value. */
     public int maxValueBytes() {
       return operation().maxValueBytes(message);
     }
@@ -181,10 +158,7 @@ public sealed interface KvRequest {
     }
   }
 
-  /**
-   * Rejects a message without a key, which would have no slot and would bypass the permission
-   * check.
-   */
+  /** A message without a key would have no slot, and would bypass the permission check. */
   private static void requireSingleKey(Operation<?> operation) {
     if (!operation.isSingleKey()) {
       throw new IllegalArgumentException("not an operation on one key: " + operation.label());
@@ -216,19 +190,13 @@ public sealed interface KvRequest {
     public enum Mode {
       /** The transaction waits for the router's other transactions on the same keys. */
       QUEUED,
-      /**
-       * The transaction does not wait, because the code that submits it already orders the
-       * transactions that share keys.
-       */
+      /** The transaction does not wait, because its submitter orders those that share keys. */
       ORDERED,
       /** A read that is atomic only within each group; see {@link #perGroupRead}. */
       PER_GROUP,
       /** Releases reservations; see {@link #releaseReservations}. */
       RELEASE_RESERVATIONS,
-      /**
-       * Like {@link #PER_GROUP}, but yields to earlier reservations; see {@link
-       * #yieldingPerGroupRead}.
-       */
+      /** See {@link #yieldingPerGroupRead}. */
       PER_GROUP_YIELDING
     }
 
@@ -257,8 +225,7 @@ public sealed interface KvRequest {
 
     /**
      * Creates a single-round read that is atomic only within each group. If a group's response is
-     * full, a result has fewer parts (sub-records of a key) than requested, or the status
-     * VALUE_TOO_LARGE.
+     * full, a result has fewer parts than requested, or the status VALUE_TOO_LARGE.
      */
     public static Txn perGroupRead(List<Command> reads, @Nullable Claim reservation) {
       return new Txn(
@@ -278,10 +245,7 @@ public sealed interface KvRequest {
           reservation);
     }
 
-    /**
-     * Creates a request that releases a batch's reservations in the groups of these reads. The
-     * response has no results.
-     */
+    /** Releases a batch's reservations in these reads' groups. The response has no results. */
     public static Txn releaseReservations(List<Command> reads, Claim reservation) {
       return new Txn(
           reads,
@@ -314,10 +278,7 @@ public sealed interface KvRequest {
       return validate(Levels.NEWEST);
     }
 
-    /**
-     * Like {@link #validate()}, for a cluster at the given feature level (the cluster-wide version
-     * that enables new formats).
-     */
+    /** Like {@link #validate()}, for a cluster at the given feature level. */
     public KvAnswer.@Nullable OpFailed validate(int level) {
       return TxnValidation.validate(this, TxnLimits.maxBytes(level));
     }
@@ -491,10 +452,7 @@ public sealed interface KvRequest {
     }
   }
 
-  /**
-   * Counts one group's keys in Redis's numbered databases. The answer is {@link
-   * KvAnswer.KeyCounts}.
-   */
+  /** Counts one group's keys in Redis's databases. The answer is {@link KvAnswer.KeyCounts}. */
   record Count(int group, CountKeyspace count) implements KvRequest {
     Query message() {
       return Query.newBuilder().setCount(count).build();
@@ -511,10 +469,7 @@ public sealed interface KvRequest {
     }
   }
 
-  /**
-   * Lists one group's Redis hashes that have expired fields to remove. The answer is {@link
-   * KvAnswer.ExpiredFieldKeys}.
-   */
+  /** Lists one group's hashes with expired fields, as {@link KvAnswer.ExpiredFieldKeys}. */
   record ExpiredFieldKeys(int group, ListDueKeys list) implements KvRequest {
     Query message() {
       return Query.newBuilder().setDueKeys(list).build();

@@ -19,11 +19,8 @@ public interface KvService {
   CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options);
 
   /**
-   * Starts independent requests together. Each has its own answer, as from {@link #execute}.
-   *
-   * @param options if these have an identity (a client id and sequence number for deduplication),
-   *     the requests use consecutive sequence numbers starting with its number
-   * @return the responses, in the order of the requests
+   * Starts independent requests together, and returns their answers in order. If the options have
+   * an identity, the requests use consecutive sequence numbers starting with its number.
    */
   default List<CompletableFuture<KvAnswer>> executeAll(
       List<? extends KvRequest> requests, CallOptions options) {
@@ -37,25 +34,19 @@ public interface KvService {
   /**
    * Executes a write with the default timeout and no caller-supplied sequence number. Under load it
    * may wait briefly, to be combined with other writes into one Raft command.
-   *
-   * @param timer records the breakdown of the write's latency
    */
   default CompletableFuture<KvAnswer> executeCombined(KvRequest.Write write, PhaseTimer timer) {
     return execute(write, new CallOptions(0, null, timer));
   }
 
-  /**
-   * Returns whether {@link #executeAll} may put several writes with these options into one command.
-   */
+  /** Returns whether {@link #executeAll} may put several such writes into one command. */
   default boolean combinesWrites(CallOptions options) {
     return options.identity() == null && layout().level() >= CommandOperation.BATCH.level();
   }
 
   /**
-   * Sends one step (a request of a two-phase commit) of a transaction that is too large for one log
-   * entry. The Redis layer coordinates such transactions. Only the implementation that sends
-   * directly to the groups' leaders supports this. The default fails, with 0 as the group id and
-   * term.
+   * Sends one step of a transaction that is too large for one log entry, which the Redis layer
+   * coordinates. Only the implementation that sends directly to the leaders supports this.
    */
   default CompletableFuture<GroupAnswer> executeStep(StepRequest step, CallOptions options) {
     return CompletableFuture.completedFuture(
@@ -63,16 +54,10 @@ public interface KvService {
             0, 0, KvAnswer.FailureCode.INTERNAL, "this service sends no steps of transactions"));
   }
 
-  /**
-   * Returns the newest known layout (the groups, their members and the owner of each slot), without
-   * sending a request.
-   */
+  /** Returns the newest known layout, without sending a request. */
   Layout layout();
 
-  /**
-   * Returns whether the layout's feature level (the cluster-wide version that enables new formats)
-   * came from the cluster, rather than being the lowest level by default.
-   */
+  /** Returns whether the layout's feature level came from the cluster, and is not the default. */
   default boolean knowsLevel() {
     return true;
   }

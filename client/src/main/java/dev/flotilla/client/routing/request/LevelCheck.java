@@ -6,10 +6,8 @@ import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.QueryOperation;
 
 /**
- * Checks that the cluster has reached the feature level (the cluster-wide version that enables new
- * formats) that a request needs. A replica of an older release would skip the operation, or a field
- * of it, and diverge. The level is stored in the metadata group, {@code meta}, and reaches clients
- * and balancers with the layout (the routing metadata).
+ * Checks that the cluster has reached the feature level that a request needs. A replica of an older
+ * release would skip the operation, or a field of it, and diverge.
  */
 public final class LevelCheck {
   public static final String UNKNOWN_LEVEL_MESSAGE =
@@ -32,12 +30,9 @@ public final class LevelCheck {
               .reduce(CommandOperation.COMMIT.level(), Math::max);
       // Release 0.6 added scans of given slots, as opposed to scans in key order.
       case KvRequest.Scan scan -> scan.slots() == null ? Levels.V0_1 : Levels.V0_6;
-      // A no-op write that tests whether a group accepts writes.
       case KvRequest.WriteProbe unused -> Levels.V0_1;
       case KvRequest.Count unused -> QueryOperation.COUNT.level();
-      // Lists the Redis hashes whose expired fields are due for removal.
       case KvRequest.ExpiredFieldKeys unused -> QueryOperation.DUE_KEYS.level();
-      // Sums the storage that keys use.
       case KvRequest.Sizes unused -> QueryOperation.SIZES.level();
     };
   }

@@ -7,17 +7,9 @@ import dev.flotilla.proto.mvcc.v1.QueryResult;
 public sealed interface MvccAnswer extends GroupAnswer
     permits MvccAnswer.Executed, MvccAnswer.Read, KvAnswer.Failed {
 
-  /**
-   * The state machine executed the command, or refused it; the result's status says which.
-   *
-   * @param index the index of the command in the group's log
-   */
+  /** The state machine executed or refused the command at log index {@code index}. */
   record Executed(int group, long term, long index, CommandResult result) implements MvccAnswer {}
 
-  /**
-   * The state machine answered the query, or refused it; the result's status says which.
-   *
-   * @param index the index up to which the replica had applied the group's log
-   */
+  /** The state machine answered or refused the query, having applied the log to {@code index}. */
   record Read(int group, long term, long index, QueryResult result) implements MvccAnswer {}
 }

@@ -8,12 +8,7 @@ import dev.flotilla.proto.mvcc.v1.Query;
 public sealed interface MvccRequest {
   int group();
 
-  /**
-   * A write.
-   *
-   * @param command the command without a client id and sequence number, which deduplicate retries
-   *     and are added on sending, from the {@code CallOptions} if set there
-   */
+  /** A write, to which the client id and sequence number are added on sending. */
   record Execute(int group, Command command) implements MvccRequest {}
 
   /**

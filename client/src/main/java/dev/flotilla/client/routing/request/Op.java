@@ -18,17 +18,13 @@ public final class Op {
   /** A long poll for changes. */
   public static final Op MVCC_WATCH = new Op("mvcc_watch", /* isWrite= */ false);
 
-  /**
-   * A transaction that writes. Metrics count the transaction but not the requests of its two-phase
-   * commit.
-   */
+  /** A transaction that writes. Metrics count it, but not its two-phase commit's requests. */
   public static final Op TXN = new Op("txn", /* isWrite= */ true);
 
   /** A transaction without writes. */
   public static final Op SNAPSHOT = new Op("snapshot", /* isWrite= */ false);
 
-  // Requests that are already encoded, and are forwarded without being parsed. Only the control
-  // plane sends them.
+  // Encoded requests that are forwarded unparsed. Only the control plane sends them.
   static final Op RAW_COMMAND = new Op("raw_command", /* isWrite= */ true);
   static final Op RAW_QUERY = new Op("raw_query", /* isWrite= */ false);
 
@@ -60,10 +56,7 @@ public final class Op {
     return QUERIES.get(operation.ordinal());
   }
 
-  /**
-   * Returns the operations that users' requests cause, which have metrics. They include the tick,
-   * the write without a key that health checks send.
-   */
+  /** Returns the operations that have metrics: those of users, and the tick of health checks. */
   public static List<Op> withMetrics() {
     List<Op> measured = new ArrayList<>();
     Stream.of(CommandOperation.values())

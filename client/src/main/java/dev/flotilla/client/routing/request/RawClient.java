@@ -19,11 +19,7 @@ public abstract class RawClient {
     accessor = ofClient;
   }
 
-  /**
-   * Returns the raw interface of a client.
-   *
-   * @param client a {@code FlotillaClient}, whose timeout applies
-   */
+  /** Returns the raw interface of a {@code FlotillaClient}, whose timeout applies. */
   public static RawClient of(Object client) {
     return Objects.requireNonNull(accessor).apply(client);
   }

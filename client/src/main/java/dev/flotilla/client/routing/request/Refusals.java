@@ -7,10 +7,7 @@ import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Formats the messages that explain why a request had no effect, shared by all protocols and the
- * Java client.
- */
+/** Formats the messages that explain why a request had no effect, for all protocols and clients. */
 public final class Refusals {
   private static final int MAX_PRINTED_KEY_BYTES = 100;
   private static final Pattern OPERATION = Pattern.compile("operation (\\d{1,9})[ :]");
@@ -31,16 +28,13 @@ public final class Refusals {
     };
   }
 
-  /**
-   * Returns a message with the index and key of a transaction's failed operation, and the reason.
-   */
+  /** Returns a message with the failed operation's index and key, and the reason. */
   public static String reason(KvRequest.Txn txn, KvAnswer.OpFailed failed) {
     Command op = txn.ops().get(failed.op());
     CommandOperation operation = CommandOperation.of(op);
     String reason = reason(failed.cause());
     if (failed.cause() instanceof KvAnswer.ConditionFailed condition && condition.revision() != 0) {
-      // The revision alone would not explain these two conditions. The change revision also rises
-      // when only the TTL changes.
+      // The revision alone would not explain these two conditions.
       if (operation.condition(op).hasChangeRevisionIs()) {
         reason = "the key has changed; its revision is " + condition.revision();
       } else if (operation.condition(op).hasAbsent()) {
@@ -56,9 +50,7 @@ public final class Refusals {
     return "operation " + index + ": " + reason;
   }
 
-  /**
-   * Extracts the operation's index from a message of this class, or returns empty if it names none.
-   */
+  /** Extracts the operation's index from a message of this class, if the message names one. */
   public static OptionalInt operationOf(String reason) {
     Matcher start = OPERATION.matcher(reason);
     return start.lookingAt()

@@ -33,10 +33,7 @@ public enum RetryReason {
     return message;
   }
 
-  /**
-   * Returns the category of a request's latency breakdown to which the wait for the next attempt is
-   * attributed.
-   */
+  /** Returns the latency phase to which the wait for the next attempt is attributed. */
   public LatencyPhase phase() {
     return switch (this) {
       case REDIRECTED, NODE_LOST, REPLICA_UNFIT -> LatencyPhase.LEADER;

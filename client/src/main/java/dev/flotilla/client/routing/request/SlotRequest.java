@@ -28,10 +28,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Routes and encodes a request to a group that owns slots, as opposed to an etcd-style group, and
- * decodes the response.
- */
+/** Routes and encodes a request to a group that owns slots, and decodes the response. */
 public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   @Override
   public int group(SlotTable slots) {
@@ -42,7 +39,6 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case KvRequest.WriteProbe probe -> probe.group();
       case KvRequest.Count count -> count.group();
       case KvRequest.ExpiredFieldKeys due -> due.group();
-      // A scan that totals key sizes proceeds in steps, each for some slots of one group.
       case KvRequest.Sizes sizes -> slots.groupOf(sizes.step().getSlots(0));
       case KvRequest.Txn unused -> throw txnUnsupported();
     };
@@ -53,7 +49,6 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     return request.op();
   }
 
-  /** Returns whether the response may exceed {@link KvRequest#SMALL_RESPONSE_BYTES}. */
   @Override
   public boolean largeAnswer() {
     return request.largeAnswer();
@@ -62,7 +57,6 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   @Override
   public int bytes() {
     return request instanceof KvRequest.Write write
-        // The size that counts against the router's limit on bytes in flight.
         ? write.operation().budgetBytes(write.message())
         : 0;
   }
@@ -84,9 +78,8 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case KvRequest.Read read when read.consistency() == Consistency.STALE ->
           read.message().toBuilder().setIgnoresLocks(true).build().toByteString();
       case KvRequest.Read read -> read.message().toByteString();
-      // The infix is a substring filter on keys. followsMoves promises the group that this client
-      // checks each page for a concurrent slot migration, which could hide keys. knowsTypes
-      // promises that this client can tell Redis collections from strings.
+      // followsMoves promises the group that this client checks each page for a concurrent slot
+      // migration, which could hide keys.
       case KvRequest.Scan scan ->
           Query.newBuilder()
               .setList(
@@ -107,8 +100,6 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case KvRequest.Count count -> count.message().toByteString();
       case KvRequest.ExpiredFieldKeys due -> due.message().toByteString();
       case KvRequest.Sizes sizes -> sizes.message().toByteString();
-      // A health probe commits a tick, an entry that only advances the replicated time by which
-      // keys expire.
       case KvRequest.WriteProbe unused ->
           encodeWithIdentity(Command.newBuilder().setTick(Tick.getDefaultInstance()), identity);
       case KvRequest.Txn unused -> throw txnUnsupported();
@@ -128,10 +119,8 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   }
 
   /**
-   * Encodes the retry of a read that a transaction's lock has blocked. The retry names the first
-   * such lock in the slot ({@code metLock}), and the group ignores all newer locks there, so that a
-   * series of transactions cannot starve the read. The read need not see their writes, because they
-   * took their locks, and so commit, after it began.
+   * Adds the first blocking lock in the slot ({@code metLock}) to the retry of a read. The group
+   * then ignores all newer locks there; see {@link GroupRequest#encodeAfterLock}.
    */
   @Override
   public ByteString encodeAfterLock(ByteString sent, Reply reply) {
@@ -180,7 +169,6 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     long revision = 0;
     long expiresAtMillis = 0;
     long clockMillis = 0;
-    // The revision of the last change to the value or the expiry.
     long changeRevision = 0;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (WireFormat.getTagFieldNumber(tag)) {
@@ -242,11 +230,6 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     };
   }
 
-  /**
-   * Decodes a query's result. Due keys are Redis hashes with expired fields. The epoch is the slot
-   * table version of the group's last slot migration, and "frozen" means that slots are omitted
-   * because a migration is handing them over.
-   */
   private static KvAnswer decodeQuery(int group, long term, QueryResult result) {
     if (result.hasDueKeys()) {
       return new KvAnswer.ExpiredFieldKeys(group, term, result.getDueKeys());
@@ -269,10 +252,6 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     };
   }
 
-  /**
-   * Decodes a page of a scan. {@code messagesPerDelete} estimates the watch messages that deleting
-   * one of its keys would cause.
-   */
   private static KvAnswer decodeKeys(int group, long term, QueryResult result) {
     java.util.List<KvAnswer.Key> keys = new ArrayList<>(result.getKeysCount());
     for (KeyInfo key : result.getKeysList()) {

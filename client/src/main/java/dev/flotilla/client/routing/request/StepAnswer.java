@@ -6,8 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine's response to a step (one request of a two-phase commit or snapshot read), which
- * may be a rejection.
+ * A state machine's response to a {@link StepRequest}, which may be a rejection.
  *
  * @param stamps for a snapshot read, a version stamp per operation. Equal stamps in two reads show
  *     that the key did not change; see kv.proto
@@ -21,10 +20,7 @@ public record StepAnswer(
     return result.getStatus() == Status.STATUS_OK;
   }
 
-  /**
-   * Returns whether the leader rejected this request because an older writer has a reservation (an
-   * advisory hold on a contended key, "claim" on the wire).
-   */
+  /** Returns whether the leader rejected this request for an older writer's reservation. */
   public boolean isKeyReserved() {
     return result.getStatus() == Status.STATUS_CLAIMED;
   }

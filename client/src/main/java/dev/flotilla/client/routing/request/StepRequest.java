@@ -29,10 +29,7 @@ import org.jspecify.annotations.Nullable;
 public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
     implements GroupRequest<GroupAnswer> {
 
-  /**
-   * Creates a step from a command, which must already have its client id and sequence number if it
-   * needs them.
-   */
+  /** The command must already have its client id and sequence number, if it needs them. */
   public static StepRequest of(Command.Builder command, int slot, boolean largeAnswer) {
     Command built = command.build();
     return new StepRequest(
@@ -75,8 +72,6 @@ public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
       CommandResult result = CommandResult.parseFrom(reply.getResult());
       return new StepAnswer(group, reply.getTerm(), result, List.of(), /* inDoubt= */ false);
     }
-    // For a snapshot read, "evaluated" holds the operations' results. The stamps are the keys'
-    // versions, which the coordinator can compare between two reads to detect a change.
     QueryResult read = QueryResult.parseFrom(reply.getResult());
     CommandResult result =
         read.getStatus() == Status.STATUS_OK && read.hasEvaluated()
@@ -94,7 +89,6 @@ public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
     return (read.hasLocked() ? result.setLocked(read.getLocked()) : result).build();
   }
 
-  /** Sets the response's flag that an earlier attempt to send the command may still take effect. */
   @Override
   public GroupAnswer markInDoubt(GroupAnswer answer) {
     return answer instanceof StepAnswer step

@@ -4,15 +4,9 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * Executes transactions for a router (the component that sends each request to its group's leader).
- * Thread-safe. Futures always complete normally.
- */
+/** Executes transactions for a router. Thread-safe. Futures always complete normally. */
 public interface TxnService {
-  /**
-   * A service that rejects all transactions, for a router that sends none, such as the control
-   * plane's.
-   */
+  /** Rejects all transactions, for a router that sends none, such as the control plane's. */
   TxnService NONE =
       (txn, options) ->
           CompletableFuture.completedFuture(
@@ -20,17 +14,10 @@ public interface TxnService {
               KvAnswer.Failed.notApplied(
                   0, 0, FailureCode.INTERNAL, "this router was made without a coordinator"));
 
-  /**
-   * Executes a transaction.
-   *
-   * @param options the options, with a non-zero timeout. If they have no client id and sequence
-   *     number for deduplication, the router assigns them
-   */
+  /** The timeout must be non-zero. If the options have no identity, the router assigns one. */
   CompletableFuture<KvAnswer> execute(KvRequest.Txn txn, CallOptions options);
 
-  /**
-   * Rejects further transactions, and completes when those in progress have resolved their locks.
-   */
+  /** Rejects further transactions, and completes when the running ones have released locks. */
   default CompletableFuture<Void> close() {
     return CompletableFuture.allOf();
   }

@@ -15,13 +15,9 @@ import org.jspecify.annotations.Nullable;
 final class TxnValidation {
   private TxnValidation() {}
 
-  /**
-   * Returns a failure for the first operation that is invalid or exceeds a limit, or null if there
-   * is none.
-   */
+  /** Returns a failure for the first operation that is invalid or exceeds a limit, or null. */
   static @Nullable OpFailed validate(KvRequest.Txn txn, int maxBytes) {
-    // Groups store each operation's result to answer retries. An outcome-only transaction stores
-    // none, and so may have more operations.
+    // An outcome-only transaction stores no results for retries, so it may have more operations.
     int maxOps = txn.outcomeOnly() ? TxnLimits.MAX_OPS : TxnLimits.MAX_PUBLIC_OPS;
     if (txn.ops().size() > maxOps) {
       return opFailed(
@@ -55,16 +51,13 @@ final class TxnValidation {
     if (!operation.isAllowedInTransaction()) {
       return "a transaction cannot have the operation " + operation.label();
     }
-    // Only these two modes allow writes. The router queues transactions that share keys (QUEUED),
-    // unless the Redis layer has already ordered them (ORDERED).
+    // Only these two modes allow writes.
     if (mode != Mode.QUEUED && mode != Mode.ORDERED && !operation.isReadOnly()) {
       return "a read cannot have the operation " + operation.label();
     }
     if (operation.key(op).isEmpty()) {
       return "the key is empty";
     }
-    // A put may specify the key's revision (the "restored" revision), which imports use to preserve
-    // revisions.
     return op.getPut().getRestoredRevision() != 0
         ? "a transaction cannot restore a revision"
         : null;

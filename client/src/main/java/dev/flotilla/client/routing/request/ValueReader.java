@@ -14,20 +14,12 @@ public final class ValueReader {
   private final KvService service;
   private final RouterEnvironment.Ticker ticker;
 
-  /**
-   * The memory that one call may use for values. {@link ValueReader} only reserves memory; the code
-   * that supplies the quota must release it.
-   */
+  /** The memory for one call's values. The code that supplies the quota must release it. */
   @FunctionalInterface
   public interface MemoryQuota {
     MemoryQuota UNLIMITED = (bytes, timeoutNanos) -> CompletableFuture.completedFuture(true);
 
-    /**
-     * Reserves memory in addition to what the call already has.
-     *
-     * @return a future that completes normally within the timeout, with whether the memory was
-     *     reserved
-     */
+    /** Reserves more memory. Completes normally within the timeout, with whether that succeeded. */
     CompletableFuture<Boolean> reserve(int bytes, long timeoutNanos);
   }
 
@@ -53,11 +45,7 @@ public final class ValueReader {
                 : CompletableFuture.completedFuture(answer));
   }
 
-  /**
-   * Reads a value that an earlier read has found too large.
-   *
-   * @param previous the answer of that read
-   */
+  /** Reads a value that an earlier read, with the answer {@code previous}, found too large. */
   public CompletableFuture<KvAnswer> readLarge(
       KvRequest.Read get, Found previous, CallOptions options, MemoryQuota quota) {
     return new LargeRead(get, options, quota, ticker.nanoTime()).reserveAndRead(previous);
@@ -109,10 +97,7 @@ public final class ValueReader {
       this.startNanos = startNanos;
     }
 
-    /**
-     * Reserves memory and rereads until the value fits, because it may have grown since its size
-     * was read.
-     */
+    /** Reserves memory and rereads until the value fits, because it may have grown meanwhile. */
     CompletableFuture<KvAnswer> reserveAndRead(Found previous) {
       long leftNanos = options.remainingAfter(ticker.nanoTime() - startNanos).timeoutNanos();
       return quota

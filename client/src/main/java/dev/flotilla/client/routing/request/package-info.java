@@ -1,7 +1,6 @@
 /**
- * The request model of the router, which sends each request to its Raft group's leader: the
- * requests, their responses, their wire encoding, and the services that execute them. Nothing here
- * depends on individual nodes.
+ * The router's request model: the requests, their responses, their wire encoding, and the services
+ * that execute them. Nothing here depends on individual nodes.
  *
  * <p>Internal: may change at any time.
  */

@@ -16,15 +16,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A scatter-gather query whose responses are consistent with one layout (the groups, their members
- * and the owner of each slot). A group is queried until it responds at the epoch that the slot
- * table lists for it, which is the table's version at the group's last slot migration. Otherwise a
+ * A scatter-gather query whose responses, of type {@code A}, are consistent with one layout. A
+ * group is queried until it responds at the epoch that the slot table lists for it. Otherwise a
  * slot that migrates between two responses would be in both, or in neither.
  *
  * <p>A response is kept for as long as it matches the newest table, so only the groups of a running
  * migration are queried again. Thread-safe.
- *
- * @param <A> the type of one group's response
  */
 public final class EpochRound<A> {
   private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -37,15 +34,10 @@ public final class EpochRound<A> {
     /** Queries one group. The future must complete normally. */
     CompletableFuture<A> send(int group);
 
-    /**
-     * Returns whether the response is valid at the epoch that the slot table lists for its group.
-     */
+    /** Returns whether the response is valid at its group's epoch in the slot table. */
     boolean isValidAt(A answer, long epoch);
 
-    /**
-     * Returns whether a response that is not valid ends the round. If not, the group is queried
-     * again.
-     */
+    /** Returns whether an invalid response ends the round. If not, the group is queried again. */
     boolean isFailure(A answer);
   }
 
@@ -82,10 +74,7 @@ public final class EpochRound<A> {
     return round;
   }
 
-  /**
-   * Returns a future that completes normally: with all groups' responses, with a failure, or at
-   * {@link #stop}.
-   */
+  /** Completes normally: with all groups' responses, with a failure, or at {@link #stop}. */
   public CompletableFuture<Result<A>> result() {
     return result;
   }

@@ -28,13 +28,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A key that exists during the whole scan is listed exactly once, because every page begins
  * where the previous one ended, in the order of keys. The pages are not a point-in-time snapshot.
- * Each round of queries is an {@link EpochRound}, whose responses match one version of the layout
- * (the groups and the owner of each slot), so a key whose slot migrates is in exactly one response.
+ * Each round of queries is an {@link EpochRound}, so a migrating key is in exactly one response.
  */
 public final class MergingScan implements PagedScan {
-  /**
-   * Limits the rounds per page, because a round may find only expired keys, which are not listed.
-   */
+  /** Limits the rounds per page, because a round may find only expired keys. */
   private static final int MAX_ROUNDS = 64;
 
   private static final int MARGIN_KEYS = 8;
@@ -63,33 +60,28 @@ public final class MergingScan implements PagedScan {
   }
 
   /**
-   * Reads a page for a caller that prefers a prompt answer to a full one.
-   *
-   * @param skipNanos the time after which a round that has skipped keys, such as expired ones, ends
-   *     the page
+   * Reads a page for a caller that prefers a prompt answer to a full one. After {@code skipNanos},
+   * a round that has skipped keys, such as expired ones, ends the page.
    */
   public CompletableFuture<KvAnswer> page(
       KvRequest.Scan scan, CallOptions options, long skipNanos) {
     if (scan.range().isEmpty()) {
       return CompletableFuture.completedFuture(new KvAnswer.Keys(0, 0, List.of(), null));
     }
-    // A scan of given slots goes slot by slot instead of in key order. One group responds, so there
-    // is nothing to merge.
+    // A scan of given slots is answered by one group, so there is nothing to merge.
     if (scan.slots() != null) {
       return service.execute(scan, options);
     }
     int groups = groupsOf(scan.range(), service.slots()).size();
     int keysPerGroup = withMargin(scan.limit() / groups, scan.limit());
-    // The infix is a substring filter on keys. Filling a page with rare matches could take longer
-    // than the timeout.
+    // Filling a page with rare matches of the infix could take longer than the timeout.
     int rounds = scan.infix().isEmpty() ? MAX_ROUNDS : 1;
     return new Page(scan, options, groups, skipNanos).runRound(scan.range(), keysPerGroup, rounds);
   }
 
   /**
    * Adds three standard deviations to a group's expected share of keys, which avoids most second
-   * rounds despite an uneven spread. Keys that do not fit in the page are read again for the next
-   * one.
+   * rounds despite an uneven spread. Keys that do not fit are read again for the next page.
    */
   private static int withMargin(int expected, int limit) {
     return Math.min(limit, expected + 3 * (int) Math.sqrt(expected) + MARGIN_KEYS);
@@ -127,11 +119,7 @@ public final class MergingScan implements PagedScan {
     private final List<Key> keys = new ArrayList<>();
     private long bytes;
 
-    /**
-     * The highest number of messages that a watcher would receive if one listed key were deleted,
-     * as the groups estimate it. A range delete lists its keys with this scan, and slows down
-     * accordingly so that watchers keep up.
-     */
+    /** The highest of the groups' estimates of the watch messages that one delete causes. */
     private int messagesPerDelete;
 
     Page(KvRequest.Scan scan, CallOptions options, int groups, long skipNanos) {
@@ -165,10 +153,7 @@ public final class MergingScan implements PagedScan {
           });
     }
 
-    /**
-     * Returns the merged page. It has no group or term (0), the initial slot table version (1), and
-     * omits no migrating slots.
-     */
+    /** Returns the merged page, which has no group or term (0) and the initial epoch (1). */
     private KvAnswer pageEndingBefore(@Nullable ByteString next) {
       return new KvAnswer.Keys(
           /* group= */ 0,
@@ -180,10 +165,7 @@ public final class MergingScan implements PagedScan {
           messagesPerDelete);
     }
 
-    /**
-     * Estimates the next round's keys per group from the last round's yield, because one group may
-     * have most of the keys.
-     */
+    /** Estimates from the last round's yield, because one group may have most of the keys. */
     private int nextKeysPerGroup(int requested, int found) {
       int missing = scan.limit() - keys.size();
       int expected =
@@ -247,8 +229,6 @@ public final class MergingScan implements PagedScan {
 
       @Override
       public boolean isValidAt(KvAnswer answer, long epoch) {
-        // The epoch is a slot table version. A frozen page omits slots that a migration is handing
-        // over.
         return answer instanceof KvAnswer.Keys page && page.epoch() == epoch && !page.frozen();
       }
 
@@ -258,10 +238,7 @@ public final class MergingScan implements PagedScan {
       }
     }
 
-    /**
-     * Adds the keys up to which all groups were read. Returns the next start key, or null at the
-     * end of the scan.
-     */
+    /** Adds the keys up to which all groups were read. Returns the next start key, or null. */
     private @Nullable ByteString merge(List<KvAnswer.Keys> lists) {
       for (KvAnswer.Keys list : lists) {
         messagesPerDelete = Math.max(messagesPerDelete, list.messagesPerDelete());

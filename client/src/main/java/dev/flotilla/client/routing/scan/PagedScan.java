@@ -8,9 +8,6 @@ import java.util.concurrent.CompletableFuture;
 /** Lists the sharded keys (as opposed to etcd's keys) of all groups, page by page. */
 @FunctionalInterface
 public interface PagedScan {
-  /**
-   * Reads the next page, which yields {@link KvAnswer.Keys}, or a failure. The future always
-   * completes normally.
-   */
+  /** Reads the next page, as {@link KvAnswer.Keys} or a failure. Always completes normally. */
   CompletableFuture<KvAnswer> page(KvRequest.Scan scan, CallOptions options);
 }

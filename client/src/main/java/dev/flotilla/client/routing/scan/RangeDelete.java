@@ -38,10 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class RangeDelete {
   public static final int MAX_STEP_KEYS = 1_000;
 
-  /**
-   * The limit on concurrent unbatched deletes, well below the router's limit on all requests in
-   * flight to one group.
-   */
+  /** The limit on concurrent unbatched deletes, well below the router's limit for one group. */
   private static final int MAX_IN_FLIGHT = 250;
 
   /**
@@ -70,10 +67,7 @@ public final class RangeDelete {
     this.timer = timer;
   }
 
-  /**
-   * Creates a deletion that lists keys by querying each group through {@code router} and merging
-   * the results.
-   */
+  /** Creates a deletion that lists keys by querying each group through {@code router}. */
   public RangeDelete(
       KvService router, RouterEnvironment.Ticker ticker, RouterEnvironment.Timer timer) {
     this(router, new MergingScan(router, ticker, timer), ticker, timer);
@@ -116,8 +110,7 @@ public final class RangeDelete {
     }
 
     /**
-     * Returns the error of the whole delete, if any. It is "not applied" only if nothing was
-     * deleted.
+     * Returns the whole delete's error, if any. It is "not applied" only if nothing was deleted.
      */
     public KvAnswer.@Nullable Failed failure() {
       if (cause == null || (deleted == 0 && !cause.outcome().isUnknown())) {
@@ -132,11 +125,8 @@ public final class RangeDelete {
   }
 
   /**
-   * Deletes the next keys, for a caller that takes a single step. The future always completes
-   * normally.
-   *
-   * @param limit 1 to {@link #MAX_STEP_KEYS}
-   * @param options the options for each request
+   * Deletes the next 1 to {@link #MAX_STEP_KEYS} keys, for a caller that takes a single step. The
+   * options apply to each request. The future always completes normally.
    */
   public CompletableFuture<Progress> step(Progress before, int limit, CallOptions options) {
     return step(before, limit, options, /* prefetches= */ false);
@@ -168,9 +158,8 @@ public final class RangeDelete {
           KeyInterval remaining = next == null ? null : range.startingAt(next);
           CompletableFuture<KvAnswer> prefetched =
               prefetches && remaining != null ? list(remaining, limit, options) : null;
-          // Batching combines several deletes into one Raft command, and is fast enough to overrun
-          // watchers unless throttle() slows it down. That method needs the groups to report their
-          // watchers, which all do only once the cluster is upgraded to release 0.6.
+          // Batches would overrun watchers unless throttle() slows them down. That method needs the
+          // groups to report their watchers, which all do only from release 0.6 on.
           boolean batches =
               service.combinesWrites(options) && service.layout().level() >= Levels.V0_6;
           return (batches
@@ -190,10 +179,7 @@ public final class RangeDelete {
     return scanner.page(KvRequest.Scan.names(range, limit), options);
   }
 
-  /**
-   * Delays the end of a step until a watcher has had the time to read its messages. The groups
-   * report with each page how many watch messages one delete causes.
-   */
+  /** Delays the end of a step until a watcher has had the time to read its messages. */
   private CompletableFuture<Progress> throttle(
       Progress after, KvAnswer.Keys page, long startNanos) {
     long messages = (long) page.keys().size() * page.messagesPerDelete();

@@ -33,11 +33,7 @@ final class CallTimeouts {
   private final GrpcFrames frames;
   private final Http2Connection.PropertyKey timerKey;
 
-  /**
-   * Creates the timeout handler of one connection.
-   *
-   * @param grpcListener grpc-java's own frame listener
-   */
+  /** Creates one connection's handler. {@code grpcListener} is grpc-java's own frame listener. */
   CallTimeouts(Http2ConnectionHandler grpc, Http2FrameListener grpcListener, GrpcFrames frames) {
     this.grpc = grpc;
     this.grpcListener = grpcListener;
@@ -45,10 +41,7 @@ final class CallTimeouts {
     this.timerKey = grpc.connection().newKey();
   }
 
-  /**
-   * Parses a {@code grpc-timeout} value of up to eight digits and a unit. Returns -1 for any other
-   * text.
-   */
+  /** Parses a {@code grpc-timeout} of up to eight digits and a unit, or else returns -1. */
   static long parseNanos(@Nullable CharSequence timeout) {
     if (timeout == null || timeout.length() < 2 || timeout.length() > MAX_DIGITS + 1) {
       return -1;
@@ -73,10 +66,7 @@ final class CallTimeouts {
     };
   }
 
-  /**
-   * Starts the call's timer and extends the timeout in its headers. This must happen before
-   * grpc-java receives the headers.
-   */
+  /** Starts the call's timer and extends its headers' timeout, before grpc-java may see them. */
   void start(ChannelHandlerContext context, Http2Stream stream, Http2Headers headers) {
     long nanos = parseNanos(headers.get(HEADER));
     if (nanos < 0 || stream.getProperty(timerKey) != null) {

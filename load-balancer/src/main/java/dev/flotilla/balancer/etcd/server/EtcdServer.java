@@ -28,9 +28,7 @@ import java.util.concurrent.TimeUnit;
 
 /** The server for etcd's clients, which serves gRPC and JSON on one port. */
 public final class EtcdServer implements AutoCloseable {
-  /**
-   * The maximum size of a message. As in etcd, larger messages are rejected before they are read.
-   */
+  /** As in etcd, larger messages are rejected before they are read. */
   static final int MAX_MESSAGE_BYTES = 2 << 20;
 
   /**
@@ -41,10 +39,7 @@ public final class EtcdServer implements AutoCloseable {
    */
   private static final int MAX_CONNECTION_CALLS = 20_000;
 
-  /**
-   * The maximum number of RST_STREAM frames per window. The limit is high, because a closing client
-   * resets all its watch streams together.
-   */
+  /** The RST_STREAM frames per window. A closing client resets all its watch streams together. */
   private static final int MAX_RESETS = 20_000;
 
   private static final int RESET_WINDOW_SECONDS = 60;
@@ -52,10 +47,7 @@ public final class EtcdServer implements AutoCloseable {
   /** Timeout for a connection's first bytes, which identify the protocol. */
   private static final int FIRST_BYTES_SECONDS = 10;
 
-  /**
-   * The keepalive interval and timeout, which detect dead client machines but tolerate pauses of
-   * several seconds.
-   */
+  /** The keepalive interval and timeout, which tolerate pauses of several seconds. */
   private static final int PING_SECONDS = 30;
 
   /** The estimated heap of an idle HTTP/2 connection. */
@@ -74,8 +66,6 @@ public final class EtcdServer implements AutoCloseable {
   /**
    * Binds the port and starts serving.
    *
-   * @param options the listen address, TLS settings and allowed host names
-   * @param etcd provides the data for the health and metrics endpoints
    * @throws IOException if the address cannot be bound
    */
   public static EtcdServer start(
@@ -95,8 +85,6 @@ public final class EtcdServer implements AutoCloseable {
     // clients that offer both (curl) send JSON.
     SslContext tls = credentials == null ? null : credentials.forPublicServer("http/1.1", "h2");
     AdmissionInterceptor interceptor = new AdmissionInterceptor(admission);
-    // The fast path serves small unary calls directly from their HTTP/2 frames, bypassing
-    // grpc-java.
     FastPathHeaders.Reader headerReader =
         new FastPathHeaders.Reader(etcd.fastPathMethods(), admission.access());
     ProtocolDetector.FrameListener fastPath =

@@ -14,12 +14,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The parsed HTTP/2 headers of an etcd call that is eligible for {@link GrpcFastPath}, the fast
- * path that bypasses grpc-java.
- *
- * @param needsLeader whether the call fails instead of waiting while there is no leader
- */
+/** The parsed HTTP/2 headers of an etcd call that is eligible for {@link GrpcFastPath}. */
 record FastPathHeaders(
     FastPathCall.Method<?> method,
     @Nullable String token,
@@ -27,10 +22,7 @@ record FastPathHeaders(
     boolean needsLeader,
     @Nullable TraceParent trace) {
 
-  /**
-   * Parses the headers of ordinary calls. Calls with unusual or invalid headers are left to
-   * grpc-java.
-   */
+  /** Parses the headers of ordinary calls, and leaves unusual or invalid ones to grpc-java. */
   static final class Reader {
     private static final AsciiString GRPC_PROTO = AsciiString.cached("application/grpc+proto");
     private static final AsciiString ENCODING = AsciiString.cached("grpc-encoding");
@@ -60,8 +52,7 @@ record FastPathHeaders(
       long nanos = CallTimeouts.parseNanos(timeout);
       Deadline deadline = nanos > 0 ? Deadline.after(nanos, TimeUnit.NANOSECONDS) : null;
       String token = token(headers);
-      // A JWT with an unknown signing key must wait for a refresh of the issuer's keys, which the
-      // fast path cannot do.
+      // The fast path cannot wait for the refresh that a JWT with an unknown signing key needs.
       boolean awaitsJwtKeys =
           token != null && !access.rules().isAuthDisabled() && access.awaitJwtKeys(token) != null;
       if (awaitsJwtKeys || (timeout != null && deadline == null)) {

@@ -33,10 +33,7 @@ import org.jspecify.annotations.Nullable;
  * connection's limits, flow control and shutdown. Runs on the connection's event loop.
  */
 final class GrpcFastPath extends Http2FrameListenerDecorator {
-  /**
-   * The maximum number of calls in one socket read whose headers have arrived but whose request has
-   * not.
-   */
+  /** The most calls in one socket read whose headers have arrived but whose request has not. */
   private static final int MAX_PENDING_CALLS = 128;
 
   private record PendingCall(
@@ -54,10 +51,6 @@ final class GrpcFastPath extends Http2FrameListenerDecorator {
   private final GrpcFrames frames;
   private final CallTimeouts timeouts;
 
-  /**
-   * The stream property that holds a call's permit from admission control, which limits each
-   * client's concurrent calls and memory.
-   */
   private final Http2Connection.PropertyKey permitKey;
 
   private final List<PendingCall> pendingCalls = new ArrayList<>();
@@ -79,10 +72,7 @@ final class GrpcFastPath extends Http2FrameListenerDecorator {
     this.permitKey = connection.newKey();
   }
 
-  /**
-   * Installs the fast path on a connection. The returned handler must precede grpc-java's in the
-   * pipeline.
-   */
+  /** Installs the fast path. The returned handler must precede grpc-java's in the pipeline. */
   static ChannelHandler install(
       Http2ConnectionHandler grpc,
       Channel channel,
@@ -197,8 +187,6 @@ final class GrpcFastPath extends Http2FrameListenerDecorator {
     }
     permit.setContext(parsed.trace());
     stream.setProperty(permitKey, permit);
-    // With needsLeader (etcd's require-leader option), the call fails instead of waiting for an
-    // election.
     request.execute(
         permit,
         parsed.deadline(),
@@ -214,8 +202,7 @@ final class GrpcFastPath extends Http2FrameListenerDecorator {
       Status status) {
     Permit permit = stream.isResetSent() ? null : stream.removeProperty(permitKey);
     if (permit != null) {
-      // The call counts against the client's limits until its response has been written to the
-      // socket.
+      // The call counts against the client's limits until its response is in the socket.
       frames
           .write(context, stream.id(), answer, status)
           .addListener(_ -> admission.release(permit));

@@ -64,10 +64,8 @@ final class GrpcFrames {
   }
 
   /**
-   * Writes a call's response and trailers. All responses of one event-loop iteration share a single
-   * flush.
-   *
-   * @param response the response, or null if the call has failed with {@code status}
+   * Writes a call's response, which is null after a failure, and its trailers. All responses of one
+   * event-loop iteration share a single flush.
    */
   ChannelFuture write(
       ChannelHandlerContext context, int stream, @Nullable MessageLite response, Status status) {

@@ -25,20 +25,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Implements etcd's JSON gateway, which translates HTTP requests into in-process calls of the gRPC
- * services.
- */
+/** etcd's JSON gateway, which translates HTTP requests into in-process gRPC calls. */
 final class JsonGateway {
   /** Allows for base64 expansion (4/3), field names and small fields. */
   private static final int MAX_BODY_BYTES = EtcdServer.MAX_MESSAGE_BYTES / 3 * 4 + (64 << 10);
 
   private JsonGateway() {}
 
-  /**
-   * Returns a route for each gateway path whose method the services implement. All count as data
-   * routes, as opposed to queries about the cluster's status.
-   */
+  /** Returns a data route for each gateway path whose method the services implement. */
   static List<Route> routes(List<ServerServiceDefinition> services) {
     Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
     services.stream()
@@ -108,7 +102,6 @@ final class JsonGateway {
         method.getType().serverSendsOneMessage()
             ? new JsonResponseWriter.Unary()
             : new JsonResponseWriter.Streaming(request.permit());
-    // IN_JSON tells the services that their response will be sent as JSON.
     Context context =
         AdmissionInterceptor.context(
             Context.ROOT.withValue(AdmissionInterceptor.IN_JSON, true),

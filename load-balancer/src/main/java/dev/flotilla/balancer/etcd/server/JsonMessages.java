@@ -36,10 +36,7 @@ final class JsonMessages {
   /** Protobuf allows 100 nesting levels; each nested transaction uses two. */
   private static final int MAX_DEPTH = 120;
 
-  /**
-   * Enough for 10,000 watches or operations. Limits memory: a token of a few bytes can become a
-   * 100-byte object.
-   */
+  /** Enough for 10,000 watches or operations. A token of a few bytes can become 100 in memory. */
   private static final int MAX_TOKENS = 100_000;
 
   private static final JsonFactory JSON =
@@ -51,10 +48,7 @@ final class JsonMessages {
                   .build())
           .build();
 
-  /**
-   * Thrown if the text is not a valid message. The exception has no stack trace, because clients
-   * cause it.
-   */
+  /** Thrown if the text is not a valid message. Clients cause it, so it has no stack trace. */
   static final class MalformedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -68,9 +62,8 @@ final class JsonMessages {
   // ---- reading ----
 
   /**
-   * Parses concatenated messages, and returns an empty list for blank text.
+   * Parses up to {@code maxMessages} concatenated messages, or none for blank text.
    *
-   * @param maxMessages the maximum number of messages to read
    * @throws MalformedException if one of these messages is invalid
    */
   static <M extends Message> List<M> read(byte[] text, M prototype, int maxMessages) {

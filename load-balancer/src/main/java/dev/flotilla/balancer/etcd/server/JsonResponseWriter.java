@@ -29,10 +29,7 @@ abstract sealed class JsonResponseWriter {
   /** Sets the callback to run when {@link #isReady} becomes true again. */
   void onReady(Runnable action) {}
 
-  /**
-   * Called when the HTTP client disconnects. Ends the response, so that the HTTP request no longer
-   * counts as in flight.
-   */
+  /** Ends the response when the client disconnects, so that the request is no longer in flight. */
   void abandon() {
     response.complete(new WebResponse(408));
   }

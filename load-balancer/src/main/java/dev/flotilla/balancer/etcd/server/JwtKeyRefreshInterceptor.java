@@ -51,8 +51,7 @@ record JwtKeyRefreshInterceptor(AccessControl access, Network network)
     private @Nullable Listener<Q> service;
 
     void start(Listener<Q> started) {
-      // Delivering an event may trigger another one, which must be queued behind the earlier
-      // events.
+      // Delivering an event may trigger another, which must queue behind the earlier events.
       while (!events.isEmpty()) {
         events.remove().accept(started);
       }

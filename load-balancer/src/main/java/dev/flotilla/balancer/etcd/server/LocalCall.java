@@ -14,10 +14,7 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * An in-process call of a gRPC service, made by etcd's JSON gateway. All request messages are known
- * in advance.
- */
+/** An in-process gRPC call of etcd's JSON gateway, whose requests are all known in advance. */
 final class LocalCall extends ServerCall<Message, Message> {
   private static final Logger log = LoggerFactory.getLogger(LocalCall.class);
 
@@ -38,11 +35,7 @@ final class LocalCall extends ServerCall<Message, Message> {
   private volatile boolean ended;
   private volatile boolean cancelled;
 
-  /**
-   * Creates a call.
-   *
-   * @param context the call's gRPC context, which is cancelled when the call ends
-   */
+  /** Creates a call. Its gRPC context is cancelled when it ends. */
   LocalCall(
       MethodDescriptor<Message, Message> method,
       List<Message> requests,

@@ -56,11 +56,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     this.tls = tls;
   }
 
-  /**
-   * Returns a negotiator that installs this detector on each connection.
-   *
-   * @param tls the TLS context, or null for plain text
-   */
+  /** Returns a negotiator that installs this detector. A null {@code tls} means plain text. */
   static InternalProtocolNegotiator.ProtocolNegotiator negotiator(
       HttpConnections http, FrameListener frames, @Nullable SslContext tls) {
     InternalProtocolNegotiator.ProtocolNegotiator plaintext =

@@ -73,10 +73,7 @@ record SizeLimitedMarshaller<Q>(MethodDescriptor.Marshaller<Q> parser)
     return parser.parse(new ByteArrayInputStream(bytes));
   }
 
-  /**
-   * Parses a request of any size, and discards unknown fields instead of allocating objects for
-   * them.
-   */
+  /** Parses a request of any size, and discards unknown fields instead of allocating them. */
   private record KnownFieldsMarshaller<Q>(MethodDescriptor.Marshaller<Q> delegate)
       implements MethodDescriptor.Marshaller<Q> {
     @Override

@@ -19,8 +19,7 @@ final class StatusEndpoints {
   static List<Route> routes(EtcdServices etcd) {
     return List.of(
         getRoute("/health", Privilege.ANYONE, request -> health(etcd, request)),
-        // Liveness ignores the nodes, because restarting a stateless balancer cannot fix their
-        // problems.
+        // Liveness ignores the nodes, because restarting a balancer cannot fix their problems.
         getRoute(
             "/livez",
             Privilege.ANYONE,
@@ -30,18 +29,12 @@ final class StatusEndpoints {
         getRoute("/metrics", Privilege.OBSERVE, _ -> metrics(etcd)));
   }
 
-  /**
-   * Returns a GET route that takes no body, and is exempt from admission control's limit on
-   * concurrent reads and writes.
-   */
+  /** Returns a GET route without a body that is exempt from the limit on reads and writes. */
   private static Route getRoute(String path, Privilege privilege, Handler.Async handler) {
     return new Route("GET", path, 0, /* admitted= */ false, privilege, handler, JsonErrors::of);
   }
 
-  /**
-   * Serves {@code /health}. As in etcd, a caller may choose to ignore a full disk or a missing
-   * leader.
-   */
+  /** Serves {@code /health}. As in etcd, a caller may ignore a full disk or a missing leader. */
   private static CompletableFuture<WebResponse> health(EtcdServices etcd, WebRequest request) {
     if (etcd.isDiskFull() && !hasParameter(request, "exclude=NOSPACE")) {
       return CompletableFuture.completedFuture(unhealthy("ALARM NOSPACE"));
@@ -67,10 +60,7 @@ final class StatusEndpoints {
                     503, "[-]" + (stale ? "serializable" : "linearizable") + "_read failed\n"));
   }
 
-  /**
-   * Returns whether the query contains this {@code name=value} pair. Repeated and unknown
-   * parameters are tolerated.
-   */
+  /** Returns whether the query has this {@code name=value}. Tolerates repeated and unknown ones. */
   private static boolean hasParameter(WebRequest request, String parameter) {
     return ("&" + request.query() + "&").contains("&" + parameter + "&");
   }

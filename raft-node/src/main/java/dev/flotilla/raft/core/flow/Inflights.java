@@ -21,11 +21,7 @@ public final class Inflights {
    */
   private static final long DISTANT_APPENDS_FACTOR = 16;
 
-  /**
-   * An append in flight.
-   *
-   * @param inflightBytes the bytes in flight when the append was sent, including its own
-   */
+  /** An append in flight, with the bytes in flight when it was sent, including its own. */
   private record Sent(long lastIndex, int bytes, long round, long atNanos, long inflightBytes) {}
 
   private final int maxAppends;
@@ -54,10 +50,7 @@ public final class Inflights {
     return appends.size() >= limit || bytes >= maxBytes || availableBytes() <= 0;
   }
 
-  /**
-   * Returns how many more bytes the congestion window allows. The first entry of an append may
-   * exceed this limit.
-   */
+  /** Returns the bytes left in the congestion window. An append's first entry may exceed them. */
   public long availableBytes() {
     return isCrossDataCentre() ? distantWindow.bytes() - bytes : Long.MAX_VALUE;
   }

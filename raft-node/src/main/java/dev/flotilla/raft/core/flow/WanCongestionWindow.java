@@ -22,10 +22,8 @@ public final class WanCongestionWindow {
   }
 
   /**
-   * Updates the window when a message is acknowledged.
-   *
-   * @param inflightBytes the bytes in flight when the message was sent, including the message
-   *     itself
+   * Adapts to an acknowledgement. {@code inflightBytes} are the bytes in flight when the message
+   * was sent, including the message itself.
    */
   public void onAck(long inflightBytes, long latencyNanos, long roundTripNanos) {
     long allowedNanos = roundTripNanos + MAX_QUEUE_DELAY_NANOS;

@@ -16,12 +16,7 @@ import dev.flotilla.redis.lua.vm.LuaNumbers;
 import dev.flotilla.redis.lua.vm.LuaTable;
 import dev.flotilla.redis.lua.vm.LuaValues;
 
-/**
- * Implements the global functions of Lua 5.1 that Redis makes available to scripts. Work is charged
- * to the script's {@link LuaBudget} in steps, each worth about one VM instruction, and new strings
- * are charged as memory. A function without results returns {@code NONE}. Arguments are accessed by
- * their position, from 1, optionally with a default value.
- */
+/** Implements the global functions of Lua 5.1 that Redis makes available to scripts. */
 final class BaseLibrary {
   private BaseLibrary() {}
 
@@ -99,10 +94,7 @@ final class BaseLibrary {
     return parseUnsigned(ScriptText.truncateAtNul(text), radix);
   }
 
-  /**
-   * Parses a number like C's {@code strtoul}, which wraps negative numbers and saturates on
-   * overflow.
-   */
+  /** Parses like C's {@code strtoul}, which wraps negative numbers and saturates on overflow. */
   private static Object parseUnsigned(String text, int radix) {
     int at = LuaNumbers.skipSpaces(text, 0);
     boolean negative = text.startsWith("-", at);
@@ -172,10 +164,7 @@ final class BaseLibrary {
         : new LuaError(arguments.get(1));
   }
 
-  /**
-   * Implements Redis's variant of {@code pcall}, which returns the message of a command error
-   * instead of the error table.
-   */
+  /** Implements Redis's {@code pcall}, which returns a command error's message, not its table. */
   private static Object pcall(LuaArguments arguments) {
     LuaMachine machine = arguments.machine();
     Object results = machine.tryCall(arguments.required(1), arguments.from(2));
@@ -240,9 +229,7 @@ final class BaseLibrary {
   private static Object load(LuaArguments arguments) {
     LuaFunction reader = arguments.function(1);
     LuaMachine machine = arguments.machine();
-    // The budget periodically recounts the script's memory by traversing the reachable Lua values.
-    // No Lua value references the buffer below, so after a recount its bytes would no longer count
-    // against the limit.
+    // No Lua value references the buffer below, so a measurement of memory would miss it.
     return machine.withMemoryMeasurementPaused(() -> {
       LuaBuffer source = new LuaBuffer(machine.budget());
       while (true) {

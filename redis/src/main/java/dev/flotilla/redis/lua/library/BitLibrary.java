@@ -7,11 +7,7 @@ import dev.flotilla.redis.lua.vm.LuaTable;
 import java.util.HexFormat;
 import java.util.function.IntBinaryOperator;
 
-/**
- * Implements the Lua library {@code bit} (LuaBitOp) for Redis scripts, which operates on signed
- * 32-bit integers. New strings are charged to the script's {@link LuaBudget}, which limits its CPU
- * time and memory.
- */
+/** Implements the Lua library {@code bit} (LuaBitOp), on signed 32-bit integers. */
 final class BitLibrary {
   private BitLibrary() {}
 

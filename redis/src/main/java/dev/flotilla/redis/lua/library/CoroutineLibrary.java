@@ -9,10 +9,7 @@ import dev.flotilla.redis.lua.vm.LuaError;
 import dev.flotilla.redis.lua.vm.LuaTable;
 import dev.flotilla.redis.lua.vm.LuaValues;
 
-/**
- * Implements Lua 5.1's coroutine library for Redis scripts. A {@link LuaBudget} limits a script's
- * CPU time and memory.
- */
+/** Implements Lua 5.1's coroutine library for Redis scripts. */
 final class CoroutineLibrary {
   private CoroutineLibrary() {}
 

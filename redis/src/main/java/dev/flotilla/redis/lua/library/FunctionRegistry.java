@@ -29,9 +29,7 @@ public final class FunctionRegistry {
   public static final List<String> FLAGS =
       List.of("no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys");
 
-  /**
-   * The error for an invalid library name. Redis uses the same text for an invalid function name.
-   */
+  /** The error for an invalid library name, which Redis also uses for a function name. */
   public static final String INVALID_NAME_ERROR =
       "Library names can only contain letters, numbers, or underscores(_) and must be at least one"
           + " character long";
@@ -80,8 +78,7 @@ public final class FunctionRegistry {
                   arguments, "wrong number of arguments to redis.register_function");
         };
     Declaration declaration = function.declaration;
-    // Charge for the strings on each registration: many functions may share one long string, but
-    // each stores a copy.
+    // Many functions may share one long string, but each stores a copy and is charged for it.
     arguments.budget().chargeSteps(REGISTRATION_STEPS + declaration.name.length());
     arguments
         .budget()

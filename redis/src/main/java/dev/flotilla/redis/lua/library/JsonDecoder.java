@@ -10,10 +10,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;
 
-/**
- * Implements {@code cjson.decode} for Redis scripts, with a non-recursive JSON parser. Work is
- * charged to the script's budget in steps, each worth about one VM instruction.
- */
+/** Implements {@code cjson.decode} for Redis scripts, with a non-recursive JSON parser. */
 final class JsonDecoder {
   private static final String ESCAPES = "\"\\/bfnrt";
   private static final String ESCAPED = "\"\\/\b\f\n\r\t";
@@ -45,10 +42,7 @@ final class JsonDecoder {
     }
   }
 
-  /**
-   * The stack of unfinished objects and arrays, innermost last. Recursion could overflow the
-   * thread's stack.
-   */
+  /** The unfinished objects and arrays, innermost last. Recursion could overflow the stack. */
   private final Deque<OpenTable> openTables = new ArrayDeque<>();
 
   private final LuaArguments arguments;
@@ -246,7 +240,6 @@ final class JsonDecoder {
       return false;
     }
     position += 6 * Character.charCount(code);
-    // ScriptText converts bytes to a Lua string, which has one char per byte.
     out.add(ScriptText.of(ByteString.copyFromUtf8(Character.toString(code))));
     return true;
   }

@@ -11,10 +11,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;
 
-/**
- * Implements {@code cjson.encode} for Redis scripts, without recursion. Work is charged to the
- * script's budget in steps, each worth about one VM instruction.
- */
+/** Implements {@code cjson.encode} for Redis scripts, without recursion. */
 final class JsonEncoder {
   private static final String ESCAPED = "\"\\/\b\f\n\r\t";
   private static final String ESCAPES = "\"\\/bfnrt";
@@ -23,10 +20,7 @@ final class JsonEncoder {
   private final JsonSettings settings;
   private final LuaBuffer out;
 
-  /**
-   * The stack of partially written tables, innermost last. Recursion could overflow the thread's
-   * stack.
-   */
+  /** The partially written tables, innermost last. Recursion could overflow the stack. */
   private final Deque<OpenTable> openTables = new ArrayDeque<>();
 
   private static final class OpenTable {
@@ -35,10 +29,7 @@ final class JsonEncoder {
     /** The array length, or 0 if the table is encoded as an object. */
     final int length;
 
-    /**
-     * The number of array items written so far or, for an object, the table position at which
-     * iteration continues.
-     */
+    /** The number of array items written or, for an object, the next table position. */
     int position;
 
     OpenTable(LuaTable table, int length) {
@@ -142,10 +133,7 @@ final class JsonEncoder {
     return 0;
   }
 
-  /**
-   * Writes a number. NaN and infinities are rejected (OFF), printed (ON), or with the third setting
-   * encoded as null.
-   */
+  /** Writes a number, and treats NaN and infinities as {@code encodeInvalidNumbers} says. */
   private void writeNumber(Double number) {
     if (!Double.isFinite(number) && settings.encodeInvalidNumbers == JsonSettings.OFF) {
       throw serializationError(number, "must not be NaN or Inf");

@@ -7,10 +7,7 @@ import dev.flotilla.redis.lua.vm.LuaTable;
 import dev.flotilla.redis.lua.vm.LuaUserdata;
 import java.util.function.Function;
 
-/**
- * Builds the Lua library {@code cjson} for Redis scripts, and implements its configuration
- * functions. A {@link LuaBudget} limits a script's CPU time and memory.
- */
+/** Builds the Lua library {@code cjson}, and implements its configuration functions. */
 final class JsonLibrary {
   private JsonLibrary() {}
 
@@ -102,10 +99,7 @@ final class JsonLibrary {
     return value;
   }
 
-  /**
-   * Parses an option as an index into "off", "on" and "null", of which only the first {@code
-   * choices} are allowed.
-   */
+  /** Parses an option as an index into the first {@code choices} of "off", "on" and "null". */
   private static int enumOption(LuaArguments arguments, int current, int choices) {
     if (arguments.get(1) instanceof Boolean flag) {
       return flag ? JsonSettings.ON : JsonSettings.OFF;

@@ -4,9 +4,8 @@ import dev.flotilla.redis.lua.vm.LuaNumbers;
 import java.util.List;
 
 /**
- * The settings of the Lua library {@code cjson}, which scripts change with functions such as {@code
- * encode_sparse_array}. The settings last for one run of a script, whereas Redis keeps them across
- * scripts.
+ * The settings of the Lua library {@code cjson}, such as {@code encode_sparse_array}. They last for
+ * one run of a script, whereas Redis keeps them across scripts.
  */
 final class JsonSettings {
   /**
@@ -34,10 +33,7 @@ final class JsonSettings {
   int maxDecodeDepth = MAX_DEPTH;
   int precision = LuaNumbers.DIGITS;
 
-  /**
-   * The value of {@code encode_keep_buffer}, which scripts can set and read but which has no
-   * effect.
-   */
+  /** The value of {@code encode_keep_buffer}, which has no effect. */
   int keepBuffer = ON;
 
   /** Whether NaN and infinities are rejected ("off"), printed ("on") or encoded as null. */

@@ -4,10 +4,7 @@ import dev.flotilla.redis.lua.vm.LuaBudget;
 import dev.flotilla.redis.lua.vm.LuaBuiltin;
 import dev.flotilla.redis.lua.vm.LuaTable;
 
-/**
- * A builder for the table that holds the functions and constants of a Lua library. Allocations are
- * charged to a {@link LuaBudget}, which limits a script's CPU time and memory.
- */
+/** A builder for the table that holds the functions and constants of a Lua library. */
 final class LibraryTable {
   private final LuaBudget budget;
   private final LuaTable table;

@@ -6,11 +6,8 @@ import dev.flotilla.redis.resp.Reply;
 import java.util.List;
 
 /**
- * The {@link ScriptHost} (a script's interface to the database) used while a Redis function library
- * is loaded. The library only registers its functions at that time, and cannot call commands.
- *
- * @param isOnShortTaskThread whether the library is loaded on a thread that is shared with other
- *     short work, and so gets a lower CPU limit
+ * The {@link ScriptHost} used while a Redis function library is loaded. The library only registers
+ * its functions at that time, and cannot call commands.
  */
 record LoadingHost(boolean isOnShortTaskThread, RedisRelease redisRelease) implements ScriptHost {
   @Override
@@ -23,7 +20,6 @@ record LoadingHost(boolean isOnShortTaskThread, RedisRelease redisRelease) imple
     return false;
   }
 
-  /** Returns 0, because no command has used any of the script's CPU budget. */
   @Override
   public long commandSteps() {
     return 0;
@@ -34,10 +30,6 @@ record LoadingHost(boolean isOnShortTaskThread, RedisRelease redisRelease) imple
     return 0;
   }
 
-  /**
-   * Returns false. A script's run is discarded and repeated only if it reads a key that has not
-   * been fetched from the nodes, and loading reads no keys.
-   */
   @Override
   public boolean isDiscarded() {
     return false;

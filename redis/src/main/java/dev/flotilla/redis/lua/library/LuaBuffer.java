@@ -2,10 +2,7 @@ package dev.flotilla.redis.lua.library;
 
 import dev.flotilla.redis.lua.vm.LuaBudget;
 
-/**
- * Builds a Lua string (one character per byte), and charges the script's memory budget before the
- * buffer grows.
- */
+/** Builds a Lua string, and charges the script's memory budget before the buffer grows. */
 final class LuaBuffer {
   private final LuaBudget budget;
   private final StringBuilder text = new StringBuilder();

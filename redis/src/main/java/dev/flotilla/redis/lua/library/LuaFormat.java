@@ -5,10 +5,7 @@ import dev.flotilla.redis.lua.vm.LuaBudget;
 import dev.flotilla.redis.lua.vm.LuaNumbers;
 import java.util.Locale;
 
-/**
- * Implements Lua 5.1's {@code string.format} for Redis scripts. Work is charged to the script's
- * {@link LuaBudget} in steps, each worth about one VM instruction.
- */
+/** Implements Lua 5.1's {@code string.format} for Redis scripts. */
 final class LuaFormat {
   private final LuaArguments arguments;
   private final String format;

@@ -75,10 +75,7 @@ final class LuaPattern {
     return values;
   }
 
-  /**
-   * Returns the capture with the given 0-based index. If the pattern has no captures, index 0 is
-   * the whole match.
-   */
+  /** Returns the capture with this 0-based index. Without captures, 0 is the whole match. */
   Object capture(int index) {
     if (index >= captures) {
       if (index == 0) {
@@ -96,10 +93,7 @@ final class LuaPattern {
         : machine.chargeForString(text.substring(from, to));
   }
 
-  /**
-   * Matches the text from offset {@code at} against the pattern from offset {@code patternIndex}.
-   * Returns the end of the match, or {@code FAILED}.
-   */
+  /** Matches the text against the pattern from these offsets. Returns the end, or FAILED. */
   private int match(int at, int patternIndex) {
     if (++depth > MAX_DEPTH) {
       throw new ScriptLimitException(MAX_DEPTH + " repetitions and captures in a pattern");
@@ -252,10 +246,7 @@ final class LuaPattern {
     return itemEnd(patternIndex);
   }
 
-  /**
-   * Returns the end of the character, class or set that starts at pattern offset {@code
-   * patternIndex}.
-   */
+  /** Returns the end of the character, class or set that starts at {@code patternIndex}. */
   private int itemEnd(int patternIndex) {
     if (pattern.charAt(patternIndex) == '%') {
       if (patternIndex + 1 == pattern.length()) {

@@ -13,10 +13,7 @@ import java.util.function.DoubleUnaryOperator;
  * StrictMath}, so that all balancers compute identical results.
  */
 final class MathLibrary {
-  /**
-   * The cost of a transcendental function in the script's CPU budget, where one step is about one
-   * VM instruction.
-   */
+  /** The cost of a transcendental function. */
   private static final int TRANSCENDENTAL_STEPS = 10;
 
   private MathLibrary() {}
@@ -96,14 +93,9 @@ final class MathLibrary {
     return new Object[] {Math.scalb(number, -exponent), (double) exponent};
   }
 
-  /**
-   * Implements {@code math.random} with POSIX's {@code lrand48}, so that a seed produces the same
-   * numbers as in Redis.
-   */
+  /** Implements {@code math.random} with {@code lrand48}, so a seed gives Redis's numbers. */
   private static Object random(LuaArguments arguments) {
     ScriptRun run = ScriptRun.of(arguments);
-    // The state is negative until it is first used or seeded. The host, which is the script's
-    // interface to the database, supplies the default seed.
     long state = run.randomState < 0 ? run.host.randomSeed() : run.randomState;
     run.randomState = (state * 0x5deece66dL + 11) & ((1L << 48) - 1);
     double fraction = (double) ((run.randomState >>> 17) % Integer.MAX_VALUE) / Integer.MAX_VALUE;

@@ -12,10 +12,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 
-/**
- * Implements the Lua library {@code cmsgpack} (MessagePack encoding) for Redis scripts. Work is
- * charged to the script's {@link LuaBudget} in steps, each worth about one VM instruction.
- */
+/** Implements the Lua library {@code cmsgpack} (MessagePack encoding) for Redis scripts. */
 final class MessagePackLibrary {
   /** The nesting depth beyond which a table is packed as nil, which also terminates cycles. */
   private static final int MAX_PACKED_DEPTH = 16;
@@ -44,9 +41,7 @@ final class MessagePackLibrary {
     return packer.out.finish();
   }
 
-  /**
-   * Decodes up to {@code limit} values from the byte {@code offset}, or all values if both are 0.
-   */
+  /** Decodes up to {@code limit} values from byte {@code offset}, or all if both are 0. */
   private static Object unpack(LuaArguments arguments, int limit, int offset) {
     String data = arguments.text(1);
     if (offset < 0 || limit < 0) {
@@ -166,10 +161,7 @@ final class MessagePackLibrary {
       this.position = position;
     }
 
-    /**
-     * Reads one complete value. An explicit stack is used, because recursion could overflow the
-     * thread's stack.
-     */
+    /** Reads one complete value, without recursion, which could overflow the stack. */
     Object read() {
       Object result = beginValue();
       while (!openTables.isEmpty()) {
@@ -182,7 +174,6 @@ final class MessagePackLibrary {
           current.key = beginValue();
         } else {
           Object value = beginValue();
-          // checkKey() raises a Lua error for nil and NaN.
           current.table.set(arguments.machine().operators().checkKey(current.key), value);
         }
       }

@@ -14,21 +14,14 @@ import dev.flotilla.redis.resp.RespVersion;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Implements the Lua library {@code redis}, through which scripts call commands. Work is charged to
- * the script's {@link LuaBudget} in steps, each worth about one VM instruction, and new strings are
- * charged as memory. A function without results returns {@code NONE}.
- */
+/** Implements the Lua library {@code redis}, through which scripts call commands. */
 final class RedisLibrary {
   private static final int COMMAND_STEPS = 40;
   private static final String WRONG_ARGUMENTS = "ERR wrong number or type of arguments";
 
   private RedisLibrary() {}
 
-  /**
-   * Returns the members that are available both while a function library is loaded and while a
-   * script runs.
-   */
+  /** Returns the members that are available both to a loading library and to a running script. */
   static LibraryTable commonMembers(LuaBudget budget, RedisRelease release) {
     return new LibraryTable(budget)
         .function("log", RedisLibrary::log)
@@ -157,10 +150,7 @@ final class RedisLibrary {
     return NONE;
   }
 
-  /**
-   * Validates the argument of {@code redis.set_repl} but has no effect, because every write is
-   * replicated.
-   */
+  /** Only validates the argument of {@code redis.set_repl}, because every write is replicated. */
   private static Object setRepl(LuaArguments arguments) {
     if (arguments.count() != 1) {
       throw error(arguments, "redis.set_repl() requires two arguments.");
@@ -175,7 +165,6 @@ final class RedisLibrary {
 
   private static Object checkCommand(LuaArguments arguments) {
     arguments.budget().chargeSteps(COMMAND_STEPS + 10L * arguments.count());
-    // The host is the script's interface to the database. Null means that there is no such command.
     Boolean permitted = ScriptRun.of(arguments).host.permits(command(arguments));
     if (permitted == null) {
       throw error(arguments, "Invalid command passed to redis.acl_check_cmd()");

@@ -11,10 +11,7 @@ import dev.flotilla.redis.resp.RespVersion;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Converts Redis replies to Lua values and back, following Redis's conversion rules. Work is
- * charged to the script's {@link LuaBudget} in steps, each worth about one VM instruction.
- */
+/** Converts Redis replies to Lua values and back, following Redis's conversion rules. */
 final class ReplyConversion {
   private static final int MAX_DEPTH = 128;
   private static final int REPLY_OVERHEAD_BYTES = 32;
@@ -99,7 +96,6 @@ final class ReplyConversion {
   private static LuaTable toKeyedTable(ScriptRun run, List<? extends Reply> items, int stride) {
     LuaTable table = new LuaTable(run.budget());
     for (int i = 0; i < items.size(); i += stride) {
-      // checkKey() raises a Lua error for nil and NaN.
       Object key = run.operators().checkKey(toLua(run, items.get(i)));
       table.set(key, stride == 1 ? (Object) true : toLua(run, items.get(i + 1)));
     }

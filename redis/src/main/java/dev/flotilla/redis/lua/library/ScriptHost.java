@@ -9,17 +9,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The interface through which a sandboxed Lua script reaches the database. Scripts execute
- * optimistically in the balancer, on keys loaded from the nodes, so one call may be run several
- * times. A script's CPU budget is measured in steps, each worth about one VM instruction.
+ * optimistically in the balancer, so one call may be run several times.
  */
 public interface ScriptHost {
   /** Runs a command. An error is returned, not thrown. */
   Reply call(List<ByteString> command);
 
-  /**
-   * Returns whether the user who runs the script may run a command, or null if there is no such
-   * command.
-   */
+  /** Returns whether the script's user may run a command, or null if there is no such command. */
   @Nullable Boolean permits(List<ByteString> command);
 
   /** Returns the number of steps that the script's commands have cost so far. */
@@ -34,19 +30,13 @@ public interface ScriptHost {
    */
   boolean isDiscarded();
 
-  /**
-   * Returns whether the run must finish quickly, because it shares its thread with other short
-   * work.
-   */
+  /** Returns whether the run must finish quickly, because other short work shares its thread. */
   boolean isOnShortTaskThread();
 
   /** Returns the Redis release that {@code redis.REDIS_VERSION} reports. */
   RedisRelease redisRelease();
 
-  /**
-   * Returns the memory limits of the job (the command or MULTI) that runs the script. A job that
-   * exceeds the ordinary limits is rerun with larger ones.
-   */
+  /** Returns the memory limits of the job that runs the script. */
   default JobLimits limits() {
     return JobLimits.ORDINARY;
   }

@@ -22,21 +22,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single run of a Redis script or function, with all the state that the script can change. Work
- * is charged to the script's {@link LuaBudget} in steps, each worth about one VM instruction, and
- * {@link JobLimits} bounds the memory of the client's command. Scripts run in the balancer, on keys
- * loaded from the nodes. A run that accesses a key which is not loaded sees the key as absent, and
- * is <i>discarded</i>: it continues only to discover further keys, and is repeated once they are
- * loaded.
+ * A single run of a Redis script or function, with all the state that the script can change. A run
+ * that accesses a key which is not loaded sees the key as absent, and is <i>discarded</i>: it
+ * continues only to discover further keys, and is repeated once they are loaded.
  */
 public final class ScriptRun extends LuaMachine {
   /** The maximum number of values that a library function may return, as in Redis. */
   static final int MAX_RESULTS = 7999;
 
-  /**
-   * The start of the object IDs of a run, which substitute for the addresses of tables and
-   * functions. Lower IDs belong to the shared library objects.
-   */
+  /** The start of a run's object IDs. Lower IDs belong to the shared library objects. */
   private static final int FIRST_ID = 0x10000;
 
   /**
@@ -67,7 +61,6 @@ public final class ScriptRun extends LuaMachine {
   private static final Map<RedisRelease, LuaTable> LOADING_GLOBALS =
       new EnumMap<>(RedisRelease.class);
 
-  /** The value of {@code cjson.null}. */
   static final LuaUserdata JSON_NULL;
 
   static {
@@ -105,7 +98,6 @@ public final class ScriptRun extends LuaMachine {
     }
   }
 
-  /** The script's access to the database, which executes {@code redis.call}. */
   final ScriptHost host;
 
   final JsonSettings json = new JsonSettings();
@@ -198,7 +190,6 @@ public final class ScriptRun extends LuaMachine {
     if (host.isOnShortTaskThread()) {
       budget.capRemainingSteps(SHORT_TASK_STEPS);
     } else {
-      // The step limit grows with the size of the data that the script works on.
       budget.growStepsWith(host::dataBytes);
     }
     return budget;
@@ -256,10 +247,8 @@ public final class ScriptRun extends LuaMachine {
 
   private void limitStepsIfDiscarded() {
     if (host.isDiscarded()) {
-      // A script that exceeded the default memory limits is rerun as "large", with higher limits
-      // and its keys locked. Such a script may access hundreds of thousands of keys. With the low
-      // cap, each run would discover only a few of them, so it gets a script's full initial step
-      // limit.
+      // A large job may access hundreds of thousands of keys. With the low cap, each run would
+      // discover only a few of them, so it gets a script's full initial step limit.
       budget()
           .capRemainingSteps(host.limits().isLarge() ? LuaBudget.BASE_STEPS : DISCARDED_RUN_STEPS);
     }

@@ -9,10 +9,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/**
- * Converts between bytes and Lua strings, which are represented as Java strings with one character
- * per byte.
- */
+/** Converts between bytes and Lua strings, which are Java strings with one char per byte. */
 public final class ScriptText {
   private ScriptText() {}
 

@@ -15,11 +15,7 @@ import dev.flotilla.redis.lua.vm.LuaTable;
 import dev.flotilla.redis.lua.vm.LuaValues;
 import java.util.function.IntUnaryOperator;
 
-/**
- * Implements the Lua 5.1 library {@code string} for Redis scripts. Work is charged to the script's
- * {@link LuaBudget} in steps, each worth about one VM instruction. A function returns several
- * results as an array, and no result as {@code NONE}.
- */
+/** Implements the Lua 5.1 library {@code string} for Redis scripts. */
 final class StringLibrary {
   private StringLibrary() {}
 
@@ -192,9 +188,8 @@ final class StringLibrary {
   }
 
   /**
-   * Implements {@code string.gsub}. The VM periodically measures a script's memory by summing its
-   * reachable Lua values. That measurement must be paused during this call, because the result
-   * buffer is not a Lua value yet, and would no longer count against the budget.
+   * Implements {@code string.gsub}. Memory measurement must be paused during this call, because the
+   * result buffer is not a Lua value yet, and would no longer count against the budget.
    */
   private static Object gsub(LuaArguments arguments) {
     String text = arguments.text(1);

@@ -9,8 +9,7 @@ import java.util.List;
 
 /**
  * Implements the Lua library {@code struct} (binary packing) for Redis scripts, with the native
- * sizes and byte order of x86-64. An instance parses the format string of one call. Work is charged
- * to the script's budget in steps, each worth about one VM instruction.
+ * sizes and byte order of x86-64. An instance parses the format string of one call.
  */
 final class StructLibrary {
   private static final int MAX_INTEGER_BYTES = 32;

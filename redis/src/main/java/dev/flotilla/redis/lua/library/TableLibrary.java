@@ -9,11 +9,7 @@ import dev.flotilla.redis.lua.vm.LuaFunction;
 import dev.flotilla.redis.lua.vm.LuaTable;
 import dev.flotilla.redis.lua.vm.LuaValues;
 
-/**
- * Implements the Lua 5.1 library {@code table} for Redis scripts. Work is charged to the script's
- * {@link LuaBudget} in steps, each worth about one VM instruction. A function returns {@code NONE}
- * to yield no values, as opposed to one {@code nil}.
- */
+/** Implements the Lua 5.1 library {@code table} for Redis scripts. */
 final class TableLibrary {
   private TableLibrary() {}
 
@@ -136,9 +132,7 @@ final class TableLibrary {
     return NONE;
   }
 
-  /**
-   * A median-of-three quicksort, which leaves equal items in the same order as Redis's Lua does.
-   */
+  /** A median-of-three quicksort, which leaves equal items in the same order as Redis does. */
   private record QuickSort(LuaArguments arguments, LuaTable table, Object comparator) {
     void sort(int first, int last) {
       int low = first;

@@ -7,14 +7,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Measures the memory that a Lua script can still reach, like the mark phase of a tracing garbage
- * collector. The traversal itself is charged to the script's CPU budget in steps, each worth about
- * one VM instruction.
+ * collector. The traversal itself is charged to the script's {@link LuaBudget}.
  */
 final class LiveMemory {
-  /**
-   * The length up to which a string is counted once per reference, which is cheaper than tracking
-   * its identity.
-   */
+  /** Up to this length, counting a string per reference is cheaper than tracking its identity. */
   private static final int MAX_SHORT_STRING_LENGTH = 64;
 
   private final LuaBudget budget;
@@ -30,10 +26,7 @@ final class LiveMemory {
     bytes += size;
   }
 
-  /**
-   * Marks a Lua value, an array of values, a frame or compiled code as reachable. {@code
-   * budget.mark} returns false for objects that are already marked, or that all scripts share.
-   */
+  /** Marks a Lua value, an array of values, a frame or compiled code as reachable. */
   void mark(@Nullable Object value) {
     if (value == null
         || value == LuaValues.NIL

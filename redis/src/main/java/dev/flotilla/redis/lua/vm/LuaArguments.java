@@ -100,10 +100,7 @@ public final class LuaArguments {
     }
   }
 
-  /**
-   * Returns an error whose message starts with the source position of the built-in function's
-   * caller.
-   */
+  /** Returns an error whose message starts with the source position of the function's caller. */
   public LuaError error(String message) {
     return machine.error(1, message);
   }

@@ -45,10 +45,7 @@ public final class LuaBudget {
   private int lastId;
   private int measurements;
 
-  /**
-   * Creates a budget that assigns object IDs (deterministic substitutes for addresses) starting
-   * after {@code lastId}.
-   */
+  /** Creates a budget that assigns object IDs starting after {@code lastId}. */
   public LuaBudget(int lastId) {
     this.firstId = lastId + 1;
     this.lastId = lastId;
@@ -82,10 +79,8 @@ public final class LuaBudget {
   }
 
   /**
-   * Sets the memory limit.
-   *
-   * @param shared whether the script's Redis commands draw on the same memory, in which case
-   *     reachable memory is measured more often, so that garbage is not charged for long
+   * Sets the memory limit. If it is {@code shared} with the script's Redis commands, reachable
+   * memory is measured more often, so that garbage is not charged for long.
    */
   public void limitMemory(long limitBytes, boolean shared) {
     maxBytes = limitBytes;

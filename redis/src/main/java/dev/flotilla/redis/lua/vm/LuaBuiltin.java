@@ -4,10 +4,7 @@ package dev.flotilla.redis.lua.vm;
 public final class LuaBuiltin extends LuaFunction {
   private static final int SHALLOW_BYTES = 128;
 
-  /**
-   * The implementation of a built-in function, which must charge the script's {@link LuaBudget}
-   * (its CPU and memory limit) for all work that grows with its input.
-   */
+  /** An implementation, which must charge the budget for all work that grows with its input. */
   @FunctionalInterface
   public interface Body {
     /** Returns one value, or an {@code Object[]} of several. */
@@ -17,10 +14,7 @@ public final class LuaBuiltin extends LuaFunction {
   final Body body;
   private final Object[] captured;
 
-  /**
-   * Creates a function. The {@code captured} values are those that the body retains, and they count
-   * as the script's live memory.
-   */
+  /** Creates a function. The body retains the {@code captured} values, which count as live. */
   public LuaBuiltin(LuaBudget budget, Body body, Object... captured) {
     super(budget, SHALLOW_BYTES);
     this.body = body;

@@ -1,10 +1,6 @@
 package dev.flotilla.redis.lua.vm;
 
-/**
- * A function written in Lua, together with its upvalues (the captured variables of enclosing
- * functions). Its size counts against the script's memory limit in {@link LuaBudget} for as long as
- * a {@link LiveMemory} traversal can reach it.
- */
+/** A function written in Lua, together with its upvalues. */
 public final class LuaClosure extends LuaFunction {
   /**
    * A variable that closures share. An open upvalue points to a register of a frame. When the
@@ -50,7 +46,6 @@ public final class LuaClosure extends LuaFunction {
   @Override
   void measure(LiveMemory memory) {
     memory.add(shallowBytes(upvalues));
-    // Scanning the upvalues counts against the script's CPU limit.
     memory.chargeReferences(upvalues.length);
     memory.mark(code);
     for (Upvalue upvalue : upvalues) {

@@ -28,10 +28,8 @@ public record LuaCode(
     long bytes) {
 
   /**
-   * Describes the source of an upvalue: a register of the enclosing function, or one of that
-   * function's upvalues.
-   *
-   * @param isGlobals whether the upvalue is {@code _ENV}, the table of global variables
+   * The source of an upvalue: a register of the enclosing function, or one of that function's
+   * upvalues. {@code isGlobals} marks {@code _ENV}, the table of global variables.
    */
   record Capture(String name, boolean register, int index, boolean isGlobals) {}
 

@@ -28,16 +28,10 @@ import org.luaj.vm2.compiler.LuaC;
 public final class LuaCompiler {
   public static final int MAX_SOURCE_BYTES = 1 << 20;
 
-  /**
-   * The token limit, which is needed because LuaJ miscompiles a function with more than 262,143
-   * constants.
-   */
+  /** LuaJ miscompiles a function with more than 262,143 constants. */
   static final int MAX_TOKENS = 250_000;
 
-  /**
-   * The limit on branching keywords, which is needed because LuaJ takes quadratic time in the
-   * number of pending jumps to one target.
-   */
+  /** LuaJ takes quadratic time in the number of pending jumps to one target. */
   static final int MAX_BRANCHES = 5000;
 
   private static final String SYMBOL_STARTS = "+-*/%^#=~<>(){}[];:,.";
@@ -59,8 +53,7 @@ public final class LuaCompiler {
 
   /**
    * Whether the source uses the name {@code arg}. In Lua 5.1, a variadic function has an implicit
-   * local of that name after its parameters, so the rewritten source then declares it as an extra
-   * parameter.
+   * local of that name, which the rewritten source then declares as an extra parameter.
    */
   private boolean usesArgName;
 
@@ -71,11 +64,8 @@ public final class LuaCompiler {
   }
 
   /**
-   * Compiles source text. Binary chunks are not accepted.
-   *
-   * @param budget the script's CPU and memory limit, charged in steps worth about one VM
-   *     instruction each
-   * @throws LuaError with Lua's message if the source is invalid or too large
+   * Compiles source text, but no binary chunk. Throws a {@link LuaError} with Lua's message if the
+   * source is invalid or too large.
    */
   public static LuaCode compile(String source, String chunkName, LuaBudget budget) {
     return new LuaCompiler(source, chunkName).compile(budget);
@@ -119,9 +109,7 @@ public final class LuaCompiler {
     return code;
   }
 
-  /**
-   * Builds the rewritten source. Returns the offset of each token in it, followed by its length.
-   */
+  /** Rewrites the source. Returns the offset of each token in it, followed by its length. */
   private int[] rewriteSource(List<Token> tokens, int lines) {
     usesArgName = tokens.stream().anyMatch(t -> t.kind() == Kind.NAME && t.value().equals("arg"));
     int[] starts = new int[tokens.size() + 1];

@@ -2,10 +2,7 @@ package dev.flotilla.redis.lua.vm;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * A Lua coroutine, implemented without a thread as a chain of call frames that is saved when the
- * coroutine yields.
- */
+/** A Lua coroutine, implemented without a thread as a chain of frames saved at each yield. */
 public final class LuaCoroutine extends LuaObject {
   private static final int SHALLOW_BYTES = 48;
 
@@ -15,9 +12,7 @@ public final class LuaCoroutine extends LuaObject {
   private final LuaClosure body;
   private String status = "suspended";
 
-  /**
-   * The depth of nested Java calls at the last resume. The coroutine can yield only at this depth.
-   */
+  /** The depth of nested Java calls at the last resume, at which alone the coroutine can yield. */
   private int javaCallDepth;
 
   /** The coroutine's top frame while it is suspended, or its resumer's top frame while it runs. */
@@ -88,9 +83,6 @@ public final class LuaCoroutine extends LuaObject {
     return "thread";
   }
 
-  /**
-   * Reports this coroutine's size and references to a measurement of the script's reachable memory.
-   */
   @Override
   void measure(LiveMemory memory) {
     memory.add(SHALLOW_BYTES);

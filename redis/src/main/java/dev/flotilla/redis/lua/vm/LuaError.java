@@ -1,9 +1,6 @@
 package dev.flotilla.redis.lua.vm;
 
-/**
- * A Lua error, which carries an arbitrary Lua value and which a script can catch with {@code
- * pcall}.
- */
+/** A Lua error, which carries any Lua value and which a script can catch with {@code pcall}. */
 public final class LuaError extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -26,10 +26,7 @@ final class LuaFrame {
   /** Whether the results are returned to Java code rather than to a calling Lua frame. */
   boolean returnsToJava;
 
-  /**
-   * The variable number of values that a call or {@code ...} has produced for the next instruction
-   * to consume.
-   */
+  /** The values that a call or {@code ...} has produced for the next instruction to consume. */
   private Object[] multiResults = NONE;
 
   private int multiResultsRegister;
@@ -66,8 +63,7 @@ final class LuaFrame {
 
   /**
    * Returns the values of {@code count} consecutive registers. A negative count returns the
-   * registers up to the results that {@link #store} saved, followed by all of those results. The
-   * copying is charged to the script's CPU budget.
+   * registers up to the results that {@link #store} saved, followed by all of those results.
    */
   Object[] take(int register, int count, LuaBudget budget) {
     if (count >= 0) {
@@ -108,7 +104,6 @@ final class LuaFrame {
     }
   }
 
-  /** Reports this frame's size and references to a measurement of the script's reachable memory. */
   void measure(LiveMemory memory) {
     memory.add(SHALLOW_BYTES);
     memory.mark(function);

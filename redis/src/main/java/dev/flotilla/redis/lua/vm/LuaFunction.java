@@ -1,11 +1,7 @@
 package dev.flotilla.redis.lua.vm;
 
-/**
- * A Lua function value, which is either a closure written in Lua or a built-in function written in
- * Java.
- */
+/** A Lua function value: a closure written in Lua, or a built-in function written in Java. */
 public abstract sealed class LuaFunction extends LuaObject permits LuaClosure, LuaBuiltin {
-  /** Creates a function, charging its size to the script's memory budget. */
   LuaFunction(LuaBudget budget, int bytes) {
     super(budget, bytes);
   }

@@ -107,8 +107,6 @@ final class LuaInterpreter {
           if (results == FRAME_SWITCHED || results instanceof LuaCoroutine.Yielded) {
             return results;
           }
-          // store() and take() copy values to and from consecutive registers. A count of -1 means a
-          // variable number of values.
           frame.store(results, a, c - 1);
         }
         case Lua.OP_RETURN -> {
@@ -221,10 +219,7 @@ final class LuaInterpreter {
     return outcome == (expected != 0) ? 0 : 1;
   }
 
-  /**
-   * Decodes a table size hint in Lua's "floating point byte" format, with three bits of mantissa
-   * and five of exponent.
-   */
+  /** Decodes a size hint in Lua's "floating point byte": 3 bits of mantissa, 5 of exponent. */
   private static int decodeSize(int packed) {
     return packed < 8 ? packed : ((packed & 7) + 8) << ((packed >> 3) - 1);
   }

@@ -199,10 +199,7 @@ final class LuaLexer {
     return text.toString();
   }
 
-  /**
-   * Returns the level of the long bracket at the current position, which is its number of equals
-   * signs.
-   */
+  /** Returns the number of equals signs in the long bracket at the current position. */
   private int longBracketLevel() {
     int level = 0;
     while (peek(level + 1) == '=') {

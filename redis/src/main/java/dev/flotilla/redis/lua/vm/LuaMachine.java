@@ -8,8 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of the Lua VM for one run of a script: its call stack, globals and budget. A subclass
- * adds the per-run state of the libraries. Work is charged to the script's {@link LuaBudget} in
- * steps, each worth about one VM instruction.
+ * adds the per-run state of the libraries.
  */
 public class LuaMachine {
   /** The maximum depth of the Lua call stack. */
@@ -154,10 +153,7 @@ public class LuaMachine {
     return new LuaError(chargeForString(message));
   }
 
-  /**
-   * Returns the current chunk and line of the innermost Lua function, such as
-   * {@code @user_script:1}.
-   */
+  /** Returns the innermost Lua function's chunk and line, such as {@code @user_script:1}. */
   public final String position() {
     for (LuaFrame frame = topFrame; frame != null; frame = frame.caller) {
       if (frame.function instanceof LuaClosure closure) {

@@ -15,10 +15,7 @@ public final class LuaNumbers {
 
   private LuaNumbers() {}
 
-  /**
-   * Converts to an integer like a C cast on x86-64, where every out-of-range value becomes {@code
-   * Long.MIN_VALUE}.
-   */
+  /** Converts like a C cast on x86-64, where out-of-range values become {@code Long.MIN_VALUE}. */
   public static long truncate(double value) {
     return value < 0x1p63 ? (long) value : Long.MIN_VALUE;
   }
@@ -112,10 +109,7 @@ public final class LuaNumbers {
     return Double.isNaN(value) ? "-nan" : sign(value) + "inf";
   }
 
-  /**
-   * Parses an entire string as a number, ignoring surrounding whitespace. Returns null if the
-   * string is not a number.
-   */
+  /** Parses a whole string as a number, ignoring surrounding whitespace, or returns null. */
   public static @Nullable Double parse(String text) {
     int from = skipSpaces(text, 0);
     int to = endOfNumber(text, from);
@@ -124,10 +118,7 @@ public final class LuaNumbers {
     return to > from && whole ? valueOf(text, from, to) : null;
   }
 
-  /**
-   * Returns the end of the longest number that starts at {@code from}, or {@code from} if no number
-   * starts there.
-   */
+  /** Returns the end of the longest number that starts at {@code from}, or else {@code from}. */
   public static int endOfNumber(String text, int from) {
     int start = skipSign(text, from);
     int first = charAtOrNul(text, start) | 0x20;

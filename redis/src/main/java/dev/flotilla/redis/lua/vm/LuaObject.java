@@ -1,17 +1,11 @@
 package dev.flotilla.redis.lua.vm;
 
-/**
- * The base class of the Lua values that are compared by identity: tables, functions, coroutines and
- * userdata.
- */
+/** The base class of the Lua values that are compared by identity, such as tables. */
 public abstract class LuaObject {
   /** A substitute for the object's address, which is the same in every run of a script. */
   final int id;
 
-  /**
-   * The number of the last measurement of the script's reachable memory ({@link LiveMemory}) that
-   * visited this object. The number serves as a mark bit.
-   */
+  /** The number of the last {@link LiveMemory} measurement that has marked this object. */
   int lastMeasurement;
 
   LuaObject(LuaBudget budget, int bytes) {
@@ -21,10 +15,7 @@ public abstract class LuaObject {
 
   abstract String type();
 
-  /**
-   * Reports the size of this object, and the values that it references, to a measurement of live
-   * memory.
-   */
+  /** Reports this object's size, and the values that it references, to a measurement. */
   abstract void measure(LiveMemory memory);
 
   @Override

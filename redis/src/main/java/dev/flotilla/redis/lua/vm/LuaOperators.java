@@ -12,9 +12,7 @@ import org.luaj.vm2.Lua;
 /**
  * Implements the operators of Lua 5.1, with their coercions, metamethods and errors. An {@code
  * operand} parameter identifies the register, constant or upvalue that a value came from, so that
- * {@link LuaVariable} can name it in an error message. Errors report the source position at stack
- * level 0, the running function. Work is charged to the script's {@link LuaBudget} in steps, each
- * worth about one VM instruction.
+ * {@link LuaVariable} can name it in an error message.
  */
 public final class LuaOperators {
   private static final int MAX_HANDLER_CHAIN = 100;
@@ -148,10 +146,7 @@ public final class LuaOperators {
     };
   }
 
-  /**
-   * Concatenates a range of registers from right to left, joining each run of strings and numbers
-   * in one operation.
-   */
+  /** Concatenates registers from right to left, each run of strings and numbers at once. */
   Object concatenate(Object[] registers, int from, int to) {
     int last = to;
     while (last > from) {

@@ -23,10 +23,7 @@ public final class LuaTable extends LuaObject {
   private static final int LINK_BYTES = 8;
   private static final int[] NO_LINKS = {};
 
-  /**
-   * The budget to charge, or null if the table is frozen (read-only). Scripts on several threads
-   * may share a frozen table.
-   */
+  /** The budget to charge, or null if the table is frozen, and so may be shared by threads. */
   private @Nullable LuaBudget budget;
 
   private @Nullable LuaTable metatable;
@@ -54,9 +51,8 @@ public final class LuaTable extends LuaObject {
   }
 
   /**
-   * Returns a frozen copy of this frozen table, with new values for some of its existing keys.
-   *
-   * @param selfKey the key whose value becomes the copy itself, such as {@code _G}
+   * Returns a frozen copy of this frozen table, with new values for some of its existing keys. The
+   * value of {@code selfKey}, such as {@code _G}, becomes the copy itself.
    */
   public LuaTable copyWith(LuaBudget owner, String selfKey, Object... keysAndValues) {
     LuaTable copy = new LuaTable(owner).freeze();
@@ -130,10 +126,7 @@ public final class LuaTable extends LuaObject {
     }
   }
 
-  /**
-   * Returns the result of Lua's {@code #} operator: the index of a non-nil value that is followed
-   * by nil, or 0.
-   */
+  /** Returns Lua's {@code #}: the index of a non-nil value that is followed by nil, or 0. */
   public int length() {
     int present = 0;
     int absent = array.length;
@@ -209,10 +202,7 @@ public final class LuaTable extends LuaObject {
     return position < array.length ? array[position] : values[position - array.length];
   }
 
-  /**
-   * Grows the array part to at least the given size, as needed for the items of a Lua table
-   * constructor.
-   */
+  /** Grows the array part to at least the given size, for the items of a table constructor. */
   void reserve(int arraySize) {
     if (arraySize > array.length) {
       resize(arraySize, keys.length);
@@ -228,8 +218,7 @@ public final class LuaTable extends LuaObject {
     if (entries == 0) {
       return -1;
     }
-    // Long or colliding keys cost extra steps (units of CPU work), so that a script cannot evade
-    // its limit with slow lookups.
+    // Long or colliding keys cost extra steps, so that slow lookups cannot evade the limit.
     int cost = key instanceof String text ? text.length() / 64 : 0;
     int probes = 0;
     for (int at = links[bucket(key)]; at != 0; at = links[keys.length + at - 1]) {
@@ -372,10 +361,6 @@ public final class LuaTable extends LuaObject {
     return "table";
   }
 
-  /**
-   * Adds this table's size to a count of the script's reachable memory, and marks the values that
-   * it references, as a garbage collector does.
-   */
   @Override
   void measure(LiveMemory memory) {
     memory.add(BASE_BYTES + (long) LINK_BYTES * keys.length);

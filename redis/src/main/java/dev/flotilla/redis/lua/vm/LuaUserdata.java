@@ -1,9 +1,6 @@
 package dev.flotilla.redis.lua.vm;
 
-/**
- * A Lua userdata value that has an identity but no content, such as {@code cjson.null}. It counts
- * as 16 bytes of the script's memory budget while it is reachable.
- */
+/** A Lua userdata value that has an identity but no content, such as {@code cjson.null}. */
 public final class LuaUserdata extends LuaObject {
   public LuaUserdata(LuaBudget budget) {
     super(budget, 16);

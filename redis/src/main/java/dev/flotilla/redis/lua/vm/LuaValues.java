@@ -1,10 +1,6 @@
 package dev.flotilla.redis.lua.vm;
 
-/**
- * Constants and helpers for Lua values, which are represented as {@link String}, {@link Double},
- * {@link Boolean}, {@link LuaObject} or {@link #NIL}. A function's results are either a single
- * value or an {@code Object[]}.
- */
+/** Constants and helpers for Lua values, whose representation the package describes. */
 public final class LuaValues {
   public static final Object NIL = Nil.NIL;
 

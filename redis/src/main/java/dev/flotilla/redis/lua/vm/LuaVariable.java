@@ -5,25 +5,16 @@ import org.luaj.vm2.Lua;
 
 /**
  * The Lua variable that a value came from, recovered from the bytecode for use in error messages.
- * The search is charged to the script's CPU budget. A function's captures describe its upvalues,
- * and {@code a}, {@code b} and {@code c} are an instruction's operands.
- *
- * @param kind "local", "global", "field", "upvalue" or "method"
+ * Its {@code kind} is "local", "global", "field", "upvalue" or "method".
  */
 record LuaVariable(String kind, String name) {
-  /**
-   * The operand number of the first upvalue. Registers are numbered first, then constants (from
-   * {@code BITRK}), then upvalues.
-   */
+  /** Operands number the registers first, then constants (from {@code BITRK}), then upvalues. */
   static final int FIRST_UPVALUE = 2 * Lua.BITRK;
 
   /** An operand that has no name. */
   static final int UNNAMED = Lua.BITRK;
 
-  /**
-   * Returns the variable behind an operand of the frame's current instruction, or null if it is
-   * unknown.
-   */
+  /** Returns the variable behind an operand of the current instruction, or null if unknown. */
   static @Nullable LuaVariable of(@Nullable LuaFrame frame, int operand, LuaBudget budget) {
     if (frame == null || !(frame.function instanceof LuaClosure closure)) {
       return null;
@@ -35,10 +26,7 @@ record LuaVariable(String kind, String name) {
     return operand >= UNNAMED ? null : inRegister(code, frame.pc - 1, operand, budget);
   }
 
-  /**
-   * Returns the variable that holds the function that the frame is calling, or null if it is
-   * unknown.
-   */
+  /** Returns the variable of the function that the frame is calling, or null if unknown. */
   static @Nullable LuaVariable calledBy(@Nullable LuaFrame frame, LuaBudget budget) {
     if (frame == null || !(frame.function instanceof LuaClosure closure)) {
       return null;

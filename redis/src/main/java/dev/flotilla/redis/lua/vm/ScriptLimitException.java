@@ -4,10 +4,7 @@ package dev.flotilla.redis.lua.vm;
 public final class ScriptLimitException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /**
-   * The resource that the script has exhausted: CPU steps (roughly, VM instructions), memory, or
-   * nesting depth.
-   */
+  /** The resource that the script has exhausted. */
   public enum Resource {
     STEPS,
     MEMORY,

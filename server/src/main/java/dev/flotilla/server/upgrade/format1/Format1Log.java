@@ -39,10 +39,8 @@ final class Format1Log {
   private static final int CHECKPOINT_GROUP = 8;
 
   /**
-   * A log entry and the location of its payload.
-   *
-   * @param kind the code of the entry's {@link EntryKind}
-   * @param file the segment with the payload, or null if that segment was deleted
+   * A log entry and the location of its payload. {@code kind} is the code of an {@link EntryKind},
+   * and {@code file} is the payload's segment, or null if that was deleted.
    */
   record StoredEntry(
       long index,
@@ -76,10 +74,7 @@ final class Format1Log {
     }
   }
 
-  /**
-   * The Raft log of one group. The {@code base} is the position up to which the log has been
-   * compacted.
-   */
+  /** The Raft log of one group, which has been compacted up to its {@code base}. */
   static final class Group {
     /** The consecutive entries that follow the base. */
     final Deque<StoredEntry> entries = new ArrayDeque<>();
@@ -129,11 +124,7 @@ final class Format1Log {
     return groups;
   }
 
-  /**
-   * Applies the records of a batch whose checksum has been verified.
-   *
-   * @param position the file offset of the first record
-   */
+  /** Applies a verified batch's records, the first of which is at this file offset. */
   void add(ByteBuffer records, DiskFile file, long position) throws IOException {
     int offset = 0;
     while (offset < records.limit()) {
@@ -178,8 +169,7 @@ final class Format1Log {
 
   /**
    * Applies a group's checkpoint record, which restates its base, last index and hard state. The
-   * WAL's first checkpoint initializes the group, and each later one must agree with the records
-   * replayed before it.
+   * first one initializes the group, and each later one must agree with the records before it.
    */
   private void applyCheckpoint(int id, ByteBuffer record) throws IOException {
     long lastIndex = record.getLong();

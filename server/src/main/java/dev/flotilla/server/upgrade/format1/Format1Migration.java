@@ -54,11 +54,8 @@ public final class Format1Migration {
   private final RandomGenerator random;
 
   /**
-   * Creates a migration.
-   *
-   * @param disk the node's data directory, whose lock the caller must hold
-   * @param engines opens the storage engine in a given subdirectory
-   * @param random generates the incarnations (random ids) of new replicas
+   * Creates a migration of a data directory, whose lock the caller must hold. {@code engines} opens
+   * the storage engine in a given subdirectory.
    */
   public Format1Migration(
       ClusterConfig config,
@@ -74,9 +71,8 @@ public final class Format1Migration {
   }
 
   /**
-   * Migrates the directory if it has format 1, or finishes an interrupted migration.
-   *
-   * @throws ServerException if the old data cannot be copied, in which case it is unchanged
+   * Migrates the directory if it has format 1, or finishes an interrupted migration. Throws a
+   * {@link ServerException} if the old data cannot be copied, in which case it is unchanged.
    */
   public void run() throws IOException {
     Optional<NodeIdentityFile> identity =
@@ -91,8 +87,7 @@ public final class Format1Migration {
       } catch (IOException | RuntimeException e) {
         throw migrationFailure(e);
       }
-      // Commit by raising the format and the feature level (the cluster-wide version) to those of
-      // release 0.2.
+      // Commit by raising the format and the feature level to those of release 0.2.
       identity.get().raise(Levels.V0_2, Levels.V0_2);
     }
     if (disk.exists(STAGING)) {
@@ -142,14 +137,12 @@ public final class Format1Migration {
       throw new IOException("the state in " + directory + " is marked as damaged");
     }
     try (KvEngine old = engines.apply(directory + "/state")) {
-      // The log was compacted beyond the state (its base is the compaction point), so a snapshot
-      // must fill the gap.
+      // The log was compacted beyond the state, so a snapshot must fill the gap.
       if (log.isPresent() && log.get().base.index() > Format1State.appliedIndex(old)) {
         snapshotFor(log.get(), directory + "/snapshots").ifPresent(old::install);
       }
-      // Restart the copy if the old state has changed, as it does if the old release ran again
-      // after the last attempt. The old state's header record, which includes its applied index,
-      // reveals such a change.
+      // Restart the copy if the old state's header record has changed, as it does if the old
+      // release ran again after the last attempt.
       String source = staged(name + ".source");
       ByteBuffer header = ByteBuffer.wrap(Format1State.header(old));
       if (!disk.exists(source) || !DiskFiles.read(disk, source, 256).equals(header)) {
@@ -233,7 +226,6 @@ public final class Format1Migration {
 
   private void replaceOldFiles() throws IOException {
     replace(WAL);
-    // The ballast file only reserves disk space.
     disk.delete(WAL + ".ballast");
     for (String name : disk.list(staged(GROUPS))) {
       String directory = GROUPS + "/" + name;

@@ -24,18 +24,12 @@ final class Format1Payloads {
   private static final Command TICK =
       Command.newBuilder().setTick(Tick.getDefaultInstance()).build();
 
-  /**
-   * The version byte of a membership encoding that has only the lists of node ids, without
-   * per-member details.
-   */
+  /** The version byte of a membership encoding that has only the lists of node ids. */
   private static final int WITHOUT_MEMBERS = 1;
 
   private static final int WITH_MEMBERS = 2;
 
-  /**
-   * The current encoding's version byte. The layout is the same as format 1's {@link
-   * #WITH_MEMBERS}.
-   */
+  /** The current version byte. The layout is the same as format 1's {@link #WITH_MEMBERS}. */
   private static final byte CURRENT_VERSION = 1;
 
   private Format1Payloads() {}

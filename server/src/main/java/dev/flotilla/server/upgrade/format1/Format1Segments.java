@@ -27,10 +27,7 @@ import org.jspecify.annotations.Nullable;
  * {@code syncedBelow} were durable when the batch was written.
  */
 final class Format1Segments implements AutoCloseable {
-  /**
-   * The version in the segment headers, which is numbered separately from the data directory's
-   * format.
-   */
+  /** The version in the segment headers, which is separate from the data directory's format. */
   private static final int VERSION = 2;
 
   private static final int SECTOR_BYTES = 512;
@@ -112,10 +109,7 @@ final class Format1Segments implements AutoCloseable {
     }
   }
 
-  /**
-   * Replays a segment's consecutive batches numbered below {@code limit}, and returns the file
-   * offset after the last one.
-   */
+  /** Replays a segment's consecutive batches below {@code limit}, and returns their end offset. */
   private long replay(Format1Log log, Segment segment, long limit) throws IOException {
     long position = SECTOR_BYTES;
     while (nextBatch < limit) {

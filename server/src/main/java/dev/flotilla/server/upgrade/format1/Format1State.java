@@ -85,9 +85,8 @@ final class Format1State {
   }
 
   /**
-   * Starts or resumes the copy, which is durable when this method returns.
-   *
-   * @throws IOException if the old records do not match the digest in their header
+   * Starts or resumes the copy, which is durable when this method returns. Throws if the old
+   * records do not match the digest in their header.
    */
   void copy() throws IOException {
     byte[] header = header(from);
