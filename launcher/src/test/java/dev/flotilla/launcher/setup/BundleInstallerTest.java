@@ -77,7 +77,8 @@ final class BundleInstallerTest {
   private MachineBundle bundle(String folder, int machine) throws IOException {
     SetupDirectory directory =
         new SetupDirectory(operator.resolve(folder + "/cluster.yaml"), Clock.systemUTC());
-    directory.create("shop", Stream.of("db1", "db2", "db3").map(MachineAddress::new).toList());
+    directory.create(
+        "shop", Stream.of("db1", "db2", "db3").map(MachineAddress::new).toList(), null);
     return MachineBundle.read(
         Files.newInputStream(directory.bundle(directory.writeBundles().get(machine - 1))));
   }
