@@ -5,9 +5,10 @@ import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -40,11 +41,16 @@ public final class CutDecisions {
       }
     }
     // A flush's lock covers all slots of its old group, which the restore may divide.
-    Map<KvCopy, Integer> byGroup = new LinkedHashMap<>();
+    List<KvCopy> groups = new ArrayList<>();
+    List<Integer> masks = new ArrayList<>();
     for (int slot = 0; slot < Slots.COUNT; slot++) {
       Optional<KvCopy> copy = source.apply(slot);
       if (copy.isPresent() && copy.get().owns(slot)) {
-        cut.flushes[slot] = byGroup.computeIfAbsent(copy.get(), old -> old.committedFlushes(cut));
+        if (!groups.contains(copy.get())) {
+          groups.add(copy.get());
+          masks.add(copy.get().committedFlushes(cut));
+        }
+        cut.flushes[slot] = masks.get(groups.indexOf(copy.get()));
       }
     }
     return cut;
