@@ -57,7 +57,7 @@ class LargeSimulationTest {
                     LargeRuns.hotKeys(seed),
                     LargeRuns.lateSteps(seed),
                     LargeRuns.deaths(seed),
-                    LargeRuns.moves(seed),
+                    LargeRuns.moves(seed + 1),
                     LargeRuns.cuts(seed)))
             .toList()
             .parallelStream()

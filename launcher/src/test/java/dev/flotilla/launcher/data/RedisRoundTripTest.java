@@ -90,6 +90,7 @@ final class RedisRoundTripTest {
   @BeforeEach
   void startRedis() throws IOException {
     here = rig.emptyCluster();
+    write(here, "FUNCTION FLUSH");
     redis = rig.redis("--databases", "20", "--list-compress-depth", "1");
     source = rig.connect(redis);
   }
@@ -287,7 +288,7 @@ final class RedisRoundTripTest {
   }
 
   @Test
-  void keysThatCannotComeAreNamedAndLeaveNoPart() throws IOException {
+  void largeValuesComeAndKeysThatCannotAreNamed() throws IOException {
     write(source, "DEBUG SET-ACTIVE-EXPIRE 0", "SET gone 1 PX 1", "SET fine 1");
     write(source, "SETRANGE huge 5000000 x", "SETRANGE almost 4194303 x");
     write(source, "SET " + "k".repeat(5000) + " 1", "SELECT 17", "SET far 1", "SELECT 0");
@@ -300,14 +301,14 @@ final class RedisRoundTripTest {
 
     CommandRun run = rig.run(FAILED, "import", "" + saved());
 
-    assertThat(run.out()).contains("1 expired", "4 not imported");
+    assertThat(run.out()).contains("1 expired", "2 not imported");
     assertThat(run.err())
         .contains(
-            "not imported: huge in database 0: it has a value of more than",
-            "not imported: tail in database 0: it has a value of more than",
             "not imported: far in database 17: this cluster has the databases 0 to 15",
             "kkk in database 0: its name has more than");
-    assertThat(here.call("EXISTS huge tail gone")).isEqualTo(":0");
+    assertThat(here.call("EXISTS gone")).isEqualTo(":0");
+    assertThat(here.call("STRLEN huge")).isEqualTo(":5000001");
+    assertThat(here.call("LLEN tail")).isEqualTo(":1502");
     assertThat(here.call("GET fine")).isEqualTo("$1 1");
   }
 

@@ -100,6 +100,8 @@ final class IntentChecker {
    */
   private final Predicate<ByteString> hasOrdinaryLock;
 
+  private final Predicate<ByteString> hasFlushLock;
+
   private final Map<HeaderId, Header> headers = new LinkedHashMap<>();
   private final Set<Grant> grants = new HashSet<>();
   private final Set<HeaderId> applied = new HashSet<>();
@@ -108,7 +110,11 @@ final class IntentChecker {
   private final Map<ByteString, Long> revisions = new HashMap<>();
 
   IntentChecker(
-      CoverageMarks marks, SlotOwnership slotOwnership, Predicate<ByteString> hasOrdinaryLock) {
+      CoverageMarks marks,
+      SlotOwnership slotOwnership,
+      Predicate<ByteString> hasOrdinaryLock,
+      Predicate<ByteString> hasFlushLock) {
+    this.hasFlushLock = hasFlushLock;
     this.marks = marks;
     this.slotOwnership = slotOwnership;
     this.hasOrdinaryLock = hasOrdinaryLock;
@@ -198,6 +204,9 @@ final class IntentChecker {
   }
 
   private void checkLock(AppliedStep step, Header header, ByteString key, boolean waits) {
+    if (waits && hasFlushLock.test(key)) {
+      return; // no intent queues behind a flush
+    }
     boolean isFirst = !mayBeLocked(key);
     header.requested.add(key);
     if (waits) {

@@ -130,7 +130,9 @@ public final class TxnChecker {
     this.marks = world.coverage();
     this.slotOwnership = slotOwnership;
     this.history = history;
-    this.intents = new IntentChecker(marks, slotOwnership, key -> lockedKeys.get(key) != null);
+    this.intents =
+        new IntentChecker(
+            marks, slotOwnership, key -> lockedKeys.get(key) != null, this::isLockedByFlush);
   }
 
   /**
