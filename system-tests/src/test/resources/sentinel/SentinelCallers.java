@@ -23,7 +23,10 @@ class SentinelCallers {
     var redis = new StringRedisTemplate(factory);
     var jobs = redis.opsForList();
     work("spring", () -> jobs.leftPop("jobs:spring", Duration.ofSeconds(2)));
-    write("spring", mark -> redis.opsForSet().add("written:spring", mark), mark -> jobs.rightPush("jobs:spring", mark));
+    write(
+        "spring",
+        mark -> redis.opsForSet().add("written:spring", mark),
+        mark -> jobs.rightPush("jobs:spring", mark));
   }
 
   static void lettuce(String token) {
@@ -40,34 +43,47 @@ class SentinelCallers {
         });
     subscriber.sync().subscribe("lettuce");
     repeat("lettuce", () -> subscriber.sync().ping());
-    work("lettuce", () -> {
-      var job = worker.blpop(2, "jobs:lettuce");
-      return job == null ? null : job.getValue();
-    });
-    write("lettuce", mark -> redis.sadd("written:lettuce", mark), mark -> {
-      redis.publish("lettuce", mark);
-      redis.rpush("jobs:lettuce", mark);
-    });
+    work(
+        "lettuce",
+        () -> {
+          var job = worker.blpop(2, "jobs:lettuce");
+          return job == null ? null : job.getValue();
+        });
+    write(
+        "lettuce",
+        mark -> redis.sadd("written:lettuce", mark),
+        mark -> {
+          redis.publish("lettuce", mark);
+          redis.rpush("jobs:lettuce", mark);
+        });
   }
 
   static void jedis(String token) {
     var redis = JedisSettings.client(token);
-    repeat("jedis", () -> redis.subscribe(
-        new JedisPubSub() {
-          @Override
-          public void onMessage(String channel, String mark) {
-            report("jedis", "heard", mark);
-          }
-        },
-        "jedis"));
-    work("jedis", () -> {
-      var job = redis.blpop(2, "jobs:jedis");
-      return job == null ? null : job.getLast();
-    });
-    write("jedis", mark -> redis.sadd("written:jedis", mark), mark -> {
-      redis.publish("jedis", mark);
-      redis.rpush("jobs:jedis", mark);
-    });
+    repeat(
+        "jedis",
+        () ->
+            redis.subscribe(
+                new JedisPubSub() {
+                  @Override
+                  public void onMessage(String channel, String mark) {
+                    report("jedis", "heard", mark);
+                  }
+                },
+                "jedis"));
+    work(
+        "jedis",
+        () -> {
+          var job = redis.blpop(2, "jobs:jedis");
+          return job == null ? null : job.getLast();
+        });
+    write(
+        "jedis",
+        mark -> redis.sadd("written:jedis", mark),
+        mark -> {
+          redis.publish("jedis", mark);
+          redis.rpush("jobs:jedis", mark);
+        });
   }
 
   static void redisson(String token) throws Exception {
@@ -76,27 +92,34 @@ class SentinelCallers {
     var jobs = redis.<String>getBlockingQueue("jobs:redisson", StringCodec.INSTANCE);
     topic.addListener(String.class, (_, mark) -> report("redisson", "heard", mark));
     work("redisson", () -> jobs.poll(2, TimeUnit.SECONDS));
-    write("redisson", redis.getSet("written:redisson", StringCodec.INSTANCE)::add, mark -> {
-      topic.publish(mark);
-      jobs.add(mark);
-    });
+    write(
+        "redisson",
+        redis.getSet("written:redisson", StringCodec.INSTANCE)::add,
+        mark -> {
+          topic.publish(mark);
+          jobs.add(mark);
+        });
   }
 
   static void write(String library, Consumer<String> store, Consumer<String> send) {
-    repeat(library, () -> {
-      String mark = Long.toString(System.currentTimeMillis());
-      store.accept(mark);
-      report(library, "wrote", mark);
-      send.accept(mark);
-    });
+    repeat(
+        library,
+        () -> {
+          String mark = Long.toString(System.currentTimeMillis());
+          store.accept(mark);
+          report(library, "wrote", mark);
+          send.accept(mark);
+        });
   }
 
   static void work(String library, Callable<String> take) {
-    repeat(library, () -> {
-      for (String mark = take.call(); mark != null; mark = take.call()) {
-        report(library, "took", mark);
-      }
-    });
+    repeat(
+        library,
+        () -> {
+          for (String mark = take.call(); mark != null; mark = take.call()) {
+            report(library, "took", mark);
+          }
+        });
   }
 
   interface Step {
@@ -104,16 +127,17 @@ class SentinelCallers {
   }
 
   static void repeat(String library, Step step) {
-    Thread.ofPlatform().start(() -> {
-      while (true) {
-        try {
-          Thread.sleep(500); // paces the load; the test waits for output, not for time
-          step.run();
-        } catch (Exception e) {
-          System.err.println(System.currentTimeMillis() + " " + library + " " + e);
-        }
-      }
-    });
+    Thread.ofPlatform()
+        .start(() -> {
+          while (true) {
+            try {
+              Thread.sleep(500); // paces the load; the test waits for output, not for time
+              step.run();
+            } catch (Exception e) {
+              System.err.println(System.currentTimeMillis() + " " + library + " " + e);
+            }
+          }
+        });
   }
 
   static void report(String library, String event, String mark) {

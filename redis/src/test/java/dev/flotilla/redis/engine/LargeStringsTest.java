@@ -1,12 +1,12 @@
 package dev.flotilla.redis.engine;
 
-import dev.flotilla.slot.Slots;
 import static dev.flotilla.redis.resp.Reply.bulk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.slot.Slots;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;

@@ -1,8 +1,5 @@
 package dev.flotilla.simulation.protocol;
 
-import java.util.List;
-import java.util.ArrayList;
-import org.junit.jupiter.params.provider.Arguments;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -10,13 +7,14 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks every state of the Promela models with Spin, which needs a C compiler. */
@@ -36,7 +34,9 @@ class SpinModelsIT {
   static List<Arguments> rules() throws IOException {
     List<Arguments> all = new ArrayList<>();
     for (String model : models()) {
-      RULE.matcher(source(model)).results().forEach(rule -> all.add(Arguments.of(model, rule.group(1))));
+      RULE.matcher(source(model))
+          .results()
+          .forEach(rule -> all.add(Arguments.of(model, rule.group(1))));
     }
     return all;
   }
@@ -75,7 +75,8 @@ class SpinModelsIT {
 
   @ParameterizedTest
   @MethodSource("rules")
-  void removingARuleGivesACounterexample(String model, String rule, @TempDir Path directory) throws Exception {
+  void removingARuleGivesACounterexample(String model, String rule, @TempDir Path directory)
+      throws Exception {
     assertThat(verifyWithout(model, rule, directory)).contains("assertion violated", "errors: 1");
   }
 }
