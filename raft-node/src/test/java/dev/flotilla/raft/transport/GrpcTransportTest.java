@@ -10,6 +10,7 @@ import dev.flotilla.proto.raft.v1.Entry;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.proto.raft.v1.RaftMessage;
 import dev.flotilla.raft.env.Transport;
+import dev.flotilla.testing.FreePorts;
 import io.grpc.Server;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -69,19 +70,16 @@ final class GrpcTransportTest extends TransportContract {
   }
 
   /**
-   * Peers must know each other's ports before they start, so each is bound once to learn a free
-   * one.
+   * Peers must know each other's ports before they start. An ephemeral port would not do, because
+   * another connection may take it while its server is stopped.
    */
-  private void reservePorts() throws IOException {
-    if (!ports.isEmpty()) {
-      return;
+  private void reservePorts() {
+    if (ports.isEmpty()) {
+      int base = FreePorts.base();
+      for (int node = 1; node <= 3; node++) {
+        ports.put(node, base + node);
+      }
     }
-    for (int node = 1; node <= 3; node++) {
-      Server server = network.serverBuilder(new InetSocketAddress("127.0.0.1", 0)).build().start();
-      ports.put(node, server.getPort());
-      servers.put(node, server);
-    }
-    servers.keySet().forEach(this::endServer);
   }
 
   private int freePort() throws IOException {
