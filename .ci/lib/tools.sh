@@ -170,7 +170,7 @@ install_redis_callers() {
     cp "$CALLER_JARS" "$REDIS_CALLERS/pom.xml"
 }
 
-# The libraries of docs/develop/sentinel-libraries.md.
+# The libraries of docs/reference/sentinel-libraries.md.
 install_sentinel_clients() {
   has_tool redis-callers || install_tool redis-callers || return 1
   install_packages ruby-sidekiq php-cli || return 1

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * as its writes.
  */
 final class SentinelClients implements AutoCloseable {
-  private static final Path PAGE = Path.of("../docs/develop/sentinel-libraries.md");
+  private static final Path PAGE = Path.of("../docs/reference/sentinel-libraries.md");
   private static final Path PROGRAMS = Path.of("src/test/resources/sentinel");
 
   /** A code block whose first line is a comment with the name of its file. */

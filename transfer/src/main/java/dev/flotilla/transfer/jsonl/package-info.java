@@ -1,6 +1,6 @@
 /**
  * JSON Lines import and export. This is Flotilla's native export format, with one JSON object per
- * line, as {@code docs/operate/export.md} describes.
+ * line, as {@code docs/reference/export-format.md} describes.
  */
 @NullMarked
 package dev.flotilla.transfer.jsonl;
