@@ -45,6 +45,7 @@ final class BenchScriptsIT {
                   + BRIEFLY,
               "; mean "),
           new Script("bench/run release --help", "Reruns these parts"),
+          new Script("bench/run bystander --help", "Measures a small"),
           new Script("bench/run migration --help", "Migrates data from Redis"),
           new Script("bench/run beyond --help", "Loads ten times"));
 
