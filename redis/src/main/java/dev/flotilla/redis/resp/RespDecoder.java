@@ -2,6 +2,7 @@ package dev.flotilla.redis.resp;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.proto.operation.ValueLimits;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -45,11 +46,11 @@ public final class RespDecoder {
   static final int MAX_LINE_BYTES = 64 << 10;
 
   /**
-   * Redis's size limit for an argument. An oversized command normally gets an error, and its
+   * Redis's size limit for a command. An oversized command normally gets an error, and its
    * remaining bytes are skipped. If it exceeds {@link InputLimits#maxBytes} by more than this, it
-   * is a protocol error instead.
+   * is a protocol error instead, which a client that is still sending sees only as a reset.
    */
-  private static final int MAX_SKIPPED_BYTES = 512 << 20;
+  private static final int MAX_SKIPPED_BYTES = 1 << 30;
 
   // Redis's limits for unauthenticated clients.
   private static final int MAX_UNAUTHENTICATED_ARGUMENTS = 10;
@@ -367,6 +368,9 @@ public final class RespDecoder {
       return "ERR an argument that is no value exceeds the fixed limit of "
           + MAX_ARGUMENT_BYTES
           + " bytes";
+    }
+    if (bulkLength > ValueLimits.MAX_REDIS_BYTES) {
+      return "ERR a value exceeds the fixed limit of " + ValueLimits.MAX_REDIS_BYTES + " bytes";
     }
     return bulkLength <= limits.maxValueBytes()
         ? null

@@ -133,6 +133,21 @@ final class RespDecoderTest {
   }
 
   @Test
+  void aValueBeyondTheLimitOfRedisIsRefusedAndSkipped() {
+    RespDecoder standard = new RespDecoder(InputLimits.MINIMUM.withMaxValueBytes(512 << 20));
+    String set = "*3\r\n$3\r\nset\r\n$1\r\nk\r\n$" + (513 << 20) + "\r\n";
+
+    assertThat(decode(standard, set.getBytes(ISO_8859_1), 100))
+        .containsExactly("skips: ERR a value exceeds the fixed limit of 536870912 bytes");
+    byte[] piece = new byte[1 << 20];
+    for (int i = 0; i < 513; i++) {
+      assertThat(decode(standard, piece, piece.length)).isEmpty();
+    }
+    assertThat(standard.heapBytes()).isZero();
+    assertThat(decode(standard, ("\r\n" + PING).getBytes(ISO_8859_1), 100)).containsExactly("PING");
+  }
+
+  @Test
   void anOversizedCommandIsRefusedAtOnceAndSkipped() {
     int size = RespDecoder.MAX_ARGUMENT_BYTES + 1;
     assertThat(decode("*3\r\n$3\r\nset\r\n$" + size + "\r\n"))
