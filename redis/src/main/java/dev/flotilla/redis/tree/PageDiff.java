@@ -66,17 +66,36 @@ public final class PageDiff {
 
   private void compare() {
     replaceBytes(0, before.headerEnd, 0, after.headerEnd, Integer.MAX_VALUE);
+    if (before.headerEnd == Page.HEADER_BYTES
+        && after.headerEnd == Page.HEADER_BYTES
+        && after.bytes[0] == PageBytes.OVERFLOW_FORMAT) {
+      compareInPlace();
+      return;
+    }
     // Most pages change in only one place, which can be found without parsing the entries.
     if (!replaceBytes(
         before.headerEnd,
         before.bytes.length,
         after.headerEnd,
         after.bytes.length,
-        after.bytes.length > 0 && after.bytes[0] == PageBytes.OVERFLOW_FORMAT
-            ? Integer.MAX_VALUE
-            : SPLICE_OVERHEAD_BYTES)) {
+        SPLICE_OVERHEAD_BYTES)) {
       compareEntries();
     }
+  }
+
+  /** Adds a splice for each run of changes in an overflow page, whose bytes never shift. */
+  private void compareInPlace() {
+    int end = Math.min(before.bytes.length, after.bytes.length);
+    int at = Page.HEADER_BYTES;
+    for (int equal; (equal = Arrays.mismatch(before.bytes, at, end, after.bytes, at, end)) >= 0; ) {
+      int first = at + equal;
+      int last = first;
+      for (at = first; at < end && at - last <= SPLICE_OVERHEAD_BYTES; at++) {
+        last = before.bytes[at] == after.bytes[at] ? last : at;
+      }
+      replaceBytes(first, last + 1, first, last + 1, Integer.MAX_VALUE);
+    }
+    replaceBytes(end, before.bytes.length, end, after.bytes.length, Integer.MAX_VALUE);
   }
 
   private void compareEntries() {
