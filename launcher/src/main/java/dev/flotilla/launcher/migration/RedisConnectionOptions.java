@@ -224,6 +224,9 @@ final class RedisConnectionOptions {
               : "The certificate has expired, or is not from the authority in --redis-ca.")
           + " If the service publishes none, --redis-insecure skips the check.";
     }
+    if (failure.contains("unknown host")) {
+      return "Check that the host name resolves on this machine.";
+    }
     if (failure.contains("rediss://")) {
       return "Check that this port has TLS"
           + (certificate == null

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -212,7 +213,11 @@ public final class RedisLink implements AutoCloseable {
   private OutageException markBroken(IOException cause) {
     isBroken = true;
     String detail =
-        cause instanceof EOFException ? "the connection was closed" : cause.getMessage();
+        switch (cause) {
+          case EOFException _ -> "the connection was closed";
+          case UnknownHostException _ -> "unknown host";
+          default -> String.valueOf(cause.getMessage());
+        };
     return new OutageException(address + ": " + detail, cause);
   }
 
