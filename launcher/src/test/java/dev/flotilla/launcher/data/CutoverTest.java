@@ -81,6 +81,7 @@ final class CutoverTest {
   private RespSocket source;
   private RespSocket target;
   private String url = redis.url();
+  private String prefix = "";
   private boolean imports;
   private boolean prunes = true;
   private boolean comparesAll;
@@ -124,7 +125,7 @@ final class CutoverTest {
 
   private MigrationReport copy() throws InterruptedException {
     Host host = new Host();
-    RedisScope scope = new RedisScope(null, "", null);
+    RedisScope scope = new RedisScope(null, prefix, null);
     RedisEndpoint theirs = new RedisEndpoint(RedisAddress.parse("", url), RedisTls.DEFAULT);
     RedisEndpoint ours = theirs.withHost("127.0.0.1", rig.port);
     CopyTarget into = new CopyTarget(imports ? ours : theirs, 1 << 20, 16, imports);
@@ -230,6 +231,15 @@ final class CutoverTest {
         .containsEntry("comparedAfterStop", 3L)
         .containsEntry("compared", 305L);
     assertEqual(report);
+  }
+
+  @Test
+  void theResultForAPrefixCountsTheChangesToo() throws Exception {
+    prepare(true);
+    prefix = "new:";
+    whenReady.add(() -> write(source, "MSET new:a 1 new:b 2"));
+    copy();
+    assertThat(lines).contains("Equal: 0 keys compared, 2 changes replicated.");
   }
 
   /**

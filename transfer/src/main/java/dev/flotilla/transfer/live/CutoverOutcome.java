@@ -11,6 +11,7 @@ import java.util.function.ToLongFunction;
  * @param states the final INFO reply of each shard's source
  * @param keys the number of keys that the result covers
  * @param keysAfterStop the number of those keys that were read during the cutover
+ * @param uncountedChanges the number of replicated changes, if {@code keys} may lack their keys
  * @param repaired the number of keys that differed and were copied again
  * @param deleted the number of keys deleted from the target because the source lacks them
  * @param isStillWritten whether a client wrote to the source during the cutover
@@ -20,6 +21,7 @@ record CutoverOutcome(
     List<SourceState> states,
     long keys,
     long keysAfterStop,
+    long uncountedChanges,
     long repaired,
     long deleted,
     boolean isStillWritten) {

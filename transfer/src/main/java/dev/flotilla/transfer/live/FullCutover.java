@@ -88,6 +88,7 @@ final class FullCutover {
           after,
           keys,
           keys,
+          /* uncountedChanges= */ 0,
           repaired,
           deleted,
           isDecided ? isStillWritten : isUninterrupted && !wasIdle);

@@ -75,17 +75,17 @@ final class IncrementalCutover {
       return Optional.empty();
     }
     // No server counts keys by prefix, so a migration that is limited to a prefix uses the count
-    // from the last full comparison.
+    // from the last full comparison, and also reports the changes, which may have added keys.
+    boolean isCountable = shards.getFirst().copy.scope.prefix().isEmpty();
     long counted =
-        shards.getFirst().copy.scope.prefix().isEmpty()
-            ? PassProgress.countKeys(shards)
-            : sum(shard -> shard.findings().keys);
+        isCountable ? PassProgress.countKeys(shards) : sum(shard -> shard.findings().keys);
     return Optional.of(
         new CutoverOutcome(
             findings,
             states,
             counted,
             sum(shard -> shard.dirtyKeys.checkedKeys()) - checkedBefore,
+            isCountable ? 0 : sum(ChangeReplicator::changes),
             sum(shard -> shard.findings().repaired),
             sum(ChangeReplicator::deletedKeys),
             isStillWritten));

@@ -126,10 +126,11 @@ public final class MigrationReport {
             && !outcome.isStillWritten()
             && (hadKeys || targetOnlyKeys == 0);
     host.printLine(
-        "%s %,d keys compared%s%s%s."
+        "%s %,d keys compared%s%s%s%s."
             .formatted(
                 isEqual ? "Equal:" : "Not equal:",
                 outcome.keys(),
+                CopyReport.formatCount(outcome.uncountedChanges(), "changes replicated"),
                 CopyReport.formatCount(outcome.repaired(), "copied again"),
                 CopyReport.formatCount(
                     outcome.deleted(), target.isFlotilla() ? "deleted here" : "deleted there"),
