@@ -1,6 +1,5 @@
 package dev.flotilla.memory;
 
-import static dev.flotilla.memory.Account.Kind.CACHE;
 import static dev.flotilla.memory.Account.Kind.DIRECT;
 import static dev.flotilla.memory.Account.Kind.LASTING;
 import static dev.flotilla.memory.Account.Kind.TRANSIENT;
@@ -9,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +16,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLongArray;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,11 +26,24 @@ public final class MemoryPool {
   /** A smaller holder is not why the pool is full, so it may use the pool's tolerance. */
   private static final long SMALL_HOLDER_BYTES = 128 << 10;
 
+  private static final Comparator<Map.Entry<Reservation, Evictable>> EVICTION_ORDER =
+      Comparator.comparing((Map.Entry<Reservation, Evictable> it) -> !it.getValue().isLastResort())
+          .thenComparingLong(it -> it.getKey().bytes());
+
   private record Share(Account account, String caller) {}
 
   private record Waiter(Reservation reservation, long bytes, CompletableFuture<Boolean> granted) {}
 
-  private record Eviction(Runnable close, BooleanSupplier isLastResort) {}
+  /** A connection that the pool closes when it holds the most of an overfull account. */
+  public interface Evictable {
+    /** Closes the connection. Called on any thread. */
+    void evict();
+
+    /** Returns whether all other connections are closed first. */
+    default boolean isLastResort() {
+      return false;
+    }
+  }
 
   private final MemoryPlan plan;
   private final Caches caches;
@@ -42,7 +54,7 @@ public final class MemoryPool {
   // Guarded by this.
   private final Map<Share, Long> shares = new HashMap<>();
   private final Set<Waiter> waiters = new LinkedHashSet<>();
-  private final Set<Reservation> evictable = new LinkedHashSet<>();
+  private final Map<Reservation, Evictable> evictable = new LinkedHashMap<>();
   private long lastingBytes;
 
   /** The heap of all accounts but the caches. */
@@ -105,21 +117,15 @@ public final class MemoryPool {
     // Written under the pool's lock.
     private volatile long bytes;
     private boolean closed;
-    private @Nullable Eviction eviction;
+    private @Nullable Evictable holder;
 
     private Reservation(Account account, @Nullable Share share) {
       this.account = account;
       this.share = share;
     }
 
-    /**
-     * Lets the pool close this reservation when it is the largest of an overfull account.
-     *
-     * @param close closes the holder's connection; called on any thread
-     * @param isLastResort whether all other holders are closed first
-     */
-    public Reservation evictWith(Runnable close, BooleanSupplier isLastResort) {
-      eviction = new Eviction(close, isLastResort);
+    public Reservation evictWith(Evictable connection) {
+      holder = connection;
       return this;
     }
 
@@ -189,7 +195,7 @@ public final class MemoryPool {
         // Connections' buffers change all the time, and by too little to check the waiters.
         if (more < 0 && account != Account.CONNECTIONS && account.kind != DIRECT) {
           grantWaiters(effects);
-        } else if (more > 0 && eviction != null) {
+        } else if (more > 0 && holder != null) {
           evictWhileOverfull(account, bytes, effects);
         }
       }
@@ -200,15 +206,15 @@ public final class MemoryPool {
     private void book(long more) {
       bytes = bytes + more;
       used.addAndGet(account.ordinal(), more);
-      workBytes = workBytes + (account.kind == DIRECT || account.kind == CACHE ? 0 : more);
+      workBytes = workBytes + (account.kind == DIRECT ? 0 : more);
       lastingBytes += account.kind == LASTING ? more : 0;
-      if (share != null) {
-        shares.compute(share, (key, held) -> sumOrNull(held, more));
+      if (share != null && shares.merge(share, more, Long::sum) == 0) {
+        shares.remove(share);
       }
-      if (eviction != null && bytes == 0) {
+      if (holder != null && bytes == 0) {
         evictable.remove(this);
-      } else if (eviction != null) {
-        evictable.add(this);
+      } else if (holder != null) {
+        evictable.put(this, holder);
       }
     }
 
@@ -221,11 +227,6 @@ public final class MemoryPool {
     public void close() {
       update(this::end);
     }
-  }
-
-  private static @Nullable Long sumOrNull(@Nullable Long held, long more) {
-    long sum = (held == null ? 0 : held) + more;
-    return sum == 0 ? null : sum;
   }
 
   private synchronized void forget(Waiter waiter) {
@@ -272,23 +273,17 @@ public final class MemoryPool {
         plan.poolBytes() + (grownBytes < SMALL_HOLDER_BYTES ? plan.toleranceBytes() : 0);
     while (freeBytes(account) < 0
         || (workBytes > maxWorkBytes && usedBytes(account) > plan.toleranceBytes())) {
-      Reservation largest =
-          evictable.stream()
-              .filter(each -> each.account == account)
-              .max(
-                  Comparator.comparing(MemoryPool::isEvictedFirst)
-                      .thenComparingLong(Reservation::bytes))
+      Map.Entry<Reservation, Evictable> largest =
+          evictable.entrySet().stream()
+              .filter(each -> each.getKey().account == account)
+              .max(EVICTION_ORDER)
               .orElse(null);
-      if (largest == null || largest.eviction == null) {
+      if (largest == null) {
         return;
       }
-      largest.end();
-      effects.add(largest.eviction.close);
+      effects.add(largest.getValue()::evict);
+      largest.getKey().end();
       grantWaiters(effects);
     }
-  }
-
-  private static boolean isEvictedFirst(Reservation reservation) {
-    return reservation.eviction != null && !reservation.eviction.isLastResort.getAsBoolean();
   }
 }

@@ -33,17 +33,11 @@ public final class SharedBuffers<T> {
    */
   public Buffer retain(Object key, @Nullable String caller, Supplier<T> create) {
     Buffer buffer;
-    boolean isNew;
     synchronized (this) {
-      Buffer known = buffers.get(key);
-      isNew = known == null;
-      buffer = known == null ? new Buffer(key, create.get(), caller) : known;
-      buffers.putIfAbsent(key, buffer);
+      buffer = buffers.computeIfAbsent(key, unused -> new Buffer(key, create.get(), caller));
       buffer.references++;
     }
-    if (isNew) {
-      buffer.memory.resize(weigher.applyAsLong(buffer.content));
-    }
+    buffer.memory.resize(weigher.applyAsLong(buffer.content));
     return buffer;
   }
 

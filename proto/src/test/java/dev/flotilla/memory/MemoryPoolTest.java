@@ -116,9 +116,21 @@ final class MemoryPoolTest {
   void anOverfullAccountLosesItsLargestHolderAndALastResortLast() {
     List<String> evicted = new ArrayList<>();
     long limit = plan.limit(OVERDRAFT);
-    pool.open(OVERDRAFT).evictWith(() -> evicted.add("spared"), () -> true).resize(limit / 2);
-    pool.open(OVERDRAFT).evictWith(() -> evicted.add("large"), () -> false).resize(limit / 3);
-    pool.open(OVERDRAFT).evictWith(() -> evicted.add("small"), () -> false).resize(limit / 4);
+    MemoryPool.Evictable spared =
+        new MemoryPool.Evictable() {
+          @Override
+          public void evict() {
+            evicted.add("spared");
+          }
+
+          @Override
+          public boolean isLastResort() {
+            return true;
+          }
+        };
+    pool.open(OVERDRAFT).evictWith(spared).resize(limit / 2);
+    pool.open(OVERDRAFT).evictWith(() -> evicted.add("large")).resize(limit / 3);
+    pool.open(OVERDRAFT).evictWith(() -> evicted.add("small")).resize(limit / 4);
     assertThat(evicted).containsExactly("large");
     assertThat(pool.usedBytes(OVERDRAFT)).isEqualTo(limit / 2 + limit / 4);
   }
@@ -129,7 +141,7 @@ final class MemoryPoolTest {
     fill(COMMANDS);
     List<String> evicted = new ArrayList<>();
     pool.open(OVERDRAFT)
-        .evictWith(() -> evicted.add("it"), () -> false)
+        .evictWith(() -> evicted.add("it"))
         .resize(plan.limit(OVERDRAFT));
     assertThat(evicted).containsExactly("it");
   }
@@ -139,13 +151,13 @@ final class MemoryPoolTest {
     List<String> evicted = new ArrayList<>();
     for (int i = 0; i < 5_000; i++) {
       pool.open(Account.CONNECTIONS)
-          .evictWith(() -> evicted.add("idle"), () -> false)
+          .evictWith(() -> evicted.add("idle"))
           .resize(4 << 10);
     }
     fill(LARGE);
     fill(COMMANDS);
     fill(EVENTS);
-    pool.open(Account.CONNECTIONS).evictWith(() -> evicted.add("new"), () -> false).resize(8 << 10);
+    pool.open(Account.CONNECTIONS).evictWith(() -> evicted.add("new")).resize(8 << 10);
     assertThat(evicted).isEmpty();
     assertThat(pool.open(SUBSCRIPTIONS, "modest").tryAdd(MIB)).isTrue();
   }

@@ -3,10 +3,10 @@ package dev.flotilla.balancer.admission;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.Holdings;
 import dev.flotilla.memory.MemoryPool;
+import dev.flotilla.memory.MemoryPool.Evictable;
 import dev.flotilla.memory.MemoryPool.Reservation;
 import io.netty.channel.Channel;
 import java.net.InetSocketAddress;
-import java.util.function.BooleanSupplier;
 
 /**
  * The memory of one connection beside its large requests: its objects, its small requests and
@@ -30,20 +30,9 @@ public final class ConnectionBuffers {
   private final Reservation heap;
   private final Reservation socket;
 
-  /**
-   * Counts a new connection until its holdings close.
-   *
-   * @param evict closes the connection when it has the largest buffers of too many; called on any
-   *     thread
-   * @param isLastResort whether all other connections are closed first
-   */
+  /** Counts a new connection until its holdings close. */
   public ConnectionBuffers(
-      AdmissionControl admission,
-      Holdings holdings,
-      Channel channel,
-      int idleBytes,
-      Runnable evict,
-      BooleanSupplier isLastResort) {
+      AdmissionControl admission, Holdings holdings, Channel channel, int idleBytes, Evictable connection) {
     this.pool = admission.memory;
     String address =
         channel.remoteAddress() instanceof InetSocketAddress remote
@@ -52,7 +41,7 @@ public final class ConnectionBuffers {
     this.idleBytes = admission.connections.incrementAndGet() > FREE_CONNECTIONS ? idleBytes : 0;
     holdings.onClose(admission.connections::decrementAndGet);
     this.heap =
-        holdings.add(pool.open(Account.CONNECTIONS, address).evictWith(evict, isLastResort));
+        holdings.add(pool.open(Account.CONNECTIONS, address).evictWith(connection));
     this.socket = holdings.add(pool.open(Account.SOCKETS));
     setHeapBytes(0);
   }

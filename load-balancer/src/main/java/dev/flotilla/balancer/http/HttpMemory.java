@@ -30,8 +30,7 @@ final class HttpMemory extends ChannelInboundHandlerAdapter {
             holdings,
             channel,
             ConnectionBuffers.IDLE_BYTES,
-            channel::close,
-            () -> false);
+            channel::close);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.redis;
 
+import dev.flotilla.memory.MemoryPool.Evictable;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.session.SessionConnection;
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * A Redis client connection, as seen by its event loop and by commands such as CLIENT. All methods
  * must be called on that event loop.
  */
-interface ClientConnection extends SessionConnection {
+interface ClientConnection extends SessionConnection, Evictable {
   RedisClient client();
 
   /** Writes pending replies, and submits the received commands that backpressure had held back. */
@@ -17,9 +18,6 @@ interface ClientConnection extends SessionConnection {
 
   /** Retries the next command, if admission control had no capacity for it. */
   void retryAdmission();
-
-  /** Closes the connection to free its memory. Any thread may call this method. */
-  void evict();
 
   @Override
   default String callerName() {

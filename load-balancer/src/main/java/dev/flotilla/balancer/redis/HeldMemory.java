@@ -42,14 +42,4 @@ record HeldMemory(
     client.session.setLargeInputBytes(largeInputBytes);
     buffers.setHeapBytes(reader.readAheadBytes() + smallBytes);
   }
-
-  @Override
-  public void evict() {
-    client.connection.evict();
-  }
-
-  @Override
-  public boolean isNoEvict() {
-    return client.noEvict;
-  }
 }

@@ -125,8 +125,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
             holdings,
             channel,
             ConnectionBuffers.IDLE_BYTES,
-            this::evict,
-            this::isNoEvict);
+            this);
     this.reader = new CommandReader(clients.inputLimits());
     this.writer = new ReplyWriter(channel, clients, buffers, this::scheduleProcessing);
     this.refusedPipeline =
@@ -141,7 +140,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     SessionContext sessions = service.sessionContextOf(loop);
     this.client = new RedisClient(clients.nextId(), this, loop, channel, identity, sessions, port);
     HeldMemory held = new HeldMemory(client, quota, reader, writer, buffers);
-    this.memory = new ConnectionMemory(clients.memoryQueues, holdings, host, held);
+    this.memory = new ConnectionMemory(clients.memoryQueues, holdings, host, held, this);
     this.intake = new CommandIntake(client, clients, service, quota, memory, reader);
     this.timeouts = new ConnectionTimeouts(client, reader, writer, memory, intake, now());
     loop.add(this);
@@ -151,7 +150,8 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     holdings.onClose(this::dropPendingCommands);
   }
 
-  private boolean isNoEvict() {
+  @Override
+  public boolean isLastResort() {
     return client != null && client.noEvict; // null during construction
   }
 

@@ -4,6 +4,7 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.Holdings;
 import dev.flotilla.memory.MemoryPool;
+import dev.flotilla.memory.MemoryPool.Evictable;
 import dev.flotilla.memory.MemoryPool.Reservation;
 import dev.flotilla.memory.TurnQueue;
 import dev.flotilla.memory.TurnQueue.Turn;
@@ -58,12 +59,6 @@ public final class ConnectionMemory {
      * reservation of their own.
      */
     void onReserved(long largeInputBytes, long smallBytes);
-
-    /** Closes the connection to free its memory. Called on any thread. */
-    void evict();
-
-    /** Whether the client has enabled CLIENT NO-EVICT. */
-    boolean isNoEvict();
   }
 
   /**
@@ -93,14 +88,14 @@ public final class ConnectionMemory {
   private final Turn retryTurn;
   private long droppedReplyBytes;
 
-  public ConnectionMemory(Queues queues, Holdings holdings, String address, Connection connection) {
+  public ConnectionMemory(Queues queues, Holdings holdings, String address, Connection connection, Evictable evictable) {
     this.connection = connection;
     this.queues = queues;
     this.pool = queues.pool;
     this.overdraft =
         holdings.add(
             pool.open(Account.OVERDRAFT, address)
-                .evictWith(connection::evict, connection::isNoEvict));
+                .evictWith(evictable));
     this.largeInput = holdings.add(pool.open(Account.LARGE, address));
     this.largeReplies = holdings.add(pool.open(Account.LARGE, address));
     this.smallTurn = holdings.add(queues.smallInputs.newTurn());

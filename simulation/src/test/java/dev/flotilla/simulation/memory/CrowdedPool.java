@@ -95,7 +95,7 @@ final class CrowdedPool {
     }
   }
 
-  private final class Client implements ConnectionMemory.Connection {
+  private final class Client implements ConnectionMemory.Connection, MemoryPool.Evictable {
     private final Holdings holdings = new Holdings();
     private final Reservation share;
     private final ConnectionMemory memory;
@@ -114,7 +114,7 @@ final class CrowdedPool {
 
     Client(String caller) {
       share = holdings.add(pool.open(Account.REQUESTS, caller));
-      memory = new ConnectionMemory(queues, holdings, caller, this);
+      memory = new ConnectionMemory(queues, holdings, caller, this, this);
     }
 
     private void later(Runnable step) {
@@ -310,11 +310,6 @@ final class CrowdedPool {
     @Override
     public void evict() {
       throw new AssertionError("a client that reads its replies was closed");
-    }
-
-    @Override
-    public boolean isNoEvict() {
-      return false;
     }
   }
 }

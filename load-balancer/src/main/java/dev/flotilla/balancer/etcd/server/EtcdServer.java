@@ -122,7 +122,7 @@ public final class EtcdServer implements AutoCloseable {
     channel.closeFuture().addListener(_ -> holdings.close());
     var _ =
         new ConnectionBuffers(
-            admission, holdings, channel, CONNECTION_BYTES, channel::close, () -> false);
+            admission, holdings, channel, CONNECTION_BYTES, channel::close);
   }
 
   public int port() {
