@@ -142,7 +142,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
-    messages.add(message);
+    messages.add(memory.forQueue(message));
     deliver();
   }
 
@@ -279,8 +279,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       CompletableFuture<?> reserved = incoming.awaitMemory(part.content().readableBytes());
       if (reserved != null) {
         state = State.HANDLING;
-        HttpContent copy =
-            part.replace(Unpooled.wrappedBuffer(ByteBufUtil.getBytes(part.content())));
+        HttpContent copy = memory.copyWaiting(part);
+        for (int left = messages.size(); left > 0; left--) {
+          messages.add(memory.forQueue(messages.remove()));
+        }
         var _ = reserved.thenRunAsync(() -> resumeBody(copy), this::onLoop);
         return;
       }
@@ -303,6 +305,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   private void resumeBody(HttpContent part) {
+    memory.onWaitEnded();
     state = State.RECEIVING;
     deadlineNanos = now() + GRACE_NANOS;
     if (channel.isActive()) {

@@ -4,9 +4,12 @@ import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.ConnectionBuffers;
 import dev.flotilla.memory.Holdings;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpRequest;
 import java.util.Map;
 
@@ -22,6 +25,7 @@ final class HttpMemory extends ChannelInboundHandlerAdapter {
   private long receivedBytes;
   private long maxCountedBytes = Long.MAX_VALUE;
   private long unsentBytes;
+  private long waitingBytes;
 
   HttpMemory(AdmissionControl admission, Holdings holdings, Channel channel) {
     this.buffers =
@@ -50,6 +54,33 @@ final class HttpMemory extends ChannelInboundHandlerAdapter {
     }
   }
 
+  /**
+   * Returns a counted copy of a part of a body that waits for memory. The part itself would keep a
+   * whole network buffer in direct memory.
+   */
+  HttpContent copyWaiting(HttpContent part) {
+    HttpContent copy = part.replace(Unpooled.wrappedBuffer(ByteBufUtil.getBytes(part.content())));
+    copy.setDecoderResult(part.decoderResult());
+    waitingBytes += copy.content().readableBytes();
+    update();
+    return copy;
+  }
+
+  /** Returns the message to queue in place of this one, which is a copy while a body waits. */
+  Object forQueue(Object message) {
+    if (waitingBytes == 0 || !(message instanceof HttpContent part)) {
+      return message;
+    }
+    HttpContent copy = copyWaiting(part);
+    part.release();
+    return copy;
+  }
+
+  void onWaitEnded() {
+    waitingBytes = 0;
+    update();
+  }
+
   void onRequestEnded() {
     receivedBytes = 0;
     maxCountedBytes = Long.MAX_VALUE;
@@ -62,6 +93,6 @@ final class HttpMemory extends ChannelInboundHandlerAdapter {
   }
 
   private void update() {
-    buffers.setHeapBytes(Math.min(receivedBytes, maxCountedBytes) + unsentBytes);
+    buffers.setHeapBytes(Math.min(receivedBytes, maxCountedBytes) + waitingBytes + unsentBytes);
   }
 }

@@ -11,7 +11,10 @@ import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -83,6 +86,24 @@ final class HttpConnectionTest {
       assertThat(client.received()).startsWith("HTTP/1.1 200").endsWith("x".repeat(100_000));
     }
     assertThat(busy.memoryBytes()).isZero();
+  }
+
+  @Test
+  void aBodyThatWaitsForMemoryIsCountedAndKeepsNoNetworkBuffer() {
+    MemoryPool.Reservation others = gate.memory().open(Account.REQUESTS);
+    others.resize(others.available());
+    ByteBuf read =
+        Unpooled.copiedBuffer(
+            HEAD + "100000\r\n\r\n" + "x".repeat(64 << 10), StandardCharsets.US_ASCII);
+
+    channel.writeInbound(read);
+
+    assertThat(read.refCnt()).isZero();
+    assertThat(gate.memory().usedBytes(Account.CONNECTIONS)).isEqualTo(64 << 10);
+    others.close();
+    channel.runPendingTasks();
+    assertThat(gate.memory().usedBytes(Account.CONNECTIONS))
+        .isEqualTo(AdmissionControl.SMALL_BYTES);
   }
 
   @Test
