@@ -8,6 +8,8 @@ import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.client.routing.request.MvccService;
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.MemoryPool.Reservation;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.slot.Slots;
@@ -39,10 +41,21 @@ public final class QueuedCalls {
               Demand.ofKey(read.group(), /* writes= */ false, 0);
           default -> null;
         };
-    return demand == null
-        ? service.execute(request, options)
-        : QueuedCall.run(
+    if (demand == null) {
+      return service.execute(request, options);
+    }
+    CompletableFuture<MvccAnswer> answer =
+        QueuedCall.run(
             permit, demand, options, left -> service.execute(request, left), failed -> failed);
+    int bytes =
+        request instanceof MvccRequest.Execute write ? write.command().getSerializedSize() : 0;
+    if (bytes <= AdmissionControl.SMALL_BYTES) {
+      return answer;
+    }
+    // A cancelled call closes its permit at once, but its write stays in the queue or in flight.
+    Reservation cancelled = permit.pool().open(Account.REQUESTS, permit.caller().shareName());
+    permit.holdings().onClose(() -> cancelled.resize((long) Permit.COPIES * bytes));
+    return answer.whenComplete((_, _) -> cancelled.close());
   }
 
   static CompletableFuture<KvAnswer> send(

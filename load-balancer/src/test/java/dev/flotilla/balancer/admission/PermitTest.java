@@ -10,7 +10,13 @@ import dev.flotilla.balancer.api.Writes;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.MvccAnswer;
+import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.memory.Account;
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.PutRequest;
+import dev.flotilla.proto.mvcc.v1.RequestOp;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.proto.operation.Conditions;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
@@ -36,6 +42,22 @@ final class PermitTest {
     permit.close();
 
     assertThat(reserve(permit)).isCompletedWithValue(false);
+    assertThat(gate.memoryBytes()).isZero();
+  }
+
+  @Test
+  void theWriteOfACancelledCallIsCountedUntilItEnds() {
+    Permit permit = gate.tryAdmit(gate.connect("somebody"));
+    PutRequest.Builder put = PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[MEGABYTE]));
+    TxnRequest.Builder txn = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(put));
+    MvccRequest write = new MvccRequest.Execute(1, Command.newBuilder().setTxn(txn).build());
+    CompletableFuture<MvccAnswer> answer = new CompletableFuture<>();
+    var _ = QueuedCalls.send(permit, (_, _) -> answer, write, CallOptions.DEFAULT);
+
+    permit.close();
+
+    assertThat(gate.memoryBytes()).isGreaterThan(MEGABYTE);
+    answer.complete(AdmissionControl.auditFailure());
     assertThat(gate.memoryBytes()).isZero();
   }
 
