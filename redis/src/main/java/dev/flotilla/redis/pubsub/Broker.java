@@ -49,9 +49,9 @@ public final class Broker {
     this.loop = loop;
     this.subscriptions = new Subscriptions(router, loop);
     this.messages =
-        new MessageFeed(router, watches, loop, subscriptions, texts, /* isSharded= */ false);
+        new MessageFeed(router, watches, loop, subscriptions, texts, memory, /* isSharded= */ false);
     this.shardedMessages =
-        new MessageFeed(router, watches, loop, subscriptions, texts, /* isSharded= */ true);
+        new MessageFeed(router, watches, loop, subscriptions, texts, memory, /* isSharded= */ true);
     this.notifications = new NotificationSetting(router, loop);
     this.keyEvents = new KeyEvents(watches, loop, keys, subscriptions, notifications);
   }

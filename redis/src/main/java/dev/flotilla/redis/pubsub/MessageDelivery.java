@@ -1,6 +1,8 @@
 package dev.flotilla.redis.pubsub;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.MemoryPool;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Consumer;
@@ -35,6 +37,7 @@ public final class MessageDelivery {
   private final Positions positions;
   private final boolean isSharded;
   private final Deque<MessageLog.Entry> waiting = new ArrayDeque<>();
+  private final MemoryPool.Reservation memory;
   private long waitingBytes;
 
   /** The index of the next message in the first entry. */
@@ -44,7 +47,8 @@ public final class MessageDelivery {
   private @Nullable Object currentRead;
 
   MessageDelivery(
-      Subscriptions subscriptions, TextReader reader, Positions positions, boolean isSharded) {
+      Subscriptions subscriptions, TextReader reader, Positions positions, MemoryPool pool, boolean isSharded) {
+    this.memory = pool.open(Account.EVENTS);
     this.subscriptions = subscriptions;
     this.reader = reader;
     this.positions = positions;
@@ -71,6 +75,7 @@ public final class MessageDelivery {
     while (!waiting.isEmpty()) {
       endEntry();
     }
+    memory.resize(0);
   }
 
   void deliver() {
@@ -89,6 +94,7 @@ public final class MessageDelivery {
         read(message);
       }
     }
+    memory.resize(waitingBytes);
     subscriptions.flush();
     positions.onPause();
   }
@@ -109,6 +115,7 @@ public final class MessageDelivery {
         text -> {
           if (currentRead == read) {
             currentRead = null;
+            memory.resize(0); // the receivers need room in the same account to share the text
             send(message.channel(), text);
             deliver();
           }

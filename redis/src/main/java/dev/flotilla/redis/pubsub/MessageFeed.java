@@ -7,6 +7,7 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.mvcc.v1.Event;
@@ -59,12 +60,13 @@ final class MessageFeed implements OnDemandWatch.Listener, MessageDelivery.Posit
       TaskLoop loop,
       Subscriptions subscriptions,
       MessageDelivery.TextReader texts,
+      MemoryPool memory,
       boolean isSharded) {
     this.isSharded = isSharded;
     this.router = router;
     this.loop = loop;
     this.subscriptions = subscriptions;
-    this.delivery = new MessageDelivery(subscriptions, texts, this, isSharded);
+    this.delivery = new MessageDelivery(subscriptions, texts, this, memory, isSharded);
     this.watch =
         new OnDemandWatch(
             watches,

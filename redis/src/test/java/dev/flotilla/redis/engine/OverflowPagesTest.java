@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.memory.Account;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.pubsub.Subscriber;
@@ -252,6 +253,28 @@ final class OverflowPagesTest {
         .isEqualTo(Stream.of(small, large, small, small).map(Reply::bulk).toList());
     redis.advance(Duration.ofMinutes(3));
     assertThat(redis.storedParts()).isZero();
+  }
+
+  @Test
+  void messagesThatWaitBehindALargeOneAreCounted() {
+    RedisFixture.Balancer other = redis.addBalancer();
+    Client subscriber = other.connect();
+    subscriber.run("SUBSCRIBE c");
+    redis.groups.holdEvents(true);
+    client.run(command("PUBLISH c V", value(1, 20_000)));
+    client.run("PUBLISH c small");
+    redis.groups.roundTrip = Duration.ofMillis(10);
+
+    redis.groups.holdEvents(false);
+    long peakBytes = 0;
+    for (int millis = 0; millis < 1_000; millis++) {
+      redis.advance(Duration.ofMillis(1));
+      peakBytes = Math.max(peakBytes, other.memory.usedBytes(Account.EVENTS));
+    }
+
+    assertThat(subscriber.take()).hasSize(2);
+    assertThat(peakBytes).isPositive();
+    assertThat(other.memory.usedBytes(Account.EVENTS)).isZero();
   }
 
   @Test
