@@ -140,9 +140,7 @@ final class MemoryPoolTest {
     fill(LARGE);
     fill(COMMANDS);
     List<String> evicted = new ArrayList<>();
-    pool.open(OVERDRAFT)
-        .evictWith(() -> evicted.add("it"))
-        .resize(plan.limit(OVERDRAFT));
+    pool.open(OVERDRAFT).evictWith(() -> evicted.add("it")).resize(plan.limit(OVERDRAFT));
     assertThat(evicted).containsExactly("it");
   }
 
@@ -150,9 +148,7 @@ final class MemoryPoolTest {
   void aPoolThatLargeWorkHasFilledClosesNoIdleConnection() {
     List<String> evicted = new ArrayList<>();
     for (int i = 0; i < 5_000; i++) {
-      pool.open(Account.CONNECTIONS)
-          .evictWith(() -> evicted.add("idle"))
-          .resize(4 << 10);
+      pool.open(Account.CONNECTIONS).evictWith(() -> evicted.add("idle")).resize(4 << 10);
     }
     fill(LARGE);
     fill(COMMANDS);

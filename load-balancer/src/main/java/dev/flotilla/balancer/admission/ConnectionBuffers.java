@@ -32,7 +32,11 @@ public final class ConnectionBuffers {
 
   /** Counts a new connection until its holdings close. */
   public ConnectionBuffers(
-      AdmissionControl admission, Holdings holdings, Channel channel, int idleBytes, Evictable connection) {
+      AdmissionControl admission,
+      Holdings holdings,
+      Channel channel,
+      int idleBytes,
+      Evictable connection) {
     this.pool = admission.memory;
     String address =
         channel.remoteAddress() instanceof InetSocketAddress remote
@@ -40,8 +44,7 @@ public final class ConnectionBuffers {
             : null;
     this.idleBytes = admission.connections.incrementAndGet() > FREE_CONNECTIONS ? idleBytes : 0;
     holdings.onClose(admission.connections::decrementAndGet);
-    this.heap =
-        holdings.add(pool.open(Account.CONNECTIONS, address).evictWith(connection));
+    this.heap = holdings.add(pool.open(Account.CONNECTIONS, address).evictWith(connection));
     this.socket = holdings.add(pool.open(Account.SOCKETS));
     setHeapBytes(0);
   }

@@ -8,8 +8,6 @@ import dev.flotilla.balancer.admission.Caller;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.memory.Holdings;
 import dev.flotilla.net.Network;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;

@@ -30,11 +30,7 @@ final class HttpMemory extends ChannelInboundHandlerAdapter {
   HttpMemory(AdmissionControl admission, Holdings holdings, Channel channel) {
     this.buffers =
         new ConnectionBuffers(
-            admission,
-            holdings,
-            channel,
-            ConnectionBuffers.IDLE_BYTES,
-            channel::close);
+            admission, holdings, channel, ConnectionBuffers.IDLE_BYTES, channel::close);
   }
 
   @Override

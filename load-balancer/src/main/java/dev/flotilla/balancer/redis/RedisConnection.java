@@ -120,12 +120,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     String host = RedisClients.hostOf(channel);
     this.quota = holdings.add(new ConnectionQuota(admission, host));
     ConnectionBuffers buffers =
-        new ConnectionBuffers(
-            admission,
-            holdings,
-            channel,
-            ConnectionBuffers.IDLE_BYTES,
-            this);
+        new ConnectionBuffers(admission, holdings, channel, ConnectionBuffers.IDLE_BYTES, this);
     this.reader = new CommandReader(clients.inputLimits());
     this.writer = new ReplyWriter(channel, clients, buffers, this::scheduleProcessing);
     this.refusedPipeline =

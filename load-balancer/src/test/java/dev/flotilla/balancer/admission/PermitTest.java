@@ -48,8 +48,10 @@ final class PermitTest {
   @Test
   void theWriteOfACancelledCallIsCountedUntilItEnds() {
     Permit permit = gate.tryAdmit(gate.connect("somebody"));
-    PutRequest.Builder put = PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[MEGABYTE]));
-    TxnRequest.Builder txn = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(put));
+    PutRequest.Builder put =
+        PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[MEGABYTE]));
+    TxnRequest.Builder txn =
+        TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(put));
     MvccRequest write = new MvccRequest.Execute(1, Command.newBuilder().setTxn(txn).build());
     CompletableFuture<MvccAnswer> answer = new CompletableFuture<>();
     var _ = QueuedCalls.send(permit, (_, _) -> answer, write, CallOptions.DEFAULT);

@@ -88,14 +88,16 @@ public final class ConnectionMemory {
   private final Turn retryTurn;
   private long droppedReplyBytes;
 
-  public ConnectionMemory(Queues queues, Holdings holdings, String address, Connection connection, Evictable evictable) {
+  public ConnectionMemory(
+      Queues queues,
+      Holdings holdings,
+      String address,
+      Connection connection,
+      Evictable evictable) {
     this.connection = connection;
     this.queues = queues;
     this.pool = queues.pool;
-    this.overdraft =
-        holdings.add(
-            pool.open(Account.OVERDRAFT, address)
-                .evictWith(evictable));
+    this.overdraft = holdings.add(pool.open(Account.OVERDRAFT, address).evictWith(evictable));
     this.largeInput = holdings.add(pool.open(Account.LARGE, address));
     this.largeReplies = holdings.add(pool.open(Account.LARGE, address));
     this.smallTurn = holdings.add(queues.smallInputs.newTurn());

@@ -49,7 +49,8 @@ public final class Broker {
     this.loop = loop;
     this.subscriptions = new Subscriptions(router, loop);
     this.messages =
-        new MessageFeed(router, watches, loop, subscriptions, texts, memory, /* isSharded= */ false);
+        new MessageFeed(
+            router, watches, loop, subscriptions, texts, memory, /* isSharded= */ false);
     this.shardedMessages =
         new MessageFeed(router, watches, loop, subscriptions, texts, memory, /* isSharded= */ true);
     this.notifications = new NotificationSetting(router, loop);

@@ -47,7 +47,11 @@ public final class MessageDelivery {
   private @Nullable Object currentRead;
 
   MessageDelivery(
-      Subscriptions subscriptions, TextReader reader, Positions positions, MemoryPool pool, boolean isSharded) {
+      Subscriptions subscriptions,
+      TextReader reader,
+      Positions positions,
+      MemoryPool pool,
+      boolean isSharded) {
     this.memory = pool.open(Account.EVENTS);
     this.subscriptions = subscriptions;
     this.reader = reader;

@@ -120,9 +120,7 @@ public final class EtcdServer implements AutoCloseable {
   private static void countMemory(Channel channel, AdmissionControl admission) {
     Holdings holdings = new Holdings();
     channel.closeFuture().addListener(_ -> holdings.close());
-    var _ =
-        new ConnectionBuffers(
-            admission, holdings, channel, CONNECTION_BYTES, channel::close);
+    var _ = new ConnectionBuffers(admission, holdings, channel, CONNECTION_BYTES, channel::close);
   }
 
   public int port() {
