@@ -130,7 +130,8 @@ public final class FieldExpiryCommands {
       CommandContext context, List<ByteString> arguments, TimeScale scale) {
     ByteString key = arguments.get(1);
     TreeHash hash =
-        LazyFieldExpiry.openHashToRead(context, key, arguments.subList(4, arguments.size()));
+        LazyFieldExpiry.openHashToRead(context, key, arguments.subList(4, arguments.size()))
+            .withoutValues();
     List<Reply> replies = new ArrayList<>();
     for (ByteString name : FieldArguments.parseFieldsOnly(arguments)) {
       HashField field = hash.field(name);

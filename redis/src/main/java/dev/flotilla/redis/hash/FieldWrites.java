@@ -96,7 +96,7 @@ final class FieldWrites {
     boolean conditionFailed =
         parsed.conditions.contains(hash.exists() ? ExpiryCondition.NX : ExpiryCondition.XX);
     for (int i = 0; parsed.fieldsMustExist != null && i < parsed.fields.size(); i += 2) {
-      conditionFailed |= parsed.fieldsMustExist != (hash.get(parsed.fields.get(i)) != null);
+      conditionFailed |= parsed.fieldsMustExist != (hash.valueLength(parsed.fields.get(i)) >= 0);
     }
     if (conditionFailed) {
       return Reply.ZERO;

@@ -211,7 +211,7 @@ public final class HashCommands {
 
   private static Reply hsetnx(CommandContext context, List<ByteString> arguments) {
     TreeHash hash = open(context, arguments);
-    if (hash.get(arguments.get(2)) != null) {
+    if (hash.valueLength(arguments.get(2)) >= 0) {
       return Reply.ZERO;
     }
     put(context, hash, arguments.get(2), arguments.get(3));
@@ -306,7 +306,7 @@ public final class HashCommands {
   }
 
   private static Reply hkeys(CommandContext context, List<ByteString> arguments) {
-    return project(open(context, arguments).all(), HashField::name);
+    return project(open(context, arguments).withoutValues().all(), HashField::name);
   }
 
   private static Reply hvals(CommandContext context, List<ByteString> arguments) {
@@ -315,7 +315,9 @@ public final class HashCommands {
 
   private static Reply hrandfield(CommandContext context, List<ByteString> arguments) {
     long count = arguments.size() == 2 ? 1 : RandomSampling.parseCount(arguments, "WITHVALUES");
-    List<HashField> picked = open(context, arguments).sample(context.random(), count);
+    TreeHash hash = open(context, arguments);
+    List<HashField> picked =
+        (arguments.size() <= 3 ? hash.withoutValues() : hash).sample(context.random(), count);
     return switch (arguments.size()) {
       case 2 -> picked.isEmpty() ? Reply.NULL : Reply.bulk(picked.getFirst().name());
       case 3 -> project(picked, HashField::name);

@@ -55,6 +55,9 @@ final class PageStore {
 
   final JobLimits limits;
 
+  /** Whether {@link #value} returns only the tail of a large value. */
+  boolean skipsLargeValues;
+
   private final KeyView view;
   private final ByteString key;
 
@@ -174,6 +177,11 @@ final class PageStore {
 
   /** Returns the value of a leaf's entry, which may be in overflow pages. */
   ByteString value(Page leaf, int index) {
+    if (skipsLargeValues) {
+      // The tree's sizes include the overflow pages, so the entries are counted one by one.
+      limits.chargeValueRead(leaf.entryBytes(index));
+      return leaf.isReference(index) ? leaf.reference(index).tail() : leaf.value(index);
+    }
     if (!leaf.isReference(index)) {
       return leaf.value(index);
     }

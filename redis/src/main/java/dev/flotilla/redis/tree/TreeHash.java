@@ -33,6 +33,12 @@ public final class TreeHash extends StoredCollection<HashField> {
     return (leaf, index) -> new HashField(leaf.key(index), store.value(leaf, index));
   }
 
+  /** Stops reading overflow pages, for a command that neither uses a value nor writes. */
+  public TreeHash withoutValues() {
+    store.skipsLargeValues = store.root.hasOverflow;
+    return this;
+  }
+
   /** Returns the length of a field's value, or -1 if it is absent, and reads no overflow page. */
   public int valueLength(ByteString name) {
     int expiringLength = expiring == null ? -1 : expiring.valueLength(name);

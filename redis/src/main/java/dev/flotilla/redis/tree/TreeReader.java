@@ -24,7 +24,8 @@ final class TreeReader<T> {
       return List.of();
     }
     long bytes =
-        tree.bytes() > JobLimits.ORDINARY_ELEMENT_BYTES || tree.store.limits.isLarge()
+        (tree.bytes() > JobLimits.ORDINARY_ELEMENT_BYTES || tree.store.limits.isLarge())
+                && !tree.store.skipsLargeValues
             ? bytesWithin(tree.root(), from, end)
             : 0;
     if (tree.store.hasMissingPages()

@@ -128,6 +128,12 @@ final class OverflowPagesTest {
         "BITPOS k 1",
         "INCR k",
         "HSTRLEN h f",
+        "HKEYS h",
+        "HRANDFIELD h",
+        "HRANDFIELD h -3",
+        "HTTL h FIELDS 1 f",
+        "HSETNX h f 1",
+        "HSETEX h FNX FIELDS 1 f 1",
         "HSET h g 1",
         "RPUSH l x",
         "LPOS l x"
@@ -148,6 +154,18 @@ final class OverflowPagesTest {
     assertThat(redis.groups.answeredBytes).isLessThan(40_000);
     assertThat(redis.groups.commands.stream().mapToInt(it -> it.getSerializedSize()).sum())
         .isLessThan(3_000);
+  }
+
+  @Test
+  void hkeysNamesLargeAndSmallFieldsInTheOrderOfHvals() {
+    for (String name : List.of("a", "b", "c", "d")) {
+      client.run("HSET h " + name + " " + name.repeat(name.matches("[ac]") ? 9_000 : 1));
+    }
+    client.run("HEXPIRE h 900 FIELDS 2 a b");
+
+    assertThat(ReplyText.of(client.run("HKEYS h")))
+        .isEqualTo(ReplyText.of(client.run("HVALS h")).replaceAll("([ac])[ac]+", "$1"))
+        .contains("a", "b", "c", "d");
   }
 
   private Client clientWithFullSizePages() {
