@@ -3,6 +3,7 @@ package dev.flotilla.launcher.migration;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.transfer.live.ChangeFeed;
 import dev.flotilla.transfer.live.CopyTarget;
@@ -30,7 +31,7 @@ import picocli.CommandLine.Option;
  */
 public final class RedisExport {
   /** An upper bound on the size of any stored value, whatever limit applied to its write. */
-  private static final int MAX_VALUE_BYTES = 8 << 20;
+  private static final int MAX_VALUE_BYTES = ValueLimits.MAX_REDIS_BYTES;
 
   @Option(
       names = "--redis",

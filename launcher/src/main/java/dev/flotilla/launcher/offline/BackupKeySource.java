@@ -13,7 +13,9 @@ import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.transfer.AbandonedValueException;
 import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.HeapLimit;
 import dev.flotilla.transfer.KeySource;
 import dev.flotilla.transfer.SourceItem;
 import dev.flotilla.transfer.SourceKey;
@@ -155,6 +157,10 @@ public final class BackupKeySource implements KeySource {
                   key.name(),
                   executeRead(key, CollectionReader.request(key.name())))
               .orElseThrow();
+      if (reader.largeStringBytes() > HeapLimit.VALUE_BYTES) {
+        report.omit(SourceKey.describe(key.name()), HeapLimit.MESSAGE);
+        throw new AbandonedValueException();
+      }
       do {
         reader.next().forEach(elements);
       } while (reader.hasMore());

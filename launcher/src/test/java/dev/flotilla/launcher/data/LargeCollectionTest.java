@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,7 +26,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Imports and exports a large collection. The commands run with the start script's heap size and
  * must stay within 512 MiB of resident memory. For a long run, set {@code
  * -Dflotilla.elements=10000000} and any of the types in {@code
- * -Dflotilla.types=list,set,hash,zset,stream}.
+ * -Dflotilla.types=list,set,hash,zset,stream}. The type {@code values} stands for a string and
+ * elements that exceed the replies of one pipeline.
  */
 @Tag("slow")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
@@ -48,7 +50,7 @@ final class LargeCollectionTest {
   private RespSocket source;
 
   static List<String> types() {
-    return List.of(System.getProperty("flotilla.types", "list").split(",", -1));
+    return List.of(System.getProperty("flotilla.types", "list,values").split(",", -1));
   }
 
   @BeforeEach
@@ -69,6 +71,18 @@ final class LargeCollectionTest {
 
   /** Returns Redis's digest. */
   private String fill(String type) throws IOException {
+    if (type.equals("values")) {
+      CopyRig.script(
+          source,
+          """
+          local element = string.rep('0123456789abcdefg', 1024 * 1024)
+          redis.call('set', 'string', element)
+          redis.call('hset', 'hash', 'small', 1, 'large', element)
+          redis.call('rpush', 'list', 1, element, 2)
+          redis.call('xadd', 'stream', '1-1', 'field', element)
+          """);
+      return source.call("DEBUG DIGEST");
+    }
     // Pad the elements, so that even a short run exceeds what an export buffers in memory.
     int padding = 6_000_000 / ELEMENTS;
     for (int from = 1; from <= ELEMENTS; from += STEP) {
@@ -103,6 +117,37 @@ final class LargeCollectionTest {
     run(rig.withCluster("export", "--redis", redis.url(), "--once"));
 
     assertDigest(source, digest);
+  }
+
+  @Test
+  void aValueThatExceedsTheHeapIsNamedWithTheRemedy() throws Exception {
+    CopyRig.script(source, "redis.call('set', 'k', string.rep('0123456789', 4000000))");
+    CopyRig.write(source, "SAVE");
+    rig.run(0, "import", "" + redis.dump);
+    Path lines = run(rig.withCluster("export"));
+
+    for (List<String> words :
+        List.of(
+            rig.withCluster("export"),
+            rig.withCluster("import", "" + lines),
+            rig.withCluster("import", "" + redis.dump),
+            rig.withCluster("import", "--redis", redis.url(), "--once", "--overwrite"))) {
+      List<String> command = new ArrayList<>(CopyRig.program());
+      command.replaceAll(word -> word.startsWith("-Xmx") ? "-Xmx72m" : word);
+      command.addAll(words);
+      Path err = Files.createTempFile(temp, "err", "");
+      Process process =
+          new ProcessBuilder(command)
+              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+              .redirectError(err.toFile())
+              .start();
+      try {
+        assertThat(process.waitFor()).as("%s", words).isNotZero();
+      } finally {
+        process.destroyForcibly();
+      }
+      assertThat(Files.readString(err)).contains("-Xmx in FLOTILLA_JAVA_OPTS");
+    }
   }
 
   private static void assertDigest(RespSocket server, String digest) throws IOException {

@@ -7,6 +7,7 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.redis.dump.ElementTransfer.Step;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.tree.StoredCollection;
+import dev.flotilla.redis.tree.StoredString;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.TreeSchema.Order;
@@ -56,7 +57,33 @@ public final class CollectionReader {
     ElementTransfer transfer = ElementTransfer.of(initialItem.type(), view, key);
     this.header = view.run(transfer::header);
     this.groups = view.run(transfer::groups);
-    this.nextStep = view.run(transfer::begin);
+    this.nextStep =
+        initialItem.type() == KeyType.LARGE_STRING
+            ? () -> readString(ByteString.EMPTY)
+            : view.run(transfer::begin);
+  }
+
+  /**
+   * Continues a large string with as much as one request returns, so that writers cannot starve the
+   * read. A string that has been replaced meanwhile gives no element.
+   */
+  private Step readString(ByteString start) {
+    if (!isSameCollection()) {
+      return new Step(List.of(), null);
+    }
+    StoredString string = StoredString.open(view, key);
+    ByteString read =
+        start.concat(string.read(start.size(), (long) start.size() + Element.MAX_CHUNK_BYTES));
+    return read.size() < string.size()
+        ? new Step(List.of(), () -> readString(read))
+        : new Step(List.of(new Element.Value(read)), null);
+  }
+
+  /** Returns the heap that the key takes if it is a large string, and otherwise 0. */
+  public long largeStringBytes() {
+    return initialItem.type() == KeyType.LARGE_STRING
+        ? view.run(() -> StoredCollection.storedBytes(initialItem))
+        : 0;
   }
 
   /** Returns the initial read request for a key. Many may be in flight concurrently. */
@@ -106,7 +133,7 @@ public final class CollectionReader {
     return groups;
   }
 
-  /** Returns whether a list changed between chunks, so elements may be missing or repeated. */
+  /** Returns whether a list or a large string changed between the reads of its parts. */
   public boolean hasShifted() {
     return shifted;
   }
@@ -145,8 +172,8 @@ public final class CollectionReader {
   }
 
   /**
-   * Returns whether the key still holds the original collection. A hash, set or sorted set has its
-   * own random hash seed, so a different seed reveals a recreated key.
+   * Returns whether the key still holds the original collection. A hash, set, sorted set or large
+   * string has its own random hash seed, so a different seed reveals a recreated key.
    */
   private boolean isSameCollection() {
     Item current = view.get(key);
@@ -154,6 +181,6 @@ public final class CollectionReader {
   }
 
   private boolean isOrderedByPosition() {
-    return initialItem.type().trees().getFirst().order() == Order.POSITION;
+    return type().isString() || initialItem.type().trees().getFirst().order() == Order.POSITION;
   }
 }

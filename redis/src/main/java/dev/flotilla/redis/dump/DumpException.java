@@ -14,7 +14,7 @@ public final class DumpException extends RuntimeException {
 
   private final boolean isClusterFailure;
 
-  DumpException(String message) {
+  public DumpException(String message) {
     super(message);
     this.isClusterFailure = false;
   }

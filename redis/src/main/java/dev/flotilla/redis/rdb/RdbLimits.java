@@ -17,7 +17,7 @@ public record RdbLimits(int maxElementBytes, long maxConsumerGroupBytes) {
   /** What a consumer counts towards {@link #maxConsumerGroupBytes}, besides its name. */
   static final int CONSUMER_BYTES = 256;
 
-  String tooLargeMessage() {
+  public String tooLargeMessage() {
     return String.format(Locale.ROOT, "it has a value of more than %,d bytes", maxElementBytes);
   }
 

@@ -44,8 +44,9 @@ final class StringChunks {
 
   /** Returns an empty string that, when saved, replaces the key and clears its expiry. */
   static StringChunks replacing(KeyView view, ByteString key) {
-    return new StringChunks(
-        PageStore.replacing(view, key, KeyType.LARGE_STRING), 0, view.valueSizes().chunkBytes());
+    PageStore store = PageStore.replacing(view, key, KeyType.LARGE_STRING);
+    store.root.seed = view.newStamp(); // lets an export tell a new string from a changed one
+    return new StringChunks(store, 0, view.valueSizes().chunkBytes());
   }
 
   int size() {

@@ -218,6 +218,45 @@ class DumpTest {
     assertThatThrownBy(() -> page(0, 1)).hasMessageContaining("only the Redis port can read");
   }
 
+  private void writeLargeString(String letter) {
+    redis.largeJobs = redis.largeJobs.withValueSizes(new ValueSizes(4096, 16 << 10, 64 << 20));
+    ByteString value = bytes(letter.repeat(6 << 20));
+    assertThat(redis.addBalancer().connect().run(List.of(bytes("SET"), bytes("k"), value)))
+        .isEqualTo(Reply.OK);
+  }
+
+  @Test
+  void aBitmapThatChangesEverywhereBeforeEveryRequestIsReadAndSaysSo() {
+    writeLargeString("a");
+    StringBuilder change = new StringBuilder("BITFIELD k");
+    IntStream.range(0, 24).forEach(i -> change.append(" INCRBY u8 #" + (i << 18) + " 1"));
+    beforeRequest = () -> redis.run(change.toString());
+    CollectionReader reader = reader();
+
+    ByteString read = ((Element.Value) rest(reader).getFirst()).value();
+
+    assertThat(read.size()).isEqualTo(6 << 20);
+    assertThat(read.substring(read.size() - 3)).isEqualTo(bytes("aaa"));
+    assertThat(reader.hasShifted()).isTrue();
+    assertThat(reader.wasReplaced()).isFalse();
+  }
+
+  @Test
+  void aLargeStringThatIsReplacedIsNotMixedWithItsSuccessor() {
+    writeLargeString("a");
+    CollectionReader reader = reader();
+    int[] requests = {0};
+    beforeRequest =
+        () -> {
+          if (++requests[0] == 5) {
+            writeLargeString("b");
+          }
+        };
+
+    assertThat(rest(reader).size()).isZero();
+    assertThat(reader.wasReplaced()).isTrue();
+  }
+
   @Test
   void aPieceThatOnlyRepeatsMembersLeavesTheSetAsItIs() {
     List<Element> all = elements(KeyType.SET, 500, 0);

@@ -13,6 +13,7 @@ import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.text.OneLine;
 import dev.flotilla.transfer.AbandonedValueException;
 import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.HeapLimit;
 import dev.flotilla.transfer.KeySource;
 import dev.flotilla.transfer.SourceItem;
 import dev.flotilla.transfer.SourceKey;
@@ -182,6 +183,9 @@ public final class StoreSource implements KeySource {
     do {
       List<Element> chunk;
       try {
+        if (reader.largeStringBytes() > HeapLimit.VALUE_BYTES) {
+          throw new DumpException(HeapLimit.MESSAGE);
+        }
         chunk = reader.next();
       } catch (DumpException e) {
         reportUnreadable(name, e);
@@ -214,9 +218,13 @@ public final class StoreSource implements KeySource {
   private void reportChange(String name, CollectionReader reader) {
     if (mode == Mode.AS_STORED) {
       if (reader.hasShifted() || reader.wasReplaced()) {
+        String consequence =
+            !reader.type().isString()
+                ? "elements may be missing or repeated"
+                : reader.wasReplaced() ? "it is left out" : "its parts are of different instants";
         report.fail(
-            "warning: the %s %s changed while it was read, so elements may be missing or repeated"
-                .formatted(reader.type().redisName(), name));
+            "warning: the %s %s changed while it was read, so %s"
+                .formatted(reader.type().redisName(), name, consequence));
       }
     } else if (reader.wasReplaced()) {
       report.omit(name, "it was replaced during each read");

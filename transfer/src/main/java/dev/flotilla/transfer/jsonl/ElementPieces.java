@@ -3,6 +3,7 @@ package dev.flotilla.transfer.jsonl;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.redis.dump.Element;
+import dev.flotilla.transfer.HeapLimit;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -60,6 +61,9 @@ final class ElementPieces {
   static Element join(Element start, Element next) {
     if (start.bytes() + next.bytes() > 2L * ValueLimits.MAX_REDIS_BYTES) {
       throw new IllegalArgumentException("its value is too long");
+    }
+    if (start.bytes() + next.bytes() > HeapLimit.VALUE_BYTES) {
+      throw new IllegalArgumentException(HeapLimit.MESSAGE);
     }
     if (start instanceof Element.Value first && next instanceof Element.Value second) {
       return new Element.Value(first.value().concat(second.value()));

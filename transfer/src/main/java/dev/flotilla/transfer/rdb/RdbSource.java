@@ -15,6 +15,7 @@ import dev.flotilla.transfer.AbandonedValueException;
 import dev.flotilla.transfer.CopyProgress;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.DamagedInputException;
+import dev.flotilla.transfer.HeapLimit;
 import dev.flotilla.transfer.KeySource;
 import dev.flotilla.transfer.SourceItem;
 import dev.flotilla.transfer.SourceKey;
@@ -34,10 +35,7 @@ public final class RdbSource implements KeySource {
   /** Limits a value to half of the heap, and a consumer group to a third. */
   static final RdbLimits LIMITS =
       new RdbLimits(
-          Math.clamp(
-              Runtime.getRuntime().maxMemory() / 2,
-              ValueLimits.MAX_BYTES,
-              ValueLimits.MAX_REDIS_BYTES),
+          Math.clamp(HeapLimit.VALUE_BYTES, ValueLimits.MAX_BYTES, ValueLimits.MAX_REDIS_BYTES),
           Runtime.getRuntime().maxMemory() / 3);
 
   private static final int MAX_REPORTED_MODULES = 100;
@@ -172,7 +170,10 @@ public final class RdbSource implements KeySource {
     pendingKey = null;
     String problem = value.rejectionReason();
     if (problem != null) {
-      report.omit(describe(key), problem);
+      boolean exceedsHeap =
+          problem.equals(LIMITS.tooLargeMessage())
+              && LIMITS.maxElementBytes() == HeapLimit.VALUE_BYTES;
+      report.omit(describe(key), exceedsHeap ? HeapLimit.MESSAGE : problem);
       throw new AbandonedValueException();
     }
     if (value.isEmpty()) {

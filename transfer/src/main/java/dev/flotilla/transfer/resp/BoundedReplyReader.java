@@ -3,12 +3,14 @@ package dev.flotilla.transfer.resp;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.transfer.HeapLimit;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Parses RESP2 replies within a fixed memory budget per pipeline, whatever the server sends. */
 final class BoundedReplyReader {
@@ -17,6 +19,7 @@ final class BoundedReplyReader {
   private static final long MAX_PIPELINE_BYTES = 16 << 20;
   private static final int ITEM_OVERHEAD_BYTES = 64;
   private static final int BUFFER_BYTES = 64 << 10;
+  private static final int PIECE_BYTES = 4 << 20;
   private static final int MAX_DEPTH = 8;
 
   private final InputStream in;
@@ -38,6 +41,11 @@ final class BoundedReplyReader {
 
   void resetBudget() {
     remainingBytes = MAX_PIPELINE_BYTES;
+  }
+
+  /** Lets the next reply hold a large value. */
+  void raiseBudget() {
+    remainingBytes = Math.max(MAX_PIPELINE_BYTES, HeapLimit.VALUE_BYTES);
   }
 
   /** Returns the next reply, or skips one beyond the budget for {@link #REPLY_TOO_LARGE}. */
@@ -71,17 +79,28 @@ final class BoundedReplyReader {
     }
     int wanted = (int) Math.min(length, maxStringBytes + 1L);
     remainingBytes -= wanted;
-    byte[] kept = new byte[remainingBytes < 0 ? 0 : wanted];
-    for (long done = 0; done < length + 2; ) {
+    // A large value is kept in pieces, because the heap may have no contiguous space for it.
+    ByteString kept = ByteString.EMPTY;
+    while (remainingBytes >= 0 && kept.size() < wanted) {
+      byte[] piece = new byte[Math.min(PIECE_BYTES, wanted - kept.size())];
+      consume(piece.length, piece);
+      kept = kept.concat(UnsafeByteOperations.unsafeWrap(piece));
+    }
+    consume(length + 2 - kept.size(), null);
+    return Reply.bulk(kept);
+  }
+
+  /** Reads bytes into an array, or skips them if it is null. */
+  private void consume(long count, byte @Nullable [] into) throws IOException {
+    for (long done = 0; done < count; ) {
       fill();
-      int step = (int) Math.min(length + 2 - done, end - next);
-      if (done < kept.length) {
-        System.arraycopy(buffer, next, kept, (int) done, Math.min(step, kept.length - (int) done));
+      int step = (int) Math.min(count - done, end - next);
+      if (into != null) {
+        System.arraycopy(buffer, next, into, (int) done, step);
       }
       next += step;
       done += step;
     }
-    return Reply.bulk(UnsafeByteOperations.unsafeWrap(kept));
   }
 
   private Reply array(long length, int depth) throws IOException {

@@ -16,6 +16,7 @@ import java.util.Arrays;
 final class ElementHashes {
   private static final Hasher64 HASHER = Hashing.komihash5_0();
   private static final ByteString HYPERLOGLOG = ByteString.copyFromUtf8("HYLL");
+  private static final int PIECE_BYTES = 64 << 10;
   private static final int CACHED_COUNT_START = 8;
   private static final int CACHED_COUNT_END = 16;
 
@@ -70,7 +71,12 @@ final class ElementHashes {
 
   private static void put(HashStream64 hash, ByteString... strings) {
     for (ByteString string : strings) {
-      hash.putByteArray(string.toByteArray());
+      // A copy of a whole large value might not fit the heap.
+      for (int at = 0; at < string.size(); at += PIECE_BYTES) {
+        hash.putBytes(
+            string.substring(at, Math.min(string.size(), at + PIECE_BYTES)).toByteArray());
+      }
+      hash.putInt(string.size());
     }
   }
 

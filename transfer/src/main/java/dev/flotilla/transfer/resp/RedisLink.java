@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.text.OneLine;
+import dev.flotilla.transfer.HeapLimit;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -101,8 +102,19 @@ public final class RedisLink implements AutoCloseable {
    * server are thrown, so a returned error concerns only its command.
    */
   public List<Reply> pipeline(List<List<ByteString>> commands) {
-    send(commands);
     in.resetBudget();
+    return exchange(commands);
+  }
+
+  /** Like {@link #tryCall}, for a reply that cannot be made smaller and may hold a large value. */
+  Reply tryCallForValue(List<ByteString> command) {
+    in.raiseBudget();
+    Reply reply = exchange(List.of(command)).getFirst();
+    return reply.equals(REPLY_TOO_LARGE) ? Reply.error(HeapLimit.MESSAGE) : reply;
+  }
+
+  private List<Reply> exchange(List<List<ByteString>> commands) {
+    send(commands);
     List<Reply> replies = new ArrayList<>(commands.size());
     while (replies.size() < commands.size()) {
       replies.add(next());

@@ -207,7 +207,8 @@ public final class RespKey {
       pipeline.add(
           command("XINFO", "STREAM", name),
           first -> {
-            Reply reply = isTooLarge(first) ? link.tryCall("XINFO", "STREAM", name) : first;
+            Reply reply =
+                isTooLarge(first) ? link.tryCallForValue(command("XINFO", "STREAM", name)) : first;
             if (reply instanceof Reply.Failure) {
               onError(reply);
             } else if (StreamSummary.of(reply) instanceof StreamSummary summary) {
@@ -271,7 +272,8 @@ public final class RespKey {
   private static boolean isTooLarge(Reply page) {
     return page instanceof Reply.Failure
         && (page.equals(RedisLink.REPLY_TOO_LARGE)
-            || text(page).matches(".*(exceeds the limit|reply takes more than).*"));
+            || text(page)
+                .matches(".*(exceeds the limit|reply takes more than|more than its limit).*"));
   }
 
   public ByteString name() {
@@ -390,7 +392,7 @@ public final class RespKey {
       from = firstPage.next();
       firstPage.elements().forEach(elements);
     }
-    for (int count = FIRST_PAGE_SIZE; from != null && type != null; ) {
+    for (int count = type == KeyType.STRING ? 1 : FIRST_PAGE_SIZE; from != null && type != null; ) {
       ElementPage page = readPage(type, from, count);
       if (page != null) {
         page.elements().forEach(elements);
@@ -434,10 +436,10 @@ public final class RespKey {
 
   /** Reads one page. Returns null if the page is too large, or if the key cannot be read. */
   private @Nullable ElementPage readPage(KeyType kind, String from, int count) {
+    List<ByteString> request =
+        ElementPage.request(kind, name, from, count, stream.header().lastId());
     Reply reply =
-        link.pipeline(
-                List.of(ElementPage.request(kind, name, from, count, stream.header().lastId())))
-            .getFirst();
+        count == 1 ? link.tryCallForValue(request) : link.pipeline(List.of(request)).getFirst();
     if (!(reply instanceof Reply.Failure)) {
       ElementPage page = ElementPage.of(kind, reply, from, count);
       return needsFieldExpiry(page)

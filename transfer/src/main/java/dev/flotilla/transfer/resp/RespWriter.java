@@ -91,6 +91,14 @@ public final class RespWriter {
       send(key, "SET", key, value);
       expire(key, expiresAtMillis);
     }
+    flushIfLarge(value.size());
+  }
+
+  /** Sends a large value at once, so that it has left the heap when the next one is read. */
+  private void flushIfLarge(long valueBytes) {
+    if (valueBytes > MAX_PIPELINE_BYTES) {
+      flush();
+    }
   }
 
   /**
@@ -139,6 +147,7 @@ public final class RespWriter {
         enqueue(key, claim);
       }
     }
+    flushIfLarge(element.bytes());
   }
 
   void prepend(ByteString list, Element element) {
