@@ -32,7 +32,7 @@ has_tool() {
   zip) on_path zip unzip curl dpkg-deb ;;
   redis-recipes)
     has_tool redis-libraries && on_path sidekiq && cmp -s "$RECIPE_JARS" "$REDIS_RECIPES/pom.xml" &&
-      /usr/bin/python3 -c 'import celery, rq' 2>/dev/null
+      /usr/bin/python3 -c 'import celery, django_redis, rq' 2>/dev/null
     ;;
   redis-callers)
     has_tool redis-libraries && cmp -s "$CALLER_JARS" "$REDIS_CALLERS/pom.xml" && [[ -x "$REDIS_PY_7/bin/python" ]] &&
@@ -153,7 +153,7 @@ install_packages() {
 # The job queues of docs/start/coming-from-redis.md.
 install_redis_recipes() {
   has_tool redis-libraries || install_tool redis-libraries || return 1
-  install_packages ruby-sidekiq python3-celery python3-rq || return 1
+  install_packages ruby-sidekiq python3-celery python3-django python3-django-redis python3-rq || return 1
   rm -rf "${REDIS_RECIPES:?}/lib" && mkdir -p "$REDIS_RECIPES" &&
     ln -sfn "$REDIS_LIBRARIES/node_modules" "$REDIS_RECIPES/node_modules" &&
     run_job 300 mvn -B -q -f "$RECIPE_JARS" dependency:copy-dependencies "-DoutputDirectory=$REDIS_RECIPES/lib" &&

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -316,7 +317,24 @@ class RedisComparisonTest {
     }
   }
 
-  /** Within a pipeline, Flotilla holds a large string as the fragments that its edits produce. */
+  /** There are so many keys that the commands after the flush meet records that are not swept. */
+  @Test
+  void commandsAfterAFlushAnswerAsRedisDoes() throws IOException {
+    String fill =
+        "for i = 1, 3000 do redis.call('setex', 's' .. i, 900, i) redis.call('rpush', 'l' .. i, i) end";
+    String commands =
+        "SETBIT large 50000000 1|COPY s1 kept DB 1|GET s1|WATCH s2|FLUSHDB|MULTI|SET s2 1|EXEC"
+            + "|GET s1|DBSIZE|RANDOMKEY|KEYS *|INCR s3|TTL s3|RANDOMKEY|SETNX l1 a|SADD l2 a"
+            + "|RPUSH l3 a|LPOP l4|RENAME s4 b|RENAMENX s3 s5|DEL s6 l6|PERSIST s7|TYPE l7"
+            + "|APPEND large a|DBSIZE|SELECT 1|GET kept|SELECT 0";
+    try (ServerPair servers = connect(2)) {
+      servers.run("EVAL", fill, "0");
+      servers.run(Stream.of(commands.split("\\|")).map(line -> List.of(line.split(" "))).toList());
+      servers.compareKeys("*");
+      servers.assertAgreed(SEED);
+    }
+  }
+
   @Test
   void valuesInOverflowPagesAnswerAsRedisDoes() throws IOException {
     SplittableRandom random = new SplittableRandom(SEED);
@@ -382,6 +400,7 @@ class RedisComparisonTest {
     }
   }
 
+  /** Within a pipeline, Flotilla holds a large string as the fragments that its edits produce. */
   @Test
   void aLargeStringIsChangedAsInRedis() throws IOException {
     SplittableRandom random = new SplittableRandom(SEED);

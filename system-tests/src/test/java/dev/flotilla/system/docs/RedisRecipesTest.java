@@ -26,8 +26,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the programs and commands of "Coming from Redis". Only the port is replaced. */
+/**
+ * Runs the programs and commands of "Coming from Redis", and some with large values. Only the port
+ * is replaced.
+ */
 @Tag("slow")
 final class RedisRecipesTest {
   private static final Path PAGE = MarkdownPage.ROOT.resolve("docs/start/coming-from-redis.md");
@@ -96,9 +100,19 @@ final class RedisRecipesTest {
   @ParameterizedTest
   @MethodSource("libraries")
   void aRecipePrintsWhatThePageShows(String library) throws Exception {
-    String text = Files.readString(PAGE).replace("127.0.0.1:6379", "127.0.0.1:" + port);
-    MarkdownPage recipe = new MarkdownPage(PAGE, text).section(library);
-    Path folder = Files.createDirectory(temp.resolve(library));
+    follow(PAGE, library);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Django", "RQ", "Celery", "Redisson"})
+  void aLibraryStoresLargeValues(String library) throws Exception {
+    follow(Path.of("src/test/resources/manual/recipes/large-values.txt").toAbsolutePath(), library);
+  }
+
+  private void follow(Path page, String library) throws Exception {
+    String text = Files.readString(page).replace("127.0.0.1:6379", "127.0.0.1:" + port);
+    MarkdownPage recipe = new MarkdownPage(page, text).section(library);
+    Path folder = Files.createTempDirectory(temp, library);
     Matcher program = PROGRAM.matcher(recipe.text());
     assertThat(program.find()).isTrue();
     Files.writeString(folder.resolve(program.group(1)), program.group(2));

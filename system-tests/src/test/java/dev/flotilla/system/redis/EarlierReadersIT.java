@@ -16,10 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * A balancer and a Java client of release 0.5 read while large transactions raise the version of
- * all keys. Half a transaction would show as an older version after a newer one.
- */
+/** Balancers and Java clients of earlier releases read beside writes that they do not know. */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 final class EarlierReadersIT {
   private static final int VERSIONS = 4;
@@ -34,6 +31,57 @@ final class EarlierReadersIT {
 
   private int newestSeen;
 
+  @Test
+  void neitherSeesAFlushedKeyOrAPartOfAValue() throws Exception {
+    Release earlier = Release.ofFormat7();
+    try (RedisCluster cluster =
+            RedisCluster.start(
+                RedisCluster.describe(temp, 1), stopped -> stopped.balancer().start(earlier));
+        RespSocket reader = cluster.connect(0);
+        RespSocket writer = cluster.connectForLargeCommands(1)) {
+      assertThat(reader.call("INFO server")).contains("flotilla_version:0.6");
+      String value = NewForms.LARGEST + NewForms.largest(2);
+      NewForms.succeed(writer, "SET", "string", value);
+      NewForms.succeed(writer, "HSET", "hash", "f", value);
+      NewForms.succeed(writer, "RPUSH", "list", value);
+      NewForms.succeed(writer, "XADD", "stream", "1", "f", value);
+      String commands =
+          "GET string|MGET string|STRLEN string|GETRANGE string 0 9|APPEND string x|GETDEL string"
+              + "|SETBIT string 0 1|DUMP string|RENAME string b|HGET hash f|HDEL hash f"
+              + "|COPY hash b|LPOP list|LTRIM list 1 0|XRANGE stream - +|XDEL stream 1";
+      for (String command : commands.split("\\|", -1)) {
+        assertThat(reader.call(command)).as(command).startsWith("-");
+      }
+      for (String key : List.of("string", "hash", "list", "stream")) {
+        assertThat(reader.call("EXPIRE " + key + " 9000")).isEqualTo(":1");
+      }
+      for (String read :
+          List.of("GET string", "HGET hash f", "LINDEX list 0", "XRANGE stream - +")) {
+        assertThat(writer.call(read).endsWith(value)).as(read).isTrue();
+      }
+
+      assertThat(LargeMset.start(writer, 0).get()).isEqualTo("+OK");
+      String[] program =
+          RedisLibraries.javaWith(
+              earlier.classPath(), "FlushReader.java", cluster.grpcAddress(1), cluster.port(1));
+      Release.Ran client = Release.run(new ProcessBuilder(program), RedisCluster.PATIENCE);
+      assertThat(client.exitCode()).as(client.output()).isZero();
+
+      assertThat(LargeMset.start(writer, 0).get()).isEqualTo("+OK");
+      long hits = cluster.cachedKeys(0, "hit");
+      Awaitility.await()
+          .atMost(RedisCluster.PATIENCE)
+          .until(() -> readSample(reader) && cluster.cachedKeys(0, "hit") > hits);
+      assertThat(writer.call("FLUSHDB")).isEqualTo("+OK");
+      assertThat(reader.call("DBSIZE")).isEqualTo(":0");
+      assertThat(reader.call("KEYS *")).isEqualTo("*0");
+      for (int key = 0; key < LargeMset.KEYS; key += STRIDE) {
+        assertThat(reader.call("GET k" + key)).isEqualTo("$-1");
+      }
+    }
+  }
+
+  /** Each transaction raises the version of all keys, so half of one would show an older one. */
   @Test
   void neitherSeesHalfOfALargeTransaction() throws Exception {
     Release earlier = Release.ofFormat6();

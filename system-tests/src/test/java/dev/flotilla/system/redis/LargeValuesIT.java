@@ -29,9 +29,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests 4 MiB values in a new cluster whose processes all have the minimum {@code memory} setting.
- */
+/** Tests 4 MiB values with the minimum {@code memory} setting, and the largest ones with 1 GiB. */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class LargeValuesIT {
   private static final int KEYS = 3;
@@ -73,12 +71,55 @@ final class LargeValuesIT {
 
       cluster.awaitHealthy();
       cluster.awaitEqualHashes();
-      for (ServerProcess process : cluster.processes()) {
-        String status = HostTools.read(Path.of("/proc/" + process.pid() + "/status"));
-        long peakKibibytes = Long.parseLong(status.replaceAll("(?s).*VmHWM:\\s*(\\d+).*", "$1"));
-        assertThat(peakKibibytes >> 10).as(process.name()).isLessThan(512);
-        assertThat(process.printed()).doesNotContain("OutOf");
+      assertPeakMemory(cluster, 512);
+    }
+  }
+
+  @Test
+  void theLargestOnesFitOneGibibyte() throws Exception {
+    Map<String, String> memory = Map.of("FLOTILLA_MEMORY", "1GiB");
+    try (RedisCluster cluster =
+            RedisCluster.start(
+                RedisCluster.describe(temp, 1),
+                stopped -> stopped.processes().forEach(process -> process.start(memory)));
+        RespSocket writer = cluster.connectForLargeCommands(0);
+        RespSocket reader = cluster.connectForLargeCommands(1)) {
+      String string = NewForms.LARGEST.substring(0, 4_000_000).repeat(25);
+      succeed(writer, "SET", "string", string);
+      assertEndsWith(reader.call("GET string"), string);
+
+      String element = string.substring(0, 32 << 20);
+      succeed(writer, "HSET", "hash", "field", element);
+      succeed(writer, "RPUSH", "list", element);
+      succeed(writer, "XADD", "stream", "1", "field", element);
+      for (String read : List.of("HGET hash field", "LPOP list", "XRANGE stream - +")) {
+        assertEndsWith(reader.call(read), element);
       }
+
+      assertThat(writer.call("SETBIT bitmap 4294967295 1")).isEqualTo(":0");
+      assertThat(reader.call("BITPOS bitmap 1")).isEqualTo(":4294967295");
+
+      int maxBytes = 512 << 20;
+      int missing = maxBytes - string.length();
+      succeed(writer, "APPEND", "string", element.substring(0, missing % element.length()));
+      for (int i = 0; i < missing / element.length(); i++) {
+        succeed(writer, "APPEND", "string", element);
+      }
+      assertThat(reader.call("STRLEN string")).isEqualTo(":" + maxBytes);
+      assertEndsWith(reader.call("GETRANGE string -" + element.length() + " -1"), element);
+      assertThat(writer.call("APPEND string x")).startsWith("-ERR string exceeds maximum");
+      assertThat(reader.call("GET string")).contains("-ERR", "MiB of memory", "-Xmx");
+
+      assertPeakMemory(cluster, 1024);
+    }
+  }
+
+  private static void assertPeakMemory(RedisCluster cluster, int mebibytes) throws Exception {
+    for (ServerProcess process : cluster.processes()) {
+      String status = HostTools.read(Path.of("/proc/" + process.pid() + "/status"));
+      long peakKibibytes = Long.parseLong(status.replaceAll("(?s).*VmHWM:\\s*(\\d+).*", "$1"));
+      assertThat(peakKibibytes >> 10).as(process.name()).isLessThan(mebibytes);
+      assertThat(process.printed()).doesNotContain("OutOf");
     }
   }
 
