@@ -13,8 +13,10 @@ import java.util.Map;
  * {@code flotilla status} are reserved for a group that accepts no writes.
  *
  * @param failures why connections to balancers have failed, by their names, if known
+ * @param reachesCluster whether any node responds to the observer
  */
-record BalancerFindings(Installation installation, Map<String, ConnectFailure> failures) {
+record BalancerFindings(
+    Installation installation, Map<String, ConnectFailure> failures, boolean reachesCluster) {
   /** Reports failed balancers, and those that stopped gracefully only if none is running. */
   List<Finding> of(List<BalancerSummary> balancers) {
     boolean anyRunning = balancers.stream().anyMatch(BalancerSummary::running);
@@ -46,7 +48,8 @@ record BalancerFindings(Installation installation, Map<String, ConnectFailure> f
         Phrase.of(anyRunning ? "start {it|them}" : "start a balancer")
             .then(installation.whereBalancer(balancer.http()))
             .then(anyRunning ? removal : Phrase.plain("")),
-        installation.startBalancer(balancer.name(), balancer.http()),
+        installation.startBalancer(
+            balancer.name(), balancer.http(), reachesCluster && balancer.hasFailed()),
         Runbook.BALANCER_MISSING,
         balancer.sinceMillis());
   }

@@ -130,7 +130,9 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       findings.addAll(QuotaFindings.of(view));
       findings.addAll(LimitFindings.of(view));
       findings.addAll(NearlyFullFindings.of(view));
-      findings.addAll(new BalancerFindings(installation, balancerFailures).of(view.balancers()));
+      findings.addAll(
+          new BalancerFindings(installation, balancerFailures, reachesCluster())
+              .of(view.balancers()));
       double share = unavailable.stream().mapToInt(Group::slots).sum() / (double) Slots.COUNT;
       Comparator<Finding> worstFirst =
           Comparator.comparing(Finding::severity).reversed().thenComparing(Finding::runbook);
@@ -364,8 +366,12 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       List<String> commands = new ArrayList<>();
       // A local node starts in the foreground. Elsewhere, any of the machines may be gone.
       unreachable.stream()
+          .filter(node -> restartIfHung(node).isEmpty())
           .limit(installation.kind() == Installation.Kind.LOCAL ? shortfall : Long.MAX_VALUE)
           .forEach(node -> commands.add(installation.startNode(node.name(), node.address())));
+      unreachable.forEach(node -> restartIfHung(node).ifPresent(commands::add));
+      unreachable.forEach(
+          node -> installation.nodeOutput(node.name(), node.address()).ifPresent(commands::add));
       if (!down.isEmpty()
           && !hasNoCommittedData()
           && view.atMillis() - group.sinceMillis() >= OUTAGE_MILLIS) {
@@ -380,9 +386,20 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
           Runbook.NO_LEADER);
     }
 
+    private Optional<String> restartIfHung(Node node) {
+      return installation
+          .restartHungNode(node.name(), node.address())
+          .filter(_ -> reachesCluster() && node.problem().equals(NodeAnswer.TIMED_OUT));
+    }
+
+    /** An observer that reaches no node may itself be cut off, and must advise no restarts. */
+    private boolean reachesCluster() {
+      return view.nodes().stream().anyMatch(Node::answers);
+    }
+
     /** Returns whether some node responds, but none has a committed entry to recover from. */
     private boolean hasNoCommittedData() {
-      return view.nodes().stream().anyMatch(Node::answers)
+      return reachesCluster()
           && view.nodes().stream()
               .flatMap(node -> node.status().getReplicasList().stream())
               .allMatch(replica -> replica.getCommitIndex() == 0 && replica.getAppliedIndex() == 0);
@@ -397,7 +414,8 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       List<String> names = new ArrayList<>();
       String verb = "";
       for (Member member : stopped) {
-        String next = member.state() == State.FAILED ? "restart " : "start ";
+        boolean runs = member.state() == State.FAILED || restartIfHung(member.node()).isPresent();
+        String next = runs ? "restart " : "start ";
         names.add((next.equals(verb) ? "" : next) + located(member.node()));
         verb = next;
       }

@@ -106,6 +106,11 @@ public record Installation(
     };
   }
 
+  /** Returns the command for a node that may hang. Kubernetes restarts such a pod by itself. */
+  Optional<String> restartHungNode(String node, String address) {
+    return restartNode(node, address).filter(_ -> kind != Kind.CHART);
+  }
+
   /** Returns the command that shows a node's last output, which says why it has exited. */
   Optional<String> nodeOutput(String node, String address) {
     return switch (kind) {
@@ -123,7 +128,7 @@ public record Installation(
    * @param hangs whether the node's process may still exist
    */
   Remedy nodeDown(String node, String address, boolean hangs) {
-    Optional<String> restart = restartNode(node, address).filter(_ -> hangs && kind != Kind.CHART);
+    Optional<String> restart = restartHungNode(node, address).filter(_ -> hangs);
     List<String> commands = new ArrayList<>(List.of(restart.orElse(startNode(node, address))));
     nodeOutput(node, address).ifPresent(commands::add);
     String start =
@@ -152,8 +157,12 @@ public record Installation(
                 .formatted(other, host(address)));
   }
 
-  /** Returns the commands that start a balancer and show why it has exited. */
-  List<String> startBalancer(String name, String address) {
+  /**
+   * Returns the commands that start a balancer and show why it has exited.
+   *
+   * @param mayHang whether its process may still exist, in which case a start would do nothing
+   */
+  List<String> startBalancer(String name, String address, boolean mayHang) {
     return switch (kind) {
       // A balancer without a name is listed by its address.
       case LOCAL, MANUAL ->
@@ -162,7 +171,8 @@ public record Installation(
                   + (name.contains(":") || name.equals("balancer") ? "" : " " + quote(name)));
       case PACKAGES, SETUP ->
           List.of(
-              ssh(address, "systemctl start " + balancerUnit()), journal(address, balancerUnit()));
+              ssh(address, (mayHang ? "systemctl restart " : "systemctl start ") + balancerUnit()),
+              journal(address, balancerUnit()));
       case COMPOSE -> List.of("docker compose up -d --no-deps balancer");
       case CHART -> List.of(kubectl("describe deployment", balancerAddress));
     };

@@ -216,6 +216,11 @@ public final class CertCommand implements Runnable {
     Instant now = Instant.now();
     List<String> issuedNames = new ArrayList<>();
     if (holders != null && holders.equals(List.of(CertificateDirectory.CA))) {
+      // A new authority on one server would be unknown to the others. An operator who has lost
+      // ca.key can still name the cluster file.
+      if (options.cluster().defaultsToInstalledFile()) {
+        context.certificates.requireAuthorityKey();
+      }
       context.certificates.createAuthority(context.config.clusterId(), now);
       issuedNames.add(CertificateDirectory.CA);
     } else {

@@ -64,8 +64,18 @@ public final class CertificateDirectory {
     return directory;
   }
 
+  /** Returns true also if the directory cannot be entered, so that the next read says why. */
   public boolean hasAuthority() {
-    return exists(CA);
+    return exists(CA) || (Files.isDirectory(directory) && !Files.isExecutable(directory));
+  }
+
+  /** Fails on a machine that has only copies of the certificates. */
+  public void requireAuthorityKey() {
+    if (Files.notExists(directory.resolve(CA + KEY_SUFFIX))) {
+      throw CommandFailure.failed(
+          "There is no ca.key in " + directory + ".",
+          "Run this command on the machine where the certificates were created.");
+    }
   }
 
   private boolean exists(String name) {
@@ -142,6 +152,7 @@ public final class CertificateDirectory {
 
   /** Loads the signing CA. Fails without a valid CA key, which nodes' machines normally lack. */
   private CertificateAuthority authority() throws IOException {
+    requireAuthorityKey();
     return new CertificateAuthority(
         authorities().getFirst(), Pem.key(directory.resolve(CA + KEY_SUFFIX)));
   }

@@ -24,6 +24,7 @@ import dev.flotilla.transfer.CopyProgress;
 import dev.flotilla.transfer.cluster.StoreConnection;
 import io.netty.handler.ssl.SslContext;
 import java.net.URI;
+import java.nio.file.Files;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
@@ -79,6 +80,7 @@ public final class ClientOptions {
   public FlotillaClient connect() {
     Balancer balancer = balancer();
     Optional<CertificateFiles> files = tls.files(balancer.certificates());
+    files.filter(each -> !Files.isReadable(each.key())).ifPresent(tls::requireUsable);
     String secret = token.token();
     if (secret == null && files.isEmpty() && needsLogIn(balancer)) {
       throw CommandFailure.failed("The cluster requires a login.", HttpApi.LOGIN_ADVICE);

@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.control.cluster.Installation;
+import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
@@ -10,6 +12,7 @@ import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.config.Installations;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.DidYouMean;
 import java.io.IOException;
@@ -143,11 +146,16 @@ public final class LogsCommand implements Callable<Integer> {
   private CommandFailure noLogsFailure(Path directory) throws IOException {
     Set<String> known = LogSession.findBySuffix(directory, LogSession.LOG_SUFFIX).keySet();
     if (name == null || known.isEmpty()) {
+      boolean isRemote =
+          clusterOption.file().filter(file -> !file.endsWith(DataDirectory.CONFIG_NAME)).isPresent()
+              && Installations.of(clusterOption.config()).kind() != Installation.Kind.LOCAL;
       return new CommandFailure(
           name == null ? ExitCode.FAILED : ExitCode.NOT_FOUND,
           "There are no logs in " + directory + ".",
-          "Start a cluster with: flotilla start (or name its folder with --data-dir)."
-              + " To name its cluster file, use --cluster.");
+          isRemote
+              ? "Each process logs on its own machine or in its container. Run this command there."
+              : "Start a cluster with: flotilla start (or name its folder with --data-dir)."
+                  + " To name its cluster file, use --cluster.");
     }
     return CommandFailure.notFound(
         "There is no log of " + name + DidYouMean.hint(name, known) + " in " + directory + ".",

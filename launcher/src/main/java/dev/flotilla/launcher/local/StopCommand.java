@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.RunningLauncher;
 import dev.flotilla.launcher.exit.CommandFailure;
@@ -67,6 +68,11 @@ public final class StopCommand implements Callable<Integer> {
     Optional<RunningLauncher> running = RunningLauncher.find(directory, locks);
     if (running.isEmpty()) {
       output.print(terminal, Json.object("stopped", false), "Nothing runs from " + directory + ".");
+      if (clusterOption.defaultsToInstalledFile() && !output.json()) {
+        terminal.printErr(
+            "note: the cluster of %s may still run. To stop the package's services on this machine: sudo systemctl stop 'flotilla-*'"
+                .formatted(Installation.CLUSTER_FILE));
+      }
       return ExitCode.DONE;
     }
     RunningLauncher launcher = running.get();

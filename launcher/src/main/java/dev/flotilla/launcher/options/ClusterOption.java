@@ -156,7 +156,12 @@ public final class ClusterOption {
 
   /** Returns the cluster file that the option specifies or, on a server, the installed one. */
   public Optional<Path> file() {
-    return isUnspecified() ? Optional.of(installedFile).filter(Files::exists) : specifiedFile();
+    return defaultsToInstalledFile() ? Optional.of(installedFile) : specifiedFile();
+  }
+
+  /** Returns whether nothing names a cluster, so that a server's installed file applies. */
+  public boolean defaultsToInstalledFile() {
+    return isUnspecified() && Files.exists(installedFile);
   }
 
   private Optional<Path> specifiedFile() {

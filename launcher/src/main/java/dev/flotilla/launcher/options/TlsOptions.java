@@ -106,6 +106,11 @@ public final class TlsOptions {
     }
   }
 
+  /** Fails with advice if the certificate cannot be used. */
+  public void requireUsable(CertificateFiles files) {
+    load(files).close();
+  }
+
   /** Stops watching the certificate files. Needed only if the process outlives the command. */
   public void release() {
     loaded.forEach(Credentials::close);

@@ -56,6 +56,8 @@ import picocli.CommandLine.Spec;
     })
 public final class RestartCommand implements Callable<Integer> {
   private static final String NODE_HELP = "The node's name.";
+  private static final String EXEC_ADVICE =
+      "Name the cluster file, and add: --exec 'ssh {host} sudo systemctl restart flotilla-node@{node}'";
 
   @Spec private @Nullable CommandSpec spec;
   @Mixin private RestartOptions options = new RestartOptions();
@@ -163,14 +165,16 @@ public final class RestartCommand implements Callable<Integer> {
       directory = options.cluster.directory();
     } catch (CommandFailure e) {
       throw CommandFailure.usage(
-          "Only flotilla up can restart its nodes without being told how.",
-          "Name the cluster file, and add: --exec 'ssh {host} sudo systemctl restart flotilla-node@{node}'");
+          "Only flotilla up can restart its nodes without being told how.", EXEC_ADVICE);
     }
     ProcessFile running =
         ProcessFile.read(directory)
             .orElseThrow(() ->
                 CommandFailure.failed(
-                    "No cluster runs from " + directory + ".", "Name its folder with --cluster."));
+                    "No cluster runs from " + directory + ".",
+                    options.cluster.defaultsToInstalledFile()
+                        ? "Run this command on the machine with the admin key. " + EXEC_ADVICE
+                        : "Name its folder with --cluster."));
     if (!running.processes()) {
       throw CommandFailure.failed(
           "All nodes share one process.", "Start the cluster with flotilla up --processes.");

@@ -147,6 +147,21 @@ class LogsCommandTest {
   }
 
   @Test
+  void theLogsOfOtherMachinesAreNoReasonToStartACluster() throws IOException {
+    Path file =
+        Files.writeString(
+            directory.resolve("shop.yaml"),
+            """
+            cluster: shop
+            tls: tls
+            groups: [{name: g1, nodes: [n1]}]
+            nodes: [{name: n1, grpc: "10.0.0.1:7001"}]
+            """);
+    assertThat(run.run("logs", "--cluster", file.toString())).isEqualTo(ExitCode.FAILED);
+    assertThat(run.err()).contains("on its own machine").doesNotContain("flotilla start");
+  }
+
+  @Test
   void fewerThanNoLinesAreMisuse() throws IOException {
     write("n1.log", "");
     assertThat(logs("--lines", "-1")).isEqualTo(ExitCode.USAGE);

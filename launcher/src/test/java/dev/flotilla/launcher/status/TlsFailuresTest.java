@@ -127,6 +127,12 @@ final class TlsFailuresTest {
   }
 
   @Test
+  void aRenewalWithoutTheAuthoritysKeyNamesTheRightMachine() throws IOException {
+    Files.delete(folder.resolve("tls/ca.key"));
+    assertThat(run(ExitCode.FAILED, "cert renew")).contains("where the certificates were created");
+  }
+
+  @Test
   void withoutTheAdminKeyTheStatusUsesThatOfTheLocalNode() throws IOException {
     Files.delete(folder.resolve("tls/admin.key"));
     certificates.revoke("n1", Instant.now());

@@ -72,6 +72,9 @@ public final class ProcessCredentials {
     if (!Pem.isAccessDenied(failure)) {
       return "Make it with flotilla cert create " + name + ", where ca.key is, and copy it here.";
     }
+    if (isServer && !Failures.processUser().equals(Installation.SERVICE_USER)) {
+      return "Repeat the command with sudo -u " + Installation.SERVICE_USER + ".";
+    }
     return isServer
         ? "As root on this machine: chown %1$s %2$s/* && chgrp %1$s %2$s"
             .formatted(Installation.SERVICE_USER, tls.directory())

@@ -122,7 +122,7 @@ final class RemediesTest {
             "ssh root@fd00::3 journalctl -u flotilla-node@n3 -n 20 --no-pager",
             "b3: this balancer is down; start it on fd00::3, the machine that it shares with n3"
                 + replace,
-            "ssh root@fd00::3 systemctl start flotilla-balancer",
+            "ssh root@fd00::3 systemctl restart flotilla-balancer",
             "ssh root@fd00::3 journalctl -u flotilla-balancer -n 20 --no-pager");
   }
 
@@ -140,6 +140,24 @@ final class RemediesTest {
             "g1: 1 of 3 voters answers; start n1 on 10.0.0.1 or n2 on db2",
             "ssh root@10.0.0.1 systemctl start flotilla-node@n1",
             "ssh root@db2 systemctl start flotilla-node@n2");
+  }
+
+  @Test
+  void aLostQuorumRestartsNodesThatHangAndShowsWhyOthersHaveExited() {
+    unreachable.putAll(Map.of(1, NodeAnswer.DOWN, 2, NodeAnswer.TIMED_OUT));
+    assertThat(status(SETUP))
+        .startsWith(
+            "g1: 1 of 3 voters answers; start n1 on 10.0.0.1 or restart n2 on db2",
+            "ssh root@10.0.0.1 systemctl start flotilla-node@n1",
+            "ssh root@db2 systemctl restart flotilla-node@n2",
+            "ssh root@10.0.0.1 journalctl -u flotilla-node@n1 -n 20 --no-pager");
+  }
+
+  @Test
+  void anObserverThatReachesNoNodeRestartsNone() {
+    List.of(1, 2, 3).forEach(node -> unreachable.put(node, NodeAnswer.TIMED_OUT));
+    balancer("b1", BalancerSummary.DOWN, "10.0.0.1:8080");
+    assertThat(status(SETUP)).noneMatch(line -> line.contains("restart"));
   }
 
   @Test

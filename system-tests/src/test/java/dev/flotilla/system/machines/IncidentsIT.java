@@ -52,6 +52,43 @@ final class IncidentsIT {
   }
 
   @Test
+  @Order(0)
+  void everyCommandOnAServerFitsTheInstallation() {
+    LinuxMachine machine = cluster.machine(1);
+    String classFile = EveryCommand.class.getName().replace('.', '/') + ".class";
+    HostTools.run(
+        "install",
+        "-D",
+        "target/test-classes/" + classFile,
+        machine.file("/tmp/" + classFile).toString());
+    String checksums = "sha256sum /etc/flotilla/cluster.yaml /etc/flotilla/tls/*";
+    String before = machine.run(checksums);
+    for (String user : List.of("root", "nobody")) {
+      String printed =
+          machine.run(
+              """
+              install -d -o %1$s /tmp/%1$s && cd /tmp/%1$s &&
+              setpriv --reuid %1$s --regid "$(id -g %1$s)" --clear-groups /opt/flotilla/runtime/bin/java \
+                -XX:TieredStopAtLevel=1 -Dflotilla.backupPlugins=/opt/flotilla/lib/backup \
+                -cp '/opt/flotilla/lib/*:/tmp' %2$s </dev/null\
+              """
+                  .formatted(user, EveryCommand.class.getName()));
+      assertThat(printed.split("(?m)^\\$ ", -1))
+          .as(user)
+          .hasSizeGreaterThan(100)
+          .anyMatch(run -> run.startsWith("stop") && run.contains("systemctl stop"))
+          .anyMatch(run -> run.startsWith("restart --rolling") && run.contains("--exec"))
+          .anyMatch(run -> run.startsWith("export") && run.contains("no admin key"))
+          .filteredOn(run -> !run.startsWith("logs\n"))
+          .allSatisfy(run ->
+              assertThat(run)
+                  .doesNotContainPattern("Exception|chown|with: flotilla (up|start|cert create)"));
+    }
+    assertThat(machine.run(checksums)).isEqualTo(before);
+    assertThat(machine.run("find " + DATA + " -ignore_readdir_race -user root")).isEmpty();
+  }
+
+  @Test
   @Order(1)
   void stoppedServices() {
     cluster.machine(2).run("systemctl stop flotilla-node@n2");
