@@ -34,6 +34,19 @@ final class FlushMutants {
         of("flush-without-decision", "a lock that was rolled back deletes the keys")
             .edit("FlushSteps", "&& lock.number() == listed.getNumber()", "")
             .in(Focus.LATE_FLUSHES),
+        of("flush-ends-tombstone-early", "a tombstone goes while its records stay")
+            .edit(
+                "FlushSteps",
+                "range.flushed().forEach(",
+                "range.flushed().stream().skip(1).forEach("),
+        of("flush-forgotten-early", "the decision goes before every group has learned it")
+            .edit("AtomicFlush", "resolve(locks, this::onResolved);", "onResolved(true);"),
+        of("flush-misses-slots", "a flush commits without the slots of one group")
+            .edit(
+                "AtomicFlush",
+                "table.groups().stream() .flatMap(",
+                "table.groups().stream().skip(1).flatMap(")
+            .edit("AtomicFlush", "covered.cardinality() < Slots.COUNT", "covered.isEmpty()"),
         ofMoves("flush-during-handover", "a flush locks a group whose slots are frozen")
             .edit(
                 "FlushSteps",
