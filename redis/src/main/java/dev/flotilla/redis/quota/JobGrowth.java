@@ -45,7 +45,6 @@ public final class JobGrowth {
   private static final int MAX_SOURCES = 16;
 
   private static final int MAX_LOCK_BYTES = 256;
-  private static final ByteString STALLED_CHECK = ByteString.copyFromUtf8(":stalled-check");
 
   private boolean hasRemovals;
 
@@ -126,7 +125,7 @@ public final class JobGrowth {
   public @Nullable ByteString rejectingQuota(QueueFlows flows) {
     for (var quota : changes.entrySet()) {
       Map<ByteString, Change> keyChanges = quota.getValue();
-      exemptStalledCheck(keyChanges);
+      exemptRecovery(keyChanges);
       QuotaGrowth growth = sumOf(keyChanges);
       // isWorkerStep comes first, because it must also record the moves that add no bytes.
       if (!isWorkerStep(keyChanges, growth, flows)
@@ -138,20 +137,12 @@ public final class JobGrowth {
     return null;
   }
 
-  /**
-   * Exempts the writes with which Bull and BullMQ recover the tasks of dead workers. Their script
-   * takes a lock, and copies the IDs of the active tasks into a set. Only the names of these two
-   * keys distinguish that from a producer's write.
-   */
-  private static void exemptStalledCheck(Map<ByteString, Change> keyChanges) {
-    keyChanges.entrySet().stream()
-        .filter(entry -> entry.getKey().endsWith(STALLED_CHECK) && isLock(entry.getValue().after))
-        .map(Map.Entry::getKey)
-        .findFirst()
-        .ifPresent(lock -> {
-          keyChanges.remove(lock);
-          keyChanges.remove(lock.substring(0, lock.size() - "-check".length()));
-        });
+  private static void exemptRecovery(Map<ByteString, Change> keyChanges) {
+    RecoveryKeys.guardedBy(
+            keyChanges.entrySet().stream()
+                .filter(entry -> isLock(entry.getValue().after))
+                .map(Map.Entry::getKey))
+        .forEach(keyChanges::remove);
   }
 
   private static QuotaGrowth sumOf(Map<ByteString, Change> keyChanges) {
