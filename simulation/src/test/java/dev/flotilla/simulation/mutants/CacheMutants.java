@@ -32,7 +32,7 @@ final class CacheMutants {
                 boolean add(Lookup lookup) {
                   RollCallRound round = rounds.peekLast();
                   if (round != null && !round.stalled && !round.leaderHasAnswered
-                      && lookup.rounds == 0) {
+                      && round.needsMajority && lookup.rounds == 0) {
                     return !round.lookups.contains(lookup) && round.lookups.add(lookup);
                   }
                 """),
@@ -238,6 +238,9 @@ final class CacheMutants {
                 "GroupRollCaller",
                 "confirmedNanos = confirmed.sentNanos;",
                 "confirmedNanos = rollCalls.now();"),
+        of("stale-by-a-writers-round", Focus.DEPOSED_CACHES, "a round without voters confirms")
+            .edit("RollCalls", "group.staleReadsUntilNanos = now + WARM_NANOS;", "")
+            .edit("GroupRollCaller", "end(current);", "confirm(current);"),
         of("stale-by-the-leader-alone", Focus.DEPOSED_CACHES, "a leader renews the bound by itself")
             .edit(
                 "GroupRollCaller",

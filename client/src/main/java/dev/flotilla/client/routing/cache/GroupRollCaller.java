@@ -92,6 +92,9 @@ final class GroupRollCaller {
 
   long refreshIntervalNanos;
 
+  /** The time until which periodic rounds also serve stale reads. */
+  long staleReadsUntilNanos;
+
   /**
    * The start of the last round that a majority confirmed since the cache was last reset; valid if
    * {@link #isConfirmed}.
@@ -107,6 +110,7 @@ final class GroupRollCaller {
     this.groupCache = new GroupCache(id, cache, rollCalls.events);
     this.bypassUntilNanos = nowNanos;
     this.refreshUntilNanos = nowNanos;
+    this.staleReadsUntilNanos = nowNanos;
     this.lastRoundStartNanos = nowNanos - TimeUnit.SECONDS.toNanos(1);
   }
 
@@ -180,7 +184,10 @@ final class GroupRollCaller {
             .toByteString();
     rollCalls.send(
         leader.node(), id, request, TIMEOUT_MILLIS, reply -> onLeaderReply(round, reply));
-    queryVoters(round);
+    round.needsMajority = !lookups.isEmpty() || staleReadsUntilNanos - nowNanos > 0;
+    if (round.needsMajority) {
+      queryVoters(round);
+    }
     if (round.wanRttNanos > 0) {
       probeUnresponsiveVoters(round);
     }
@@ -365,7 +372,9 @@ final class GroupRollCaller {
 
   private void proceed(RollCallRound current) {
     Leadership leadership = current.leadership;
-    if (leadership != null && current.confirms(leadership, current.term)) {
+    if (!current.needsMajority) {
+      end(current);
+    } else if (leadership != null && current.confirms(leadership, current.term)) {
       confirm(current);
     } else if (!queryVoters(current) && current.leaderHasAnswered) {
       fail(current);

@@ -79,6 +79,9 @@ final class RollCallRound {
   /** The longest round-trip time to a queried node, or 0 within a data centre. */
   long wanRttNanos;
 
+  /** False if the round serves only speculative reads, whose commits validate them. */
+  boolean needsMajority;
+
   boolean leaderHasAnswered;
 
   // The leadership and the cache's epoch are copied, because later rounds may change them before

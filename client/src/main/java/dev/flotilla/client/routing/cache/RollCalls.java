@@ -159,6 +159,7 @@ public final class RollCalls {
     for (int i = 0; i < lookup.groups.length; i++) {
       GroupRollCaller group = lookup.groups[i];
       keepWarm(group, STALE_REFRESH_NANOS, now);
+      group.staleReadsUntilNanos = now + WARM_NANOS;
       long oldest = now - group.staleBoundNanos;
       long after = notBeforeNanos - oldest > 0 ? notBeforeNanos : oldest;
       ByteString key = lookup.keys.get(i);
