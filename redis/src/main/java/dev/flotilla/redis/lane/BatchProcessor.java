@@ -72,6 +72,7 @@ final class BatchProcessor {
   private Map<ByteString, QuotaState> fullQuotas = Map.of();
 
   private int runs;
+  private int commits;
   private int largeReadConflicts;
 
   /**
@@ -339,7 +340,7 @@ final class BatchProcessor {
       committing = plan.writes();
       enterPhase(committing ? LatencyPhase.COMMITTING : LatencyPhase.READING);
       LoopFutures.thenAccept(
-          committer.commit(batch, plan, runs == 1),
+          committer.commit(batch, plan, ++commits == 1),
           this::runOnLoop,
           answer -> onCommit(run, plan, answer));
     }
@@ -388,6 +389,8 @@ final class BatchProcessor {
       contendedKey = CommandOperation.of(op).key(op);
       needsSnapshot = !plan.writes();
       onConflict();
+    } else if (plan.rewritesTooMuch(answer)) {
+      shrinkOrReject("ERR " + BatchReader.failureOf(answer).message());
     } else {
       onFailure(BatchReader.failureOf(answer));
     }
@@ -443,9 +446,6 @@ final class BatchProcessor {
     } else if (failed.code().retryable() && !failed.isDiskFull()) {
       boolean isDown = EngineErrors.isGroupDown(failed);
       retry(isDown ? RetryCause.GROUP_DOWN : RetryCause.OVERLOAD, failed.group(), failed.message());
-    } else if (failed.message().contains(TxnLimits.REWRITE_LIMIT_MESSAGE)) {
-      // Partial updates and expiry changes would rewrite too many bytes of stored values.
-      shrinkOrReject("ERR " + failed.message());
     } else if (size() == 1) {
       if (!failed.isDiskFull() || !attemptWithoutStoringScripts()) {
         replyToAll(error, CommandOutcome.REJECTED);

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Check;
 import dev.flotilla.proto.kv.v1.Claim;
@@ -127,6 +128,18 @@ final class CommitPlan {
       return "ERR a command, MULTI or script may change at most " + TxnLimits.MAX_PARTS + " pages";
     }
     return bytes > maxBytes ? EngineErrors.tooMuchWritten(maxBytes) : null;
+  }
+
+  /**
+   * Returns whether a group has rejected the transaction for {@link TxnLimits#MAX_REWRITTEN_BYTES}.
+   * Only expiry changes and page edits count against that limit, and the batch has checked all
+   * their other limits itself.
+   */
+  boolean rewritesTooMuch(KvAnswer answer) {
+    return answer instanceof KvAnswer.OpFailed failed
+        && failed.cause() instanceof KvAnswer.Failed cause
+        && cause.code() == KvAnswer.FailureCode.BAD_REQUEST
+        && (ops.get(failed.op()).hasTouch() || ops.get(failed.op()).getPut().getEditsCount() > 0);
   }
 
   long bytes() {

@@ -106,6 +106,21 @@ class SharedCommitTest {
   }
 
   @Test
+  void multisThatRunAgainToReadTheClockShareATransaction() {
+    createCounters();
+    startRecording();
+    int runs = balancer.runs;
+
+    for (int i = 0; i < CLIENTS; i++) {
+      clients.get(i).send("MULTI", "INCR " + key(i, 1), "EXPIRE " + key(i, 2) + " 60", "EXEC");
+    }
+    clients.forEach(Client::await);
+
+    assertThat(balancer.runs - runs).isEqualTo(2 * CLIENTS);
+    assertThat(multisPerTransaction()).containsExactly(CLIENTS);
+  }
+
+  @Test
   void afterOneFailsItsValidationAllRunAgainAloneAndTakeEffectOnce() {
     runMultisWithOneConflict();
     assertThat(multisPerTransaction()).containsExactly(CLIENTS, 1, 1, 1);
