@@ -7,14 +7,12 @@ package dev.flotilla.client.routing;
  */
 public final class PhaseTimer implements RetryPolicy {
   private static final int PHASE_COUNT = LatencyPhase.values().length;
-  private static final long LONG_LOCK_WAIT_NANOS = 100_000_000L;
 
   private final long[] nanos = new long[PHASE_COUNT];
   private LatencyPhase current;
   private long sinceNanos;
   private int retries;
   private int group;
-  private volatile Runnable onLongLockWait = () -> {};
 
   public PhaseTimer(LatencyPhase first, long nowNanos) {
     this.current = first;
@@ -37,20 +35,10 @@ public final class PhaseTimer implements RetryPolicy {
   }
 
   @Override
-  public void onWait(LatencyPhase phase, int forGroup, long fromNanos, long toNanos) {
-    synchronized (this) {
-      charge(current, fromNanos);
-      charge(phase, toNanos);
-      setAwaitedGroup(forGroup);
-    }
-    if (phase == LatencyPhase.LOCK && toNanos - fromNanos >= LONG_LOCK_WAIT_NANOS) {
-      onLongLockWait.run();
-    }
-  }
-
-  /** Sets an action that runs, repeatedly and on any thread, while a lock delays the operation. */
-  public void whenLocked(Runnable action) {
-    onLongLockWait = action;
+  public synchronized void onWait(LatencyPhase phase, int forGroup, long fromNanos, long toNanos) {
+    charge(current, fromNanos);
+    charge(phase, toNanos);
+    setAwaitedGroup(forGroup);
   }
 
   /** Records the group that the operation is waiting for. An id of 0 is ignored. */

@@ -243,17 +243,10 @@ public final class Permit implements AutoCloseable {
         authorize(request), request, options, timedOptions -> send(request, timedOptions));
   }
 
-  /**
-   * Sends a request. A write without a custom timeout or an identity may share a Raft command with
-   * other callers' writes. The options' retry policy is the operation's {@link PhaseTimer}, so that
-   * it is notified of every wait and retry.
-   */
+  /** Sends a request. A write is not combined with others if that could change its timeout. */
   private CompletableFuture<KvAnswer> send(KvRequest request, CallOptions options) {
-    return request instanceof KvRequest.Write write
-            && options.timeoutNanos() == 0
-            && options.identity() == null
-            && options.retryPolicy() instanceof PhaseTimer timer
-        ? admission.service.executeCombined(write, timer)
+    return request instanceof KvRequest.Write write && options.timeoutNanos() == 0
+        ? admission.service.executeCombined(write, options, Runnable::run)
         : admission.service.execute(request, options);
   }
 

@@ -6,7 +6,7 @@ import dev.flotilla.admission.Presence;
 import dev.flotilla.admission.QueuedTicket;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.LatencyPhase;
-import dev.flotilla.client.routing.PhaseTimer;
+import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import java.util.concurrent.CompletableFuture;
@@ -16,14 +16,19 @@ import java.util.function.Function;
  * Passes a request of HTTP or of etcd's protocol through the {@link AdmissionQueue}. A timeout that
  * the client has set includes the wait. The default timeout does not, while the groups answer.
  *
+ * <p>The call is also its request's retry policy, so that it learns of waits for locks. The
+ * caller's policy only observes the waits and retries.
+ *
  * @param <A> the type of the answer
  */
-final class QueuedCall<A> extends QueuedTicket {
+final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
   /**
    * A shorter wait is not taken from the default timeout, because only requests with the default
    * share a command with others.
    */
   private static final long NEGLIGIBLE_NANOS = 250_000_000L;
+
+  private static final long LONG_LOCK_WAIT_NANOS = 100_000_000L;
 
   private final Permit permit;
   private final CallOptions options;
@@ -60,18 +65,15 @@ final class QueuedCall<A> extends QueuedTicket {
     QueuedCall<A> call =
         new QueuedCall<>(permit, demand, options, Math.min(timeoutNanos, maxNanos), send, asAnswer);
     if (permit.admission.queue().startOrQueue(call)) {
-      call.send(options);
+      call.send(options.timeoutNanos());
     }
     return call.answer;
   }
 
-  private void send(CallOptions remaining) {
-    if (options.retryPolicy() instanceof PhaseTimer timer) {
-      timer.whenLocked(() -> permit.admission.queue().finish(this, /* isAnswered= */ false));
-    }
+  private void send(long remainingNanos) {
     CompletableFuture<A> sent;
     try {
-      sent = send.apply(remaining);
+      sent = send.apply(new CallOptions(remainingNanos, options.identity(), this));
     } catch (RuntimeException e) {
       sent = CompletableFuture.failedFuture(e);
     }
@@ -81,6 +83,20 @@ final class QueuedCall<A> extends QueuedTicket {
           permit.admission.queue().finish(this, isAnswered);
           var _ = failure == null ? answer.complete(result) : answer.completeExceptionally(failure);
         });
+  }
+
+  /** A request that waits long for a lock is no load on its group, so it gives up its place. */
+  @Override
+  public void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {
+    options.retryPolicy().onWait(phase, group, fromNanos, toNanos);
+    if (phase == LatencyPhase.LOCK && toNanos - fromNanos >= LONG_LOCK_WAIT_NANOS) {
+      permit.admission.queue().finish(this, /* isAnswered= */ false);
+    }
+  }
+
+  @Override
+  public void onRetry() {
+    options.retryPolicy().onRetry();
   }
 
   private void recordWait() {
@@ -99,9 +115,8 @@ final class QueuedCall<A> extends QueuedTicket {
     recordWait();
     send(
         options.timeoutNanos() == 0 && spentNanos < NEGLIGIBLE_NANOS
-            ? options
-            : new CallOptions(
-                Math.max(1, timeoutNanos - spentNanos), options.identity(), options.retryPolicy()));
+            ? 0
+            : Math.max(1, timeoutNanos - spentNanos));
   }
 
   @Override

@@ -72,7 +72,7 @@ final class BatchDeadline {
         MIN_TIMEOUT_NANOS + latencyNanos, ClusterTimeouts.timeoutNanos(router) - spentNanos);
   }
 
-  BatchDeadline copy() {
+  private BatchDeadline copy() {
     BatchDeadline copy = new BatchDeadline(router, startNanos, timer.copy());
     copy.deadlineNanos = deadlineNanos;
     copy.lastContentionNanos = lastContentionNanos;

@@ -4,18 +4,19 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.call.GroupCommit;
 import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.slot.KeyHash;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 
 /**
- * Sends the commits of all batches, and chooses the type of request for each. Single-key writes and
- * small transactions are combined with others that arrive at about the same time ({@link
- * SharedCommit}). A batch that has reserved its keys always commits alone.
+ * Sends the commits of all batches, and chooses the type of request for each. Single-key writes
+ * join the router's queue, and small transactions are combined with others that arrive at about the
+ * same time ({@link SharedCommit}). A batch that has reserved its keys always commits alone.
  */
 final class Committer {
 
@@ -26,7 +27,7 @@ final class Committer {
 
   private final long[] recentHashes = new long[RECENT_KEYS];
   private final long[] recentNanos = new long[RECENT_KEYS];
-  private final GroupCommit<SharedCommit.Member> singleKeyWrites;
+  private final Executor sender;
   private final GroupCommit<SharedCommit.Member> transactions;
 
   private final SharingPolicy sharing;
@@ -34,37 +35,33 @@ final class Committer {
   Committer(LaneContext context) {
     this.context = context;
     this.sharing = new SharingPolicy(context.nanoTime());
-    this.singleKeyWrites = newQueue(writes -> SharedCommit.sendWrites(context, writes));
-    this.transactions = newQueue(this::sendTransactions);
+    this.sender = context.environment.loop().batchingExecutor();
+    this.transactions =
+        new GroupCommit<>(
+            context.environment.router(), context.router::wanRttNanos, this::sendTransactions);
   }
 
-  private GroupCommit<SharedCommit.Member> newQueue(Consumer<List<SharedCommit.Member>> send) {
-    return context.groupCommit(
-        context.environment.loop(),
-        members -> {
-          try {
-            send.accept(members);
-          } catch (RuntimeException unexpected) {
-            SharedCommit.fail(members, unexpected);
-          }
-        });
-  }
-
-  /** Sends a batch's commit. A batch that had to run again never shares a two-phase commit. */
-  CompletableFuture<KvAnswer> commit(LaneBatch batch, CommitPlan plan, boolean isFirstRun) {
+  /** Sends a batch's commit. After a failed one, the batch shares no further transaction. */
+  CompletableFuture<KvAnswer> commit(LaneBatch batch, CommitPlan plan, boolean isFirst) {
+    CallOptions options = new CallOptions(batch.deadline.commitTimeoutNanos(), null, batch);
     // A batch's commit also releases its reservations, which a combined commit cannot do.
     if (!batch.reservesKeys() && !batch.anyJob(Job::mayBlock)) {
       // A MULTI or blocking pop keeps waiting until its commit's outcome is known, which only a
       // transaction supports.
       Command write = batch.anyJob(Job::awaitsOutcome) ? null : plan.asSingleKeyWrite();
       if (write != null && !mayBeReserved(CommandOperation.of(write).key(write))) {
-        return enqueue(singleKeyWrites, batch, List.of(write), plan.bytes());
+        return context
+            .router
+            .executeCombined(new KvRequest.Write(write), options, sender)
+            .thenApply(Committer::toTransactionAnswer);
       }
-      if (isFirstRun && maySharePlan(plan)) {
-        return enqueue(transactions, batch, plan.ops(), plan.bytes());
+      if (isFirst && maySharePlan(plan)) {
+        SharedCommit.Member member =
+            SharedCommit.Member.of(context, batch, plan.ops(), plan.bytes());
+        transactions.add(member, member.answer(), sender);
+        return member.answer();
       }
     }
-    CallOptions options = new CallOptions(batch.deadline.commitTimeoutNanos(), null, batch);
     return context.router.execute(plan.transaction(batch.reservations.owner), options);
   }
 
@@ -92,17 +89,24 @@ final class Committer {
         && !(plan.validates() && sharing.isSuspended(context.nanoTime()));
   }
 
-  private CompletableFuture<KvAnswer> enqueue(
-      GroupCommit<SharedCommit.Member> queue, LaneBatch batch, List<Command> ops, long bytes) {
-    SharedCommit.Member member = SharedCommit.Member.of(context, batch, ops, bytes);
-    queue.add(member, member.answer());
-    return member.answer();
+  private static KvAnswer toTransactionAnswer(KvAnswer answer) {
+    return switch (answer) {
+      case KvAnswer.Written written ->
+          new KvAnswer.Committed(written.group(), written.term(), List.of(written.result()));
+      case KvAnswer.ConditionFailed failed ->
+          new KvAnswer.OpFailed(failed.group(), failed.term(), 0, failed);
+      default -> answer;
+    };
   }
 
   private void sendTransactions(List<SharedCommit.Member> members) {
-    for (SharingPolicy.Sharers sharers :
-        sharing.divide(members, context.router.wanRttNanos() > 0)) {
-      SharedCommit.sendTransactions(context, sharing, sharers);
+    try {
+      for (SharingPolicy.Sharers sharers :
+          sharing.divide(members, context.router.wanRttNanos() > 0)) {
+        SharedCommit.sendTransactions(context, sharing, sharers);
+      }
+    } catch (RuntimeException unexpected) {
+      SharedCommit.fail(members, unexpected);
     }
   }
 }

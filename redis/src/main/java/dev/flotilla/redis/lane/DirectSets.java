@@ -6,7 +6,6 @@ import dev.flotilla.admission.Ticket;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.RetryPolicy;
-import dev.flotilla.client.routing.call.GroupCommit;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -18,15 +17,10 @@ import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.runtime.LoopLink;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The fast path for a {@link PlainSet}, which passes it from the connection's event loop straight
@@ -37,25 +31,16 @@ import org.jspecify.annotations.Nullable;
  * lane also coalesces the SETs of a hot key into one write.
  */
 public final class DirectSets {
-  private record PendingSet(
-      Invocation command,
-      JobSource source,
-      Ticket ticket,
-      Consumer<JobResult> onResult,
-      CompletableFuture<KvAnswer> answer) {}
-
   private final LaneContext context;
   private final LaneScheduler lanes;
   private final LoopLink link;
-
-  /** Collects SETs while many others are in flight, so that they are sent together. */
-  private final GroupCommit<PendingSet> queue;
+  private final Executor sender;
 
   public DirectSets(LaneContext context, LaneScheduler lanes, LoopLink link) {
     this.context = context;
     this.lanes = lanes;
     this.link = link;
-    this.queue = context.groupCommit(link.loop(), sets -> new Request(sets).send());
+    this.sender = link.loop().batchingExecutor();
   }
 
   /**
@@ -80,63 +65,51 @@ public final class DirectSets {
       context.keysInUse.release(key);
       return false;
     }
-    PendingSet set = new PendingSet(command, source, ticket, onResult, new CompletableFuture<>());
-    queue.add(set, set.answer);
+    new Request(command, source, ticket, onResult).send();
     return true;
   }
 
-  /** The SETs that are sent together, and their retry policy. */
+  /** A SET in flight, and its retry policy. */
   private final class Request implements RetryPolicy {
-    private final List<PendingSet> sets;
+    private final Invocation command;
+    private final JobSource source;
+    private final Ticket ticket;
+    private final Consumer<JobResult> onResult;
     private final BatchDeadline deadline = new BatchDeadline(context.router, context.nanoTime());
 
-    /** The result that all successful SETs share. The argument is a Redis database number. */
-    private final JobResult success = new JobResult(0);
-
-    /** The connection of each SET that awaits its response. Also read by the router's threads. */
-    private final AtomicReferenceArray<@Nullable JobSource> unanswered;
-
-    Request(List<PendingSet> sets) {
-      this.sets = sets;
-      this.unanswered = new AtomicReferenceArray<>(sets.size());
-      success.reply = Reply.OK;
-      success.timer = deadline.timer;
+    Request(Invocation command, JobSource source, Ticket ticket, Consumer<JobResult> onResult) {
+      this.command = command;
+      this.source = source;
+      this.ticket = ticket;
+      this.onResult = onResult;
     }
 
     void send() {
-      List<KvRequest.Write> writes = new ArrayList<>(sets.size());
-      for (PendingSet each : sets) {
-        PlainSet set = Objects.requireNonNull(each.command.plainSet());
-        Put.Builder put = Put.newBuilder().setKey(each.command.keys().getFirst());
-        put.setValue(set.value()).setTtlMillis(set.ttlMillis());
-        unanswered.set(writes.size(), each.source);
-        writes.add(new KvRequest.Write(Command.newBuilder().setPut(put)));
-      }
+      PlainSet set = Objects.requireNonNull(command.plainSet());
+      Put.Builder put = Put.newBuilder().setKey(command.keys().getFirst());
+      put.setValue(set.value()).setTtlMillis(set.ttlMillis());
+      KvRequest.Write write = new KvRequest.Write(Command.newBuilder().setPut(put));
       deadline.timer.enter(LatencyPhase.COMMITTING, context.nanoTime());
       CallOptions options = new CallOptions(deadline.commitTimeoutNanos(), null, this);
-      var answers = context.router.executeAll(writes, options);
-      for (int i = 0; i < sets.size(); i++) {
-        int index = i;
-        LoopFutures.thenAccept(answers.get(i), link.loop(), answer -> onResponse(index, answer));
-      }
+      LoopFutures.thenAccept(
+          context.router.executeCombined(write, options, sender), link.loop(), this::onResponse);
     }
 
-    private void onResponse(int index, KvAnswer answer) {
-      PendingSet set = sets.get(index);
-      ByteString key = set.command.keys().getFirst();
-      unanswered.set(index, null);
-      set.answer.complete(answer);
+    private void onResponse(KvAnswer answer) {
+      ByteString key = command.keys().getFirst();
+      int database = RedisKeys.databaseOf(key);
       context.keysInUse.release(key);
-      context.environment.admission().finish(set.ticket, !(answer instanceof Failed));
+      context.environment.admission().finish(ticket, !(answer instanceof Failed));
       if (answer instanceof Failed failed) {
         // A lane takes over the failed SET, and handles the failure like that of its own batches.
-        int database = RedisKeys.databaseOf(key);
-        Job job =
-            new Job(set.source, List.of(set.command), database, null, link.onLoop(set.onResult));
-        link.toEngine().execute(() -> lanes.addFailed(job, failed, deadline.copy()));
+        Job job = new Job(source, List.of(command), database, null, link.onLoop(onResult));
+        link.toEngine().execute(() -> lanes.addFailed(job, failed, deadline));
       } else {
         link.toEngine().execute(() -> notifyKeyWritten(key));
-        set.onResult.accept(success);
+        JobResult success = new JobResult(database);
+        success.reply = Reply.OK;
+        success.timer = deadline.timer;
+        onResult.accept(success);
       }
     }
 
@@ -151,19 +124,12 @@ public final class DirectSets {
     /**
      * Returns whether the router may retry. A client that has disconnected (ended its input) during
      * a long failure has probably resent its SET on a new connection, so a retry could apply that
-     * SET twice. One such client stops the whole request. But if an earlier attempt may have taken
-     * effect ({@code inDoubt}), retries continue as long as any client remains to learn the
-     * outcome.
+     * SET twice.
      */
     @Override
     public boolean mayRetry(boolean inDoubt) {
       deadline.recordFailure();
-      Stream<JobSource> waiting =
-          IntStream.range(0, sets.size()).mapToObj(unanswered::get).filter(Objects::nonNull);
-      return !deadline.isFailingPersistently(context.nanoTime())
-          || (inDoubt
-              ? !waiting.allMatch(JobSource::hasEndedInput)
-              : waiting.noneMatch(JobSource::hasEndedInput));
+      return !source.hasEndedInput() || !deadline.isFailingPersistently(context.nanoTime());
     }
 
     @Override

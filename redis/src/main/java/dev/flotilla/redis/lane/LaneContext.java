@@ -2,7 +2,6 @@ package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.cache.RollCalls;
-import dev.flotilla.client.routing.call.GroupCommit;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.expiry.FieldExpiry;
 import dev.flotilla.proto.level.Levels;
@@ -13,7 +12,6 @@ import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.pubsub.NotificationSetting;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
-import dev.flotilla.redis.runtime.IoLoop;
 import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.Channels;
@@ -21,8 +19,6 @@ import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.redis.waiting.Waiters;
 import dev.flotilla.slot.Slots;
-import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.random.RandomGenerator;
@@ -140,15 +136,6 @@ public final class LaneContext {
           key.name,
           key.approximateClockMillis() == 0 ? 0 : fields.dueAt() - key.approximateClockMillis());
     }
-  }
-
-  /** Returns a group commit queue that sends its writes on the given event loop. */
-  <T> GroupCommit<T> groupCommit(IoLoop loop, Consumer<List<T>> send) {
-    return new GroupCommit<>(
-        environment.router(),
-        router::wanRttNanos,
-        flush -> loop.execute(() -> loop.afterPendingInput(flush)),
-        send);
   }
 
   int groupOf(ByteString key) {

@@ -24,9 +24,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group commit: combines the commits of several batches of Redis commands into one request, and
- * serves as that request's retry policy. The commits are either independent single-key writes, or
- * are merged into one transaction.
+ * A group commit: combines the commits of several batches of Redis commands into one transaction,
+ * and serves as its retry policy.
  */
 final class SharedCommit implements RetryPolicy {
   static final int MAX_MEMBER_OPS = 128;
@@ -87,39 +86,12 @@ final class SharedCommit implements RetryPolicy {
   /** Whether an attempt may have taken effect, so that failing fast would hide the outcome. */
   private volatile boolean wasInDoubt;
 
-  /** Sends single-key writes, which succeed or fail independently. */
-  static void sendWrites(LaneContext context, List<Member> members) {
-    SharedCommit shared = new SharedCommit();
-    shared.members.addAll(members);
-    List<KvRequest.Write> writes =
-        members.stream().map(member -> new KvRequest.Write(member.ops.getFirst())).toList();
-    List<CompletableFuture<KvAnswer>> answers =
-        context.router.executeAll(writes, shared.callOptions());
-    for (int i = 0; i < members.size(); i++) {
-      var _ =
-          answers
-              .get(i)
-              .thenApply(SharedCommit::toTransactionAnswer)
-              .thenAccept(members.get(i).answer::complete);
-    }
-  }
-
   private CallOptions callOptions() {
     long timeoutNanos = 0;
     for (Member member : members) {
       timeoutNanos = Math.max(timeoutNanos, member.batch.deadline.commitTimeoutNanos());
     }
     return new CallOptions(timeoutNanos, null, this);
-  }
-
-  private static KvAnswer toTransactionAnswer(KvAnswer answer) {
-    return switch (answer) {
-      case KvAnswer.Written written ->
-          new KvAnswer.Committed(written.group(), written.term(), List.of(written.result()));
-      case KvAnswer.ConditionFailed failed ->
-          new KvAnswer.OpFailed(failed.group(), failed.term(), 0, failed);
-      default -> answer;
-    };
   }
 
   /**

@@ -14,4 +14,9 @@ public interface IoLoop extends Executor {
   default void afterPendingInput(Runnable task) {
     execute(task);
   }
+
+  /** Returns an executor, for any thread, that runs its tasks {@link #afterPendingInput}. */
+  default Executor batchingExecutor() {
+    return task -> execute(() -> afterPendingInput(task));
+  }
 }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
@@ -64,11 +65,11 @@ record FaultInjectingRouter(
   }
 
   @Override
-  public List<CompletableFuture<KvAnswer>> executeAll(
-      List<? extends KvRequest> requests, CallOptions options) {
-    return requests.stream().anyMatch(this::isRefused)
-        ? KvService.super.executeAll(requests, options)
-        : router.executeAll(requests, maybeShortenTimeout(options));
+  public CompletableFuture<KvAnswer> executeCombined(
+      KvRequest.Write write, CallOptions options, Executor sender) {
+    return isRefused(write)
+        ? execute(write, options)
+        : router.executeCombined(write, maybeShortenTimeout(options), sender);
   }
 
   /**

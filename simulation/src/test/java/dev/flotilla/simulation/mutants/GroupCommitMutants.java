@@ -35,6 +35,8 @@ final class GroupCommitMutants {
             .edit("SharingPolicy", "lateGroups.set(group);", ""),
         of("late-locks-kept", Focus.PAUSED_GROUP, "a late Prepare keeps its locks")
             .edit("TxnAttempt", "latePrepares.put(part, answer);", ""),
+        of("batch-sent-by-each-loop", Focus.SHARED_QUEUE, "two event loops send the same batch")
+            .edit("GroupCommit", "if (take(batch)) {", "if (take(batch) || true) {"),
         // This mutant also proves that the runs have enough writes in flight to make a group commit
         // wait.
         of("waiting-write-dropped", Focus.SHARED_COMMITS, "a write that has waited is never sent")

@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.aggregator.ArgumentsAccessor;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Bounds what a Redis write costs the whole cluster, so that a new feature cannot raise it
@@ -75,10 +76,11 @@ final class WriteCostTest {
           PIPELINE |      3 |           1 |   22.7 |   11.2 |   12.5 |    5.34 |     306 |    109
           PIPELINE |      3 |          64 |  0.886 |  0.713 |  0.395 |   0.185 |     279 |    104
           PIPELINE |     12 |          64 |   1.15 |   1.76 |  0.352 |   0.503 |     341 |    104
-          HSET     |      3 |           1 |   4.95 |   3.92 |    3.3 |     1.1 |    13.2 |   10.1
+          HSET     |      3 |           1 |   4.95 |   3.23 |    3.3 |     1.1 |    13.2 |   10.1
           HSET     |      3 |          64 |   0.55 |  0.645 |  0.219 |   0.124 |    7.61 |   7.37
-          MULTI    |      3 |           1 |   10.7 |   7.77 |   7.01 |    2.42 |    42.5 |   16.1
-          MULTI    |      3 |          64 |   1.06 |   1.29 |  0.421 |   0.228 |    26.7 |   13.8
+          HSET     |     12 |           1 |   6.02 |   5.81 |    3.3 |     1.1 |    13.2 |   10.5
+          MULTI    |      3 |           1 |   10.7 |   6.53 |   7.01 |    2.42 |    42.5 |   16.1
+          MULTI    |      3 |          64 |   0.85 |   0.85 |  0.408 |   0.172 |    25.6 |   13.5
           """)
   void writesToExistingKeysStayWithinTheirBounds(
       Load load, int groups, int connections, ArgumentsAccessor row) {
@@ -102,6 +104,12 @@ final class WriteCostTest {
                 cost, load, connections, describe(measured))
             .isPositive()
             .isLessThanOrEqualTo(row.getDouble(FIRST_BOUND_COLUMN + cost.ordinal())));
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {2, 3})
+  void severalEventLoopsSendEachWriteOnce(long seed) {
+    SharedQueueRuns.setFromAllLoops(seed);
   }
 
   private static String describe(Map<Cost, Double> costs) {

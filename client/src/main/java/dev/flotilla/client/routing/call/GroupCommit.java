@@ -4,6 +4,7 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -28,11 +29,18 @@ public final class GroupCommit<T> {
   static final long MIN_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+  private static final Runnable NO_FLUSH = () -> {};
+
   /** Writes that are sent together. */
   private final class Batch {
     final List<T> writes = new ArrayList<>();
     RouterEnvironment.@Nullable Cancellable timeout;
-    boolean isScheduled;
+
+    /** The writers' executors that have been asked to send the batch, and those that have not. */
+    final List<Executor> asked = new ArrayList<>(1);
+
+    final List<Executor> unasked = new ArrayList<>(1);
+    boolean isDue;
     boolean hasAnswer;
     long sentNanos;
     int generation;
@@ -40,7 +48,6 @@ public final class GroupCommit<T> {
 
   private final RouterEnvironment environment;
   private final LongSupplier wanRttNanos;
-  private final Consumer<Runnable> executor;
   private final Consumer<List<T>> send;
 
   // Guarded by this, like the fields of the batches.
@@ -62,38 +69,43 @@ public final class GroupCommit<T> {
    * @param wanRttNanos supplies the round-trip time to other data centres, or 0 if there are none.
    *     Between data centres no write waits, because writes are then in flight due to latency
    *     rather than a lack of capacity
-   * @param executor runs {@code send}; writes that are added before it runs join the same batch
    */
   public GroupCommit(
-      RouterEnvironment environment,
-      LongSupplier wanRttNanos,
-      Consumer<Runnable> executor,
-      Consumer<List<T>> send) {
+      RouterEnvironment environment, LongSupplier wanRttNanos, Consumer<List<T>> send) {
     this.environment = environment;
     this.wanRttNanos = wanRttNanos;
-    this.executor = executor;
     this.send = send;
   }
 
-  /** Queues a write. {@code answer} completes once the write has been sent and answered. */
-  public void add(T write, CompletableFuture<?> answer) {
-    flushIf(enqueue(write, answer));
+  /**
+   * Queues a write.
+   *
+   * @param answer completes once the write has been sent and answered
+   * @param executor sends the batch when it is due; writes that are added before it runs still
+   *     join. Of several writers' executors the first to run sends, so that a busy thread does not
+   *     delay the others' writes
+   */
+  public void add(T write, CompletableFuture<?> answer, Executor executor) {
+    enqueue(write, answer, executor).run();
   }
 
-  // The next three methods return whether to flush, which must happen outside the monitor.
+  // The next three methods return the flush, if any, which must start outside the monitor.
 
-  private synchronized boolean enqueue(T write, CompletableFuture<?> answer) {
+  private synchronized Runnable enqueue(T write, CompletableFuture<?> answer, Executor executor) {
     Batch batch = queue;
     batch.writes.add(write);
-    var unused = answer.whenComplete((result, failure) -> flushIf(onAnswer(batch)));
-    boolean flushes = scheduleIfDue();
-    if (!batch.isScheduled && batch.timeout == null) {
-      batch.timeout = environment.timer().after(delayNanos, () -> flushIf(onTimeout()));
+    if (!batch.asked.contains(executor) && !batch.unasked.contains(executor)) {
+      batch.unasked.add(executor);
     }
-    return flushes;
+    var unused = answer.whenComplete((result, failure) -> onAnswer(batch).run());
+    Runnable flush = flushIfDue();
+    if (!batch.isDue && batch.timeout == null) {
+      batch.timeout = environment.timer().after(delayNanos, () -> onTimeout().run());
+    }
+    return flush;
   }
 
-  private synchronized boolean onAnswer(Batch batch) {
+  private synchronized Runnable onAnswer(Batch batch) {
     if (!batch.hasAnswer) {
       batch.hasAnswer = true;
       long tookNanos = environment.ticker().nanoTime() - batch.sentNanos;
@@ -102,38 +114,48 @@ public final class GroupCommit<T> {
     if (batch.generation == generation) {
       inFlight--;
     }
-    return scheduleIfDue();
+    return flushIfDue();
   }
 
   /**
    * Stops counting the overdue writes in flight. If they are stuck at an unavailable group, they
    * would keep {@link #inFlight} high, and delay every later batch until its timeout too.
    */
-  private synchronized boolean onTimeout() {
+  private synchronized Runnable onTimeout() {
     generation++;
     inFlight = 0;
-    return scheduleIfDue();
+    return flushIfDue();
   }
 
-  private boolean scheduleIfDue() {
-    if (queue.isScheduled || queue.writes.isEmpty()) {
+  private Runnable flushIfDue() {
+    Batch batch = queue;
+    if (batch.unasked.isEmpty()) {
+      return NO_FLUSH;
+    }
+    batch.isDue |=
+        inFlight < MIN_IN_FLIGHT
+            || batch.writes.size() >= Math.min(inFlight, MAX_QUEUED)
+            || (batch.timeout == null && wanRttNanos.getAsLong() > 0);
+    if (!batch.isDue) {
+      return NO_FLUSH;
+    }
+    List<Executor> executors = List.copyOf(batch.unasked);
+    batch.asked.addAll(executors);
+    batch.unasked.clear();
+    return () -> executors.forEach(executor -> executor.execute(() -> flush(batch)));
+  }
+
+  private void flush(Batch batch) {
+    if (take(batch)) {
+      send.accept(batch.writes);
+    }
+  }
+
+  /** Closes the batch, or returns false if another executor has done so. */
+  private synchronized boolean take(Batch batch) {
+    if (batch != queue) {
       return false;
     }
-    queue.isScheduled =
-        inFlight < MIN_IN_FLIGHT
-            || queue.writes.size() >= Math.min(inFlight, MAX_QUEUED)
-            || (queue.timeout == null && wanRttNanos.getAsLong() > 0);
-    return queue.isScheduled;
-  }
-
-  private void flushIf(boolean isDue) {
-    if (isDue) {
-      executor.accept(() -> send.accept(takeQueue()));
-    }
-  }
-
-  private synchronized List<T> takeQueue() {
-    Batch batch = queue;
     queue = new Batch();
     batch.sentNanos = environment.ticker().nanoTime();
     batch.generation = generation;
@@ -141,6 +163,6 @@ public final class GroupCommit<T> {
     if (batch.timeout != null) {
       batch.timeout.cancel();
     }
-    return batch.writes;
+    return true;
   }
 }

@@ -8,7 +8,6 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.LiveLayout;
 import dev.flotilla.client.routing.NodeConnections;
-import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.client.routing.leader.LeaderCache;
@@ -37,6 +36,7 @@ import dev.flotilla.proto.mvcc.v1.Tick;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -91,7 +91,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
                 new GroupRoute(
                     group, members, leaders, nodes, environment, options, this::reportUnreachable));
     this.wanRtt = new WanRtt(table::members, nodes);
-    this.combinedWrites = new CombinedWrites(this, environment, options);
+    this.combinedWrites = new CombinedWrites(this, environment);
     this.transactions =
         coordinator.apply(
             new StepRouter(this, environment.random(), options.maxInFlightPerGroup()));
@@ -225,10 +225,11 @@ public final class Router implements KvService, MvccService, LiveLayout {
 
   /** Executes a write that may share a batch with other callers' writes. */
   @Override
-  public CompletableFuture<KvAnswer> executeCombined(KvRequest.Write write, PhaseTimer phaseTimer) {
-    return combinedWrites.accepts(write) && combinesWrites(CallOptions.DEFAULT)
-        ? combinedWrites.add(write, phaseTimer)
-        : KvService.super.executeCombined(write, phaseTimer);
+  public CompletableFuture<KvAnswer> executeCombined(
+      KvRequest.Write write, CallOptions call, Executor sender) {
+    return CombinedWrites.accepts(write) && combinesWrites(call)
+        ? combinedWrites.add(write, call, sender)
+        : execute(write, call);
   }
 
   @Override
@@ -306,7 +307,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
     return new CallOptions(timeoutNanos(call), call.identity(), call.retryPolicy());
   }
 
-  private long timeoutNanos(CallOptions call) {
+  long timeoutNanos(CallOptions call) {
     return call.timeoutNanos() > 0
         ? Math.min(call.timeoutNanos(), defaultTimeoutNanos)
         : defaultTimeoutNanos;

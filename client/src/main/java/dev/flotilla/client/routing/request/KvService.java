@@ -4,11 +4,11 @@ import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
-import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.proto.operation.CommandOperation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /**
  * The sharded key-value store as seen by the balancer's APIs. Thread-safe and never blocks. Futures
@@ -32,11 +32,16 @@ public interface KvService {
   }
 
   /**
-   * Executes a write with the default timeout and no caller-supplied sequence number. Under load it
-   * may wait briefly, to be combined with other writes into one Raft command.
+   * Executes a write that may wait briefly under load, to be combined with others into one Raft
+   * command. Writes with the default timeout are combined only with each other. Any other timeout
+   * may grow by up to a second. The write also fails, without effect, if the retry policy of one
+   * that it was combined with gives up.
+   *
+   * @param sender sends the waiting writes; those that arrive before it runs join them
    */
-  default CompletableFuture<KvAnswer> executeCombined(KvRequest.Write write, PhaseTimer timer) {
-    return execute(write, new CallOptions(0, null, timer));
+  default CompletableFuture<KvAnswer> executeCombined(
+      KvRequest.Write write, CallOptions options, Executor sender) {
+    return execute(write, options);
   }
 
   /** Returns whether {@link #executeAll} may put several such writes into one command. */

@@ -4,9 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.Layout;
-import dev.flotilla.client.routing.PhaseTimer;
+import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.client.routing.call.FakeNodes.Asked;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -14,12 +13,14 @@ import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.TestWrites;
 import dev.flotilla.proto.client.v1.ErrorCode;
+import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.level.Levels;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -29,6 +30,18 @@ import org.junit.jupiter.api.Test;
 
 /** How the router combines writes, and when it takes them apart again. */
 class BatchCallTest extends RouterScene {
+  private static final CallOptions RETRIES = new CallOptions(Duration.ofSeconds(3).toNanos(), null);
+  private static final CallOptions GIVES_UP =
+      new CallOptions(
+          RETRIES.timeoutNanos(),
+          null,
+          new RetryPolicy() {
+            @Override
+            public boolean mayRetry(boolean inDoubt) {
+              return false;
+            }
+          });
+
   @BeforeEach
   void findTheLeader() {
     warmUp(1, 1);
@@ -205,8 +218,48 @@ class BatchCallTest extends RouterScene {
         .isEqualTo(IntStream.rangeClosed(1, alone + 4).boxed().toList());
   }
 
+  @Test
+  void aCallerThatGivesUpStopsItsBatchButNoWriteWithTheDefaultTimeout() {
+    nodes.script(
+        1,
+        Reply.newBuilder()
+            .setOutcome(Outcome.OUTCOME_NOT_APPLIED)
+            .setError(ErrorCode.ERROR_CODE_OVERLOADED)
+            .build());
+    var answers = combine(GIVES_UP, RETRIES, CallOptions.DEFAULT);
+    time.pass(Duration.ofSeconds(1));
+
+    assertThat(answers)
+        .extracting(answer -> answer.resultNow().outcome())
+        .containsExactly(OutcomeCode.NOT_APPLIED, OutcomeCode.NOT_APPLIED, OutcomeCode.APPLIED);
+    assertThat(nodes.effects).isOne();
+  }
+
+  @Test
+  void aBatchInDoubtContinuesWhileOneCallerWaits() {
+    nodes.loseAnswers();
+    var answers = combine(GIVES_UP, RETRIES);
+    nodes.breakStreams();
+    time.pass(Duration.ofSeconds(1));
+
+    assertThat(answers).allMatch(answer -> answer.resultNow() instanceof KvAnswer.Written);
+    assertThat(nodes.effects).isEqualTo(2);
+  }
+
+  /** Queues a write for each caller, and then sends the queue. */
+  private List<CompletableFuture<KvAnswer>> combine(CallOptions... callers) {
+    List<Runnable> flushes = new ArrayList<>();
+    List<CompletableFuture<KvAnswer>> answers = new ArrayList<>();
+    for (CallOptions options : callers) {
+      answers.add(
+          router.executeCombined(
+              (KvRequest.Write) write(answers.size(), 1), options, flushes::add));
+    }
+    flushes.forEach(Runnable::run);
+    return answers;
+  }
+
   private CompletableFuture<KvAnswer> executeCombined(KvRequest write) {
-    PhaseTimer timer = new PhaseTimer(LatencyPhase.QUEUED, time.nanoTime());
-    return router.executeCombined((KvRequest.Write) write, timer);
+    return router.executeCombined((KvRequest.Write) write, CallOptions.DEFAULT, Runnable::run);
   }
 }

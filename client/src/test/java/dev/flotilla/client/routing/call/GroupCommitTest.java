@@ -29,13 +29,12 @@ class GroupCommitTest {
       new GroupCommit<>(
           new RouterEnvironment(time, time, new Random(1)),
           () -> distanceNanos,
-          task -> executor.execute(task),
           writes -> batchSizes.add(writes.size()));
 
   private void add(int count) {
     for (int i = 0; i < count; i++) {
       unanswered.add(new CompletableFuture<>());
-      queue.add("write", unanswered.getLast());
+      queue.add("write", unanswered.getLast(), executor);
     }
   }
 
@@ -117,6 +116,19 @@ class GroupCommitTest {
     saturate();
     add(3);
     assertThat(batchSizes).containsExactly(1, 1, 1);
+  }
+
+  @Test
+  void aBusyExecutorDoesNotDelayAnotherWritersBatch() {
+    List<Runnable> tasks = new ArrayList<>();
+    executor = tasks::add;
+    add(2);
+    executor = Runnable::run;
+    add(1);
+    assertThat(batchSizes).containsExactly(3);
+
+    tasks.forEach(Runnable::run);
+    assertThat(batchSizes).containsExactly(3);
   }
 
   @Test
