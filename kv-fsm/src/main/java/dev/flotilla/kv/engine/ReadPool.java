@@ -95,6 +95,14 @@ public final class ReadPool {
     return done;
   }
 
+  /**
+   * Counts keys that needed no read. Once all keys are cached, no fast read would turn the pool
+   * off. Hits say nothing about the disk, so one slow read can turn it on again.
+   */
+  void recordCacheHits(int hits) {
+    readsLeft = Math.max(0, readsLeft - hits);
+  }
+
   private void record(long startedNanos, int bytes) {
     if (bytes <= MAX_TIMED_BYTES) {
       double sample = nanoTime.getAsLong() - startedNanos > SLOW_NANOS ? 1 : 0;

@@ -153,9 +153,13 @@ public final class WriteBackEngine implements KvEngine {
   @Override
   public CompletableFuture<?> prefetch(Supplier<List<byte[]>> keys) {
     checkOpen();
-    return reads.isNeeded()
-        ? reads.warm(engine, keys.get().stream().filter(key -> !cache.has(key)).toList())
-        : CompletableFuture.allOf();
+    if (!reads.isNeeded()) {
+      return CompletableFuture.allOf();
+    }
+    List<byte[]> all = keys.get();
+    List<byte[]> missing = all.stream().filter(key -> !cache.has(key)).toList();
+    reads.recordCacheHits(all.size() - missing.size());
+    return reads.warm(engine, missing);
   }
 
   private void cacheClean(byte[] key, byte[] value) {

@@ -85,6 +85,20 @@ final class ReadPoolTest {
   }
 
   @Test
+  void thePoolTurnsOffWhenTheWriteBackCacheHasEveryKey() {
+    try (KvEngine engine = cached()) {
+      announceAll(engine);
+      engine.write(new KvBatch().put(bytes("a"), bytes("1")));
+
+      var _ = engine.prefetch(() -> Collections.nCopies(ReadPool.HOLD_READS, bytes("a")));
+      assertThat(engine.readsAreSlow()).isFalse();
+
+      assertThat(engine.get(bytes("b"))).isNull();
+      assertThat(engine.readsAreSlow()).as("after one more slow read").isTrue();
+    }
+  }
+
+  @Test
   void readsThatOutliveTheirDatabaseDoNothing() {
     List<Runnable> queued = new ArrayList<>();
     CompletableFuture<?> warmed;
