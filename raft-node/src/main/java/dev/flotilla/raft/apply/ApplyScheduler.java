@@ -27,11 +27,14 @@ import org.jspecify.annotations.Nullable;
  * messages. The scheduler buffers the replies itself, because a worker may block in its next run.
  */
 final class ApplyScheduler {
-  /** How long a task or a reply may wait for a worker that is running another task. */
-  static final long MAX_WAIT_NANOS = 1_000_000L;
+  /**
+   * How long a task or a reply may wait for a worker that is running another task. It is also the
+   * watchdog's period, and is longer than an ordinary batch of writes takes.
+   */
+  static final long MAX_WAIT_NANOS = 3_000_000L;
 
   /** The watchdog polls so long after it was last needed, which is cheaper than waking it. */
-  static final long WATCHDOG_LINGER_NANOS = 20 * MAX_WAIT_NANOS;
+  static final long WATCHDOG_LINGER_NANOS = 7 * MAX_WAIT_NANOS;
 
   private static final long NEVER = Long.MAX_VALUE;
 
