@@ -34,7 +34,8 @@ final class StartScriptMemoryTest {
   @ParameterizedTest
   @CsvSource({
     "node, 512MiB, 128, 64, Serial",
-    "node, 1GiB, 256, 256, G1",
+    "node, 1GiB, 256, 256, Serial",
+    "node, 2GiB, 512, 512, Serial",
     "node, 4g, 1024, 1024, G1",
     "node, 16 GB, 4096, 1024, G1",
     "node, 064Gi, 8192, 1024, G1",

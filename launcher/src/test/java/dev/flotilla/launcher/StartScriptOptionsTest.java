@@ -71,10 +71,10 @@ final class StartScriptOptionsTest {
           JDK_JAVA_OPTIONS=-XX:+UseG1GC                                     | up --processes | G1       | 128
           _JAVA_OPTIONS=-XX:+UseG1GC -Xmx32M                                | recover        | G1       | 32
           JAVA_TOOL_OPTIONS=-XX:+UseG1GC; FLOTILLA_JAVA_OPTS=-XX:+UseParallelGC | balancer   | Parallel | 384
-          FLOTILLA_JAVA_OPTS=-XX:MaxHeapSize=134217728                      | node           | G1       | 128
+          FLOTILLA_JAVA_OPTS=-XX:MaxHeapSize=134217728                      | node           | Serial   | 128
           FLOTILLA_JAVA_OPTS=-Xms1g                                         | import         | Serial   | 1024
           JAVA_TOOL_OPTIONS=-Xms1g -Xmx2g -Xmn512m                          | get            | Serial   | 128
-          JAVA_TOOL_OPTIONS=-Xshare:off                                     | node           | G1       | 256
+          JAVA_TOOL_OPTIONS=-Xshare:off                                     | node           | Serial   | 256
           JDK_JAVA_OPTIONS=-XX:AOTCache=other.aot                           | status         | Serial   | 128
           """)
   void aCommandStartsWithTheUsersOptions(
