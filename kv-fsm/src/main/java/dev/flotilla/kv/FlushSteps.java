@@ -264,7 +264,7 @@ final class FlushSteps {
   }
 
   private boolean hasWork() {
-    return table.hasTombstones() && table.slotsByAge().stream().anyMatch(this::mayBeSwept);
+    return table.hasTombstones() && table.slotsByAge().anyMatch(this::mayBeSwept);
   }
 
   /** Nothing may change the records that a move controls. */
@@ -302,8 +302,9 @@ final class FlushSteps {
       Tombstone remaining) {}
 
   private void scanOldest(List<SweptRange> ranges) {
-    for (int slot : table.slotsByAge()) {
-      Tombstone tombstone = mayBeSwept(slot) ? table.tombstone(slot) : Tombstone.NONE;
+    int maxSlots = SWEEP_RECORDS / RECORDS_PER_SEEK;
+    for (int slot : table.slotsByAge().filter(this::mayBeSwept).limit(maxSlots).toArray()) {
+      Tombstone tombstone = table.tombstone(slot);
       while (tombstone.databases() != 0) {
         if (recordsLeft <= 0 || bytesLeft <= 0) {
           return;

@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.range.KeyInterval;
 import java.util.Arrays;
-import java.util.Collection;
+import java.util.BitSet;
+import java.util.Objects;
+import java.util.stream.IntStream;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -24,10 +26,9 @@ public final class FlushTable {
   private final IntPredicate owned;
   private final NavigableMap<byte[], FlushLock> locks = new TreeMap<>(Arrays::compareUnsigned);
   private final Map<Integer, Tombstone> tombstones = new HashMap<>();
-  private final NavigableSet<Integer> slotsByAge =
-      new TreeSet<>(
-          Comparator.<Integer>comparingLong(slot -> tombstone(slot).createdAtMillis())
-              .thenComparingInt(slot -> slot));
+
+  /** The slots by their tombstone's creation time. One flush adds thousands in one log entry. */
+  private final NavigableMap<Long, BitSet> slotsByAge = new TreeMap<>();
 
   FlushTable(IntPredicate owned) {
     this.owned = owned;
@@ -44,10 +45,17 @@ public final class FlushTable {
   }
 
   void replaceTombstone(int slot, @Nullable Tombstone after) {
-    slotsByAge.remove(slot);
-    tombstones.compute(slot, (_, _) -> after);
+    Tombstone before = tombstones.remove(slot);
+    if (before != null) {
+      BitSet sameAge = Objects.requireNonNull(slotsByAge.get(before.createdAtMillis()));
+      sameAge.clear(slot);
+      if (sameAge.isEmpty()) {
+        slotsByAge.remove(before.createdAtMillis());
+      }
+    }
     if (after != null) {
-      slotsByAge.add(slot);
+      tombstones.put(slot, after);
+      slotsByAge.computeIfAbsent(after.createdAtMillis(), _ -> new BitSet()).set(slot);
     }
   }
 
@@ -112,8 +120,8 @@ public final class FlushTable {
    * Returns the slots that have a tombstone, the oldest first. In plain slot order, each new flush
    * would send the sweep back to the slots that it has already emptied.
    */
-  public Collection<Integer> slotsByAge() {
-    return Collections.unmodifiableCollection(slotsByAge);
+  public IntStream slotsByAge() {
+    return slotsByAge.values().stream().flatMapToInt(BitSet::stream);
   }
 
   /** Returns whether the key's slot may store flushed records of the key's database. */
