@@ -88,6 +88,9 @@ public final class ConnectionMemory {
   private final Turn retryTurn;
   private long droppedReplyBytes;
 
+  /** Whether no reservation or turn is held, so that small commands need not visit them. */
+  private boolean holdsNothing;
+
   public ConnectionMemory(
       Queues queues,
       Holdings holdings,
@@ -142,9 +145,10 @@ public final class ConnectionMemory {
    */
   public boolean tryReserve() {
     long bytes = usedBytes() + connection.commandBytes() + queuedBytes;
+    holdsNothing &= bytes <= SMALL_BYTES;
     // A value of about a megabyte may use half of the headroom, so as not to wait for larger ones.
     int headroom = bytes <= HEADROOM_BYTES / 2 ? HEADROOM_BYTES / 2 : HEADROOM_BYTES;
-    return tryResizeShare(bytes, hasLargeInput() ? headroom : 0);
+    return holdsNothing || tryResizeShare(bytes, hasLargeInput() ? headroom : 0);
   }
 
   /**
@@ -246,7 +250,13 @@ public final class ConnectionMemory {
 
   /** Adjusts the reservations to the current use. An excess may close this or other connections. */
   public void updateReservation() {
-    if (tryReserve()) {
+    boolean fits = tryReserve();
+    if (holdsNothing) {
+      connection.onReserved(0, usedBytes());
+      return;
+    }
+    if (fits) {
+      holdsNothing = connection.share().bytes() == 0;
       largeInput.resize(0);
       largeReplies.resize(0);
       smallTurn.close();
