@@ -5,17 +5,14 @@ import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.range.KeyInterval;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Objects;
-import java.util.stream.IntStream;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
