@@ -11,6 +11,7 @@ import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 
 /** Predicts the records that requests will read, for {@link KvEngine#prefetch}. */
@@ -21,6 +22,7 @@ final class LikelyReads {
   static List<byte[]> of(List<CommittedEntry> entries, KvState state) {
     List<byte[]> keys = new ArrayList<>();
     List<byte[]> others = new ArrayList<>();
+    BitSet slots = new BitSet();
     for (CommittedEntry entry : entries) {
       for (byte[] bytes : entry.commands()) {
         Command command = Messages.parse(Command.parser(), bytes);
@@ -28,13 +30,15 @@ final class LikelyReads {
           add(command, keys);
           CommandOperation.of(command).nestedCommands(command).forEach(inner -> add(inner, keys));
           addSession(command, others);
+          if (command.hasPrepareFlush()) {
+            state.slotTable().forEachOwned(slots::set); // its Resolve may raise every revision
+          }
         }
       }
     }
-    keys.stream()
-        .mapToInt(KeyCodec::slotOf)
+    keys.forEach(key -> slots.set(KeyCodec.slotOf(key)));
+    slots.stream()
         .filter(slot -> !state.isRevisionLoaded(slot))
-        .distinct()
         .forEach(slot -> others.add(KeyCodec.slotRevisionKey(slot)));
     others.addAll(state.summaries().withoutSummary(keys));
     return others;

@@ -13,10 +13,12 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.WriteBackEngine;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.PrepareFlush;
 import dev.flotilla.proto.kv.v1.ReadJournal;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.range.KeyInterval;
+import dev.flotilla.slot.Slots;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -126,6 +128,13 @@ final class ColdReadsTest {
 
     assertThat(readTogether).isGreaterThan(190);
     assertThat(readAlone).isLessThan(5);
+  }
+
+  @Test
+  void aFlushPrefetchesTheRevisionsOfTheSlotsThatWereNotUsedYet() {
+    announced(Command.newBuilder().setPrepareFlush(PrepareFlush.getDefaultInstance()).build());
+
+    assertThat(readTogether).isBetween(Slots.COUNT - KEYS, Slots.COUNT - KEYS / 2);
   }
 
   @Test
