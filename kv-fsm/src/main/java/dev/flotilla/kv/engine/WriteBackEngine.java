@@ -41,9 +41,10 @@ public final class WriteBackEngine implements KvEngine {
 
   /**
    * So many written records are written back even if they fit into the cache, as when they replace
-   * each other. That bounds the log entries which a restart has to execute again.
+   * each other. That bounds the log entries which a restart has to execute again to a second or
+   * two of work. A much lower bound would keep the cache from absorbing overwrites.
    */
-  static final int MAX_UNWRITTEN_RECORDS = 32_768;
+  static final int MAX_UNWRITTEN_RECORDS = 262_144;
 
   /**
    * The total memory divided by the limit for short-lived records. Before a scan or a batch, these
@@ -72,7 +73,7 @@ public final class WriteBackEngine implements KvEngine {
   /** The bytes that the dirty records will free in the engine. */
   private long freedBytes;
 
-  /** The number of records written since the last write-back began. */
+  /** The number of records buffered since the last write-back began. */
   private long unwrittenRecords;
 
   /** The size of the dirty records that overwrite nothing; see {@link KvWrites#newBytes}. */
@@ -283,11 +284,11 @@ public final class WriteBackEngine implements KvEngine {
       }
     });
     newBytes += writes.newBytes();
-    unwrittenRecords += size.records;
     startDeferredWrite();
   }
 
   private void buffer(byte[] key, byte[] value) {
+    unwrittenRecords++;
     sparseRanges.onWrite(key, value);
     if (!isFrequentlyScanned(key)) {
       cache.put(key, value);
