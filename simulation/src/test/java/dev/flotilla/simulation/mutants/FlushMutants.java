@@ -47,6 +47,16 @@ final class FlushMutants {
                 "table.groups().stream() .flatMap(",
                 "table.groups().stream().skip(1).flatMap(")
             .edit("AtomicFlush", "covered.cardinality() < Slots.COUNT", "covered.isEmpty()"),
+        of("flush-lost-in-restore", "a restore drops the locks of a committed flush")
+            .edit("KvRestore", "cut.flushedDatabases(slot)", "0")
+            .in(Focus.CUT_FLUSHES)
+            .within(6),
+        ofMoves("flush-lost-in-move", "a group ignores the tombstones of arriving slots")
+            .edit(
+                "FlushTable",
+                "@Nullable Tombstone after) {",
+                "@Nullable Tombstone after) { if (after != null && !owned.test(slot)) { return; }")
+            .within(6),
         ofMoves("flush-during-handover", "a flush locks a group whose slots are frozen")
             .edit(
                 "FlushSteps",
