@@ -25,13 +25,16 @@ final class UndoPageIT extends PageShell {
       xgroup create events readers 0
       xreadgroup group readers bob streams events >
       eval "for i = 1, 5000 do redis.call('rpush', 'queue', i) redis.call('zadd', 'board', i, i) end" 0
-      setrange large 2000000 end
+      setrange large 9000000 end
+      eval "redis.call('hset', 'user', 'photo', string.rep('0123456789', 500000))" 0
       function load "#!lua name=lib\\nredis.register_function('one', function() return 1 end)"
       """;
   private static final String READ =
       """
       get text
-      hgetall user
+      hlen user
+      hget user name
+      eval "return redis.sha1hex(redis.call('hget', 'user', 'photo') .. redis.call('get', 'large'))" 0
       smembers tags
       xrange events - +
       xpending events readers
