@@ -328,6 +328,7 @@ final class KvState extends MovableState implements QuotaGroup {
     return new KvStats(
         applied(),
         keys(),
+        databaseCounters.unflushedKeys(),
         keyAndValueBytes(),
         clockMillis(),
         slotTable.epoch(),

@@ -378,7 +378,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   public Size size() {
-    return new Size(stats().keys(), stats().keyBytes());
+    return new Size(stats().unflushedKeys(), stats().keyBytes());
   }
 
   /** Returns the statistics of unfinished two-phase commits: their locks and commit decisions. */

@@ -6,7 +6,8 @@ import dev.flotilla.raft.fsm.AppliedPosition;
  * The metrics of one replica of a key-value group. The numbers of keys, locked keys and decisions
  * include slots that are being migrated to or from the group.
  *
- * @param keys the number of stored keys, including expired keys that have not been removed yet
+ * @param keys the number of stored keys, including expired and flushed keys that await removal
+ * @param unflushedKeys the same without the flushed keys, which is the number that users see
  * @param keyBytes the size of keys and values, without overhead
  * @param clockMillis the group's replicated clock: the latest timestamp of any applied log entry
  * @param epoch the version of the slot assignment, or 0 before the first assignment
@@ -18,6 +19,7 @@ import dev.flotilla.raft.fsm.AppliedPosition;
 public record KvStats(
     AppliedPosition applied,
     long keys,
+    long unflushedKeys,
     long keyBytes,
     long clockMillis,
     long epoch,

@@ -174,6 +174,24 @@ final class FlushStepsTest {
   }
 
   @Test
+  void theReportedSizeOmitsFlushedKeys() {
+    group.apply(put("plain", ""));
+    flush();
+    assertThat(group.machine.size().keys()).isEqualTo(2);
+    group.applyEntry(put(LAST, "new"), put("plain", "new"), putFor("brief", "", 100));
+    assertThat(group.machine.size().keys()).isEqualTo(4);
+    group.tickAfter(100);
+    assertThat(group.machine.size().keys()).isEqualTo(3);
+    flush();
+
+    KvReplica restarted = new KvReplica(group.engine, KvOptions.unassigned());
+    assertThat(restarted.machine.stats().keys()).isGreaterThan(2);
+    assertThat(restarted.machine.size().keys()).isEqualTo(2);
+    sweep(restarted);
+    assertThat(restarted.machine.size().keys()).isEqualTo(2);
+  }
+
+  @Test
   void watchesGetEachDeletionOnceAndBeforeTheNextWrite() {
     flush();
     List<String> events = new ArrayList<>(TxnSteps.events(group));
@@ -364,7 +382,12 @@ final class FlushStepsTest {
     group.apply(put(key(500), "new"));
     move.run();
 
+    assertThat(group.machine.size().keys()).isZero();
+    assertThat(target.machine.size().keys()).isBetween(0L, 2L);
     assertKeys(target, key(500));
+    target.apply(put("{t}plain", ""));
+    assertThat(target.machine.size().keys()).isEqualTo(3);
+    target.apply(Commands.delete("{t}plain"));
     assertThat(count(group).getDatabasesList()).isEmpty();
     assertThat(sweep(target)).contains(LAST + " deleted");
     assertThat(target.machine.stats().keys()).isEqualTo(2);

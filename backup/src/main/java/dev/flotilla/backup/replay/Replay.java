@@ -151,7 +151,8 @@ public final class Replay implements AutoCloseable {
       matches =
           audit.indexesMatch()
               && audit.stateHash() == kv.stateHash()
-              && size.equals(new StateMachine.Size(audit.keys(), audit.keyBytes()));
+              && audit.keys() == kv.stats().keys() // unlike the size, both include flushed keys
+              && audit.keyBytes() == size.bytes();
     } else {
       MvccAudit audit = ((MvccStateMachine) machine).audit();
       matches =

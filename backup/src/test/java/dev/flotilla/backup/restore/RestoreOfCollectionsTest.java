@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.flotilla.backup.replay.Replay;
 import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Put;
@@ -16,6 +17,7 @@ import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.kv.v1.ValueType;
 import java.io.IOException;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -52,6 +54,23 @@ final class RestoreOfCollectionsTest {
     assertThat(last.machine.size().bytes()).isEqualTo(KEY.size() + 1 + 300 - 256);
     last.execute(Command.newBuilder().setTick(Tick.newBuilder()), CommandResult.parser());
     assertThat(last.machine.size().bytes()).isEqualTo(KEY.size() + 1);
+  }
+
+  @Test
+  void flushedSetsThatAwaitTheSweepPassTheAuditAndAreNotRestored() throws IOException {
+    for (int i = 0; i < 100; i++) {
+      commit(put().setKey(ByteString.copyFromUtf8("redis/0/" + i)));
+    }
+    commit(put());
+    Attempt attempt = Attempt.newBuilder().setBallot(2).setRandom(1).build();
+    Command.Builder step = Command.newBuilder();
+    step.getPrepareFlushBuilder().setAttempt(attempt).setDatabases(1);
+    CommandResult locked = group.execute(step, CommandResult.parser());
+    step.getResolveBuilder().setAttempt(attempt).addLocks(locked.getLocks(0));
+    group.execute(step, CommandResult.parser());
+
+    assertThat(group.machine.size().keys()).isEqualTo(1);
+    assertThat(restore(group.log.size(), 1).machine.size().keys()).isEqualTo(1);
   }
 
   private static Put.Builder put() {

@@ -27,6 +27,11 @@ import org.jspecify.annotations.Nullable;
 public final class DatabaseCounters implements KeyListener {
   private static final int VERSION = 1;
 
+  /** The format that begins with {@link #otherKeys}. Only a flush leads to it. */
+  private static final int VERSION_AFTER_FLUSH = 2;
+
+  private static final long NOT_COUNTED = -1;
+
   // Scan steps are short, because the replica cannot apply entries during a step.
   private static final int RECORDS_PER_COMMIT = 128;
   private static final int RECORDS_PER_QUERY = 4_096;
@@ -47,6 +52,12 @@ public final class DatabaseCounters implements KeyListener {
 
   /** The cumulative number of keys that were removed or overwritten after they had expired. */
   private long expiredKeys;
+
+  /**
+   * The number of keys outside the databases. It is counted from a flush until the sweep and the
+   * scan have ended, because it cannot be derived from the number of stored keys meanwhile.
+   */
+  private long otherKeys = NOT_COUNTED;
 
   public DatabaseCounters(KvEngine engine, MovableState state, FlushTable flushes) {
     this.engine = engine;
@@ -75,7 +86,9 @@ public final class DatabaseCounters implements KeyListener {
     recount();
     expiredKeys = 0;
     dueKeyCounter.reset();
-    if (!header.atEnd() && header.readByte() == VERSION) {
+    int version = header.atEnd() ? 0 : header.readByte();
+    otherKeys = version == VERSION_AFTER_FLUSH ? header.readFixedLong() : NOT_COUNTED;
+    if (version == VERSION || version == VERSION_AFTER_FLUSH) {
       expiredKeys = header.readNumber();
       stored.readFrom(header);
     } else if (state.keys() == 0 || !scanIndex(_ -> false)) {
@@ -85,6 +98,7 @@ public final class DatabaseCounters implements KeyListener {
 
   /** Discards the counts, and starts the scan that rebuilds them. */
   public void recount() {
+    startCountingOtherKeys();
     stored = ofAllSlots();
     outgoing = ofNoSlots();
     incoming = ofNoSlots();
@@ -92,6 +106,7 @@ public final class DatabaseCounters implements KeyListener {
 
   /** Called when the databases in the mask have been flushed in all slots that the group owns. */
   public void onFlushed(int databases) {
+    startCountingOtherKeys();
     if (state.slotMigrations().hasMovingSlots()) {
       recount(); // The counts include the keys of slots that the group does not own.
       return;
@@ -101,6 +116,22 @@ public final class DatabaseCounters implements KeyListener {
     for (int database : Databases.inMask(databases)) {
       stored.totals().clear(database);
     }
+  }
+
+  private void startCountingOtherKeys() {
+    if (otherKeys == NOT_COUNTED) {
+      otherKeys = state.keys() - stored.totals().allKeys();
+    }
+  }
+
+  /**
+   * Returns the number of stored keys that no flush has deleted, also outside the databases. While
+   * flushed keys are stored, it omits the keys that a rebuilding scan has not reached.
+   */
+  public long unflushedKeys() {
+    return otherKeys != NOT_COUNTED && flushes.hasTombstones()
+        ? Math.min(state.keys(), otherKeys + stored.totals().allKeys())
+        : state.keys();
   }
 
   public boolean isKnownToBeEmpty(int database) {
@@ -113,7 +144,10 @@ public final class DatabaseCounters implements KeyListener {
 
   /** Appends the counters to the header, unless there is nothing to count. */
   public void writeTo(RecordWriter header) {
-    if (expiredKeys != 0 || !stored.isComplete() || !stored.totals().isEmpty()) {
+    if (otherKeys != NOT_COUNTED) {
+      header.writeByte(VERSION_AFTER_FLUSH).writeFixedLong(otherKeys);
+      stored.writeTo(header.writeNumber(expiredKeys));
+    } else if (expiredKeys != 0 || !stored.isComplete() || !stored.totals().isEmpty()) {
       stored.writeTo(header.writeByte(VERSION).writeNumber(expiredKeys));
     }
   }
@@ -122,6 +156,9 @@ public final class DatabaseCounters implements KeyListener {
   public void beforeReplace(byte[] key, @Nullable DataRecord old, @Nullable DataRecord next) {
     int database = Databases.of(key);
     if (database == Databases.NONE) {
+      if (otherKeys != NOT_COUNTED) {
+        otherKeys += (next == null ? 0 : 1) - (old == null ? 0 : 1);
+      }
       return;
     }
     DataRecord before = unlessFlushed(key, old);
@@ -139,7 +176,9 @@ public final class DatabaseCounters implements KeyListener {
 
   /** Advances the rebuilding scan, so that a follower has its counters when it becomes leader. */
   public void afterCommit() {
-    stored.advance(engine, flushes, RECORDS_PER_COMMIT);
+    if (stored.advance(engine, flushes, RECORDS_PER_COMMIT) && !flushes.hasTombstones()) {
+      otherKeys = NOT_COUNTED;
+    }
   }
 
   long expiredKeys() {

@@ -4,6 +4,7 @@ import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.DatabaseCount;
+import java.util.Arrays;
 
 /** Each Redis database's number of keys and of keys with a TTL, and the sum of their expiries. */
 final class DatabaseTotals {
@@ -38,6 +39,10 @@ final class DatabaseTotals {
 
   long keys(int database) {
     return keys[database];
+  }
+
+  long allKeys() {
+    return Arrays.stream(keys).sum();
   }
 
   boolean isEmpty() {
