@@ -40,7 +40,8 @@ final class LikelyReads {
     slots.stream()
         .filter(slot -> !state.isRevisionLoaded(slot))
         .forEach(slot -> others.add(KeyCodec.slotRevisionKey(slot)));
-    others.addAll(state.summaries().withoutSummary(keys));
+    // The keys come first, because a full read pool skips the rest.
+    others.addAll(0, state.summaries().withoutSummary(keys));
     return others;
   }
 

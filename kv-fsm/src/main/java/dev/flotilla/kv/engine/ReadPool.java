@@ -97,7 +97,7 @@ public final class ReadPool {
 
   /**
    * Counts keys that needed no read. Once all keys are cached, no fast read would turn the pool
-   * off. Hits say nothing about the disk, so one slow read can turn it on again.
+   * off. Hits say nothing about the disk, so the next read can turn it on again.
    */
   void recordCacheHits(int hits) {
     readsLeft = Math.max(0, readsLeft - hits);

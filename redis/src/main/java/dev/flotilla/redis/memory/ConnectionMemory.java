@@ -88,7 +88,7 @@ public final class ConnectionMemory {
   private final Turn retryTurn;
   private long droppedReplyBytes;
 
-  /** Whether no reservation or turn is held, so that small commands need not visit them. */
+  /** Whether all reservations are empty, so that small commands need not visit them. */
   private boolean holdsNothing;
 
   public ConnectionMemory(
