@@ -10,8 +10,8 @@ import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.slot.KeyHash;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * Sends the commits of all batches, and chooses the type of request for each. Single-key writes
@@ -27,7 +27,7 @@ final class Committer {
 
   private final long[] recentHashes = new long[RECENT_KEYS];
   private final long[] recentNanos = new long[RECENT_KEYS];
-  private final Executor sender;
+  private final Consumer<Runnable> sender;
   private final GroupCommit<SharedCommit.Member> transactions;
 
   private final SharingPolicy sharing;

@@ -19,7 +19,6 @@ import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
@@ -34,7 +33,7 @@ public final class DirectSets {
   private final LaneContext context;
   private final LaneScheduler lanes;
   private final LoopLink link;
-  private final Executor sender;
+  private final Consumer<Runnable> sender;
 
   public DirectSets(LaneContext context, LaneScheduler lanes, LoopLink link) {
     this.context = context;

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.runtime;
 
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /**
  * An event loop that also performs socket I/O. Tasks run in submission order, and never
@@ -16,7 +17,7 @@ public interface IoLoop extends Executor {
   }
 
   /** Returns an executor, for any thread, that runs its tasks {@link #afterPendingInput}. */
-  default Executor batchingExecutor() {
+  default Consumer<Runnable> batchingExecutor() {
     return task -> execute(() -> afterPendingInput(task));
   }
 }

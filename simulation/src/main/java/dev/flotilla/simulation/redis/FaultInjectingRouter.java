@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
@@ -66,7 +65,7 @@ record FaultInjectingRouter(
 
   @Override
   public CompletableFuture<KvAnswer> executeCombined(
-      KvRequest.Write write, CallOptions options, Executor sender) {
+      KvRequest.Write write, CallOptions options, Consumer<Runnable> sender) {
     return isRefused(write)
         ? execute(write, options)
         : router.executeCombined(write, maybeShortenTimeout(options), sender);

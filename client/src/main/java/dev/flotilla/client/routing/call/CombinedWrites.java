@@ -12,8 +12,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -71,7 +71,8 @@ final class CombinedWrites {
     return write.combinable() && BatchCall.sizeOf(write) <= BatchCall.MAX_BYTES;
   }
 
-  CompletableFuture<KvAnswer> add(KvRequest.Write write, CallOptions options, Executor sender) {
+  CompletableFuture<KvAnswer> add(
+      KvRequest.Write write, CallOptions options, Consumer<Runnable> sender) {
     CompletableFuture<KvAnswer> answer = new CompletableFuture<>();
     queue.add(new Pending(write, options, router.now(), answer), answer, sender);
     return answer;

@@ -4,7 +4,6 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -37,9 +36,9 @@ public final class GroupCommit<T> {
     RouterEnvironment.@Nullable Cancellable timeout;
 
     /** The writers' executors that have been asked to send the batch, and those that have not. */
-    final List<Executor> asked = new ArrayList<>(1);
+    final List<Consumer<Runnable>> asked = new ArrayList<>(1);
 
-    final List<Executor> unasked = new ArrayList<>(1);
+    final List<Consumer<Runnable>> unasked = new ArrayList<>(1);
     boolean isDue;
     boolean hasAnswer;
     long sentNanos;
@@ -85,13 +84,14 @@ public final class GroupCommit<T> {
    *     join. Of several writers' executors the first to run sends, so that a busy thread does not
    *     delay the others' writes
    */
-  public void add(T write, CompletableFuture<?> answer, Executor executor) {
+  public void add(T write, CompletableFuture<?> answer, Consumer<Runnable> executor) {
     enqueue(write, answer, executor).run();
   }
 
   // The next three methods return the flush, if any, which must start outside the monitor.
 
-  private synchronized Runnable enqueue(T write, CompletableFuture<?> answer, Executor executor) {
+  private synchronized Runnable enqueue(
+      T write, CompletableFuture<?> answer, Consumer<Runnable> executor) {
     Batch batch = queue;
     batch.writes.add(write);
     if (!batch.asked.contains(executor) && !batch.unasked.contains(executor)) {
@@ -139,10 +139,10 @@ public final class GroupCommit<T> {
     if (!batch.isDue) {
       return NO_FLUSH;
     }
-    List<Executor> executors = List.copyOf(batch.unasked);
+    List<Consumer<Runnable>> executors = List.copyOf(batch.unasked);
     batch.asked.addAll(executors);
     batch.unasked.clear();
-    return () -> executors.forEach(executor -> executor.execute(() -> flush(batch)));
+    return () -> executors.forEach(executor -> executor.accept(() -> flush(batch)));
   }
 
   private void flush(Batch batch) {

@@ -36,7 +36,6 @@ import dev.flotilla.proto.mvcc.v1.Tick;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -226,7 +225,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
   /** Executes a write that may share a batch with other callers' writes. */
   @Override
   public CompletableFuture<KvAnswer> executeCombined(
-      KvRequest.Write write, CallOptions call, Executor sender) {
+      KvRequest.Write write, CallOptions call, Consumer<Runnable> sender) {
     return CombinedWrites.accepts(write) && combinesWrites(call)
         ? combinedWrites.add(write, call, sender)
         : execute(write, call);

@@ -8,7 +8,7 @@ import dev.flotilla.proto.operation.CommandOperation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /**
  * The sharded key-value store as seen by the balancer's APIs. Thread-safe and never blocks. Futures
@@ -40,7 +40,7 @@ public interface KvService {
    * @param sender sends the waiting writes; those that arrive before it runs join them
    */
   default CompletableFuture<KvAnswer> executeCombined(
-      KvRequest.Write write, CallOptions options, Executor sender) {
+      KvRequest.Write write, CallOptions options, Consumer<Runnable> sender) {
     return execute(write, options);
   }
 

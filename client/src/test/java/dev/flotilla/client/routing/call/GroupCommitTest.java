@@ -13,7 +13,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -24,7 +24,7 @@ class GroupCommitTest {
   private final List<Integer> batchSizes = new ArrayList<>();
   private final Deque<CompletableFuture<Boolean>> unanswered = new ArrayDeque<>();
   private long distanceNanos;
-  private Executor executor = Runnable::run;
+  private Consumer<Runnable> executor = Runnable::run;
   private final GroupCommit<String> queue =
       new GroupCommit<>(
           new RouterEnvironment(time, time, new Random(1)),
