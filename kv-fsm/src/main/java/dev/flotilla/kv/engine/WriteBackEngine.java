@@ -41,8 +41,8 @@ public final class WriteBackEngine implements KvEngine {
 
   /**
    * So many written records are written back even if they fit into the cache, as when they replace
-   * each other. That bounds the log entries which a restart has to execute again to a second or
-   * two of work. A much lower bound would keep the cache from absorbing overwrites.
+   * each other. That bounds the log entries which a restart has to execute again. A much lower
+   * bound would keep the cache from absorbing overwrites.
    */
   static final int MAX_UNWRITTEN_RECORDS = 262_144;
 
