@@ -5,6 +5,7 @@ import dev.flotilla.client.coordinator.AttemptQueue;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.Refusals;
+import dev.flotilla.net.Backoff;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -192,7 +193,7 @@ record TransactionLoop(
    * @return false if the thread was interrupted
    */
   private boolean backOff(int runs, long leftNanos) {
-    long limitNanos = Math.min(MAX_BACKOFF_NANOS, MIN_BACKOFF_NANOS << Math.min(runs - 1, 16));
+    long limitNanos = Backoff.doubled(MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS, runs - 1);
     try {
       sleeper.sleep(Math.min(1 + random.nextLong(limitNanos), leftNanos));
       return true;

@@ -23,6 +23,15 @@ public final class Backoff {
     this.nominalNanos = firstNanos;
   }
 
+  /**
+   * Returns {@code first} doubled {@code times} times, but at most {@code max}. This form has no
+   * state or jitter, for callers that count their own attempts. A negative count is taken as 0.
+   */
+  public static long doubled(long first, long max, int times) {
+    int shift = Math.max(0, times);
+    return shift < Long.numberOfLeadingZeros(first) ? Math.min(max, first << shift) : max;
+  }
+
   /** How long to wait before the next attempt, in nanoseconds. */
   public long nextNanos() {
     long nominal = nominalNanos;

@@ -23,6 +23,18 @@ final class BackoffTest {
   }
 
   @Test
+  void doublingStopsAtTheMaximumAndNeverOverflows() {
+    assertThat(Backoff.doubled(10, 500, -1)).isEqualTo(10);
+    for (long max : new long[] {0, 500, Long.MAX_VALUE}) {
+      long expected = Math.min(10, max);
+      for (int times = 0; times < 200; times++) {
+        assertThat(Backoff.doubled(10, max, times)).isEqualTo(expected);
+        expected = expected > max / 2 ? max : 2 * expected;
+      }
+    }
+  }
+
+  @Test
   void aSuccessStartsOverWithTheShortestPause() {
     Backoff backoff = new Backoff(1_000, 10_000, new SplittableRandom(1));
     for (int i = 0; i < 10; i++) {

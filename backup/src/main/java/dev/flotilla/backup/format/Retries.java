@@ -1,6 +1,7 @@
 package dev.flotilla.backup.format;
 
 import dev.flotilla.backup.storage.TargetException;
+import dev.flotilla.net.Backoff;
 import dev.flotilla.raft.env.Clock;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -15,8 +16,8 @@ public final class Retries {
   /** How long one call is retried. The timeout is long enough to outlast a server restart. */
   public static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-  private static final Duration INITIAL_BACKOFF = Duration.ofMillis(100);
-  private static final Duration MAX_BACKOFF = Duration.ofSeconds(5);
+  private static final long MIN_PAUSE_MILLIS = 100;
+  private static final long MAX_PAUSE_MILLIS = 5_000;
 
   /** The number of attempts that are made regardless of how long they take. */
   private static final int MIN_ATTEMPTS = 3;
@@ -49,7 +50,6 @@ public final class Retries {
 
   <R> R run(String action, Attempt<R> attempt) throws IOException {
     long startNanos = clock.nanoTime();
-    Duration backoff = INITIAL_BACKOFF;
     for (int attempts = 1; ; attempts++) {
       try {
         return attempt.run();
@@ -73,8 +73,7 @@ public final class Retries {
           logRetry(action, e);
         }
       }
-      sleep(backoff);
-      backoff = Duration.ofNanos(Math.min(2 * backoff.toNanos(), MAX_BACKOFF.toNanos()));
+      sleep(Duration.ofMillis(Backoff.doubled(MIN_PAUSE_MILLIS, MAX_PAUSE_MILLIS, attempts - 1)));
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.flotilla.backup.service;
 
 import dev.flotilla.control.source.SourceException;
+import dev.flotilla.net.Backoff;
 import dev.flotilla.proto.health.v1.FailingTask;
 import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.env.Clock;
@@ -8,6 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -97,8 +99,9 @@ public final class ServiceTask {
       log.accept(name + " has failed and will be repeated: " + message);
       loggedNanos = now;
     }
-    Duration pause = INITIAL_BACKOFF.multipliedBy(1L << Math.min(failures++, 16));
-    return pause.compareTo(maxBackoff) < 0 ? pause : maxBackoff;
+    long maxNanos = TimeUnit.NANOSECONDS.convert(maxBackoff);
+    return Duration.ofNanos(
+        Backoff.doubled(INITIAL_BACKOFF.toNanos(), maxNanos, Math.min(failures++, 16)));
   }
 
   /** Returns whether the cluster has rejected the service, or given its lease to another. */

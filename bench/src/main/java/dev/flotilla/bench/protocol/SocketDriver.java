@@ -4,6 +4,7 @@ import dev.flotilla.bench.driver.CheckedAnswer;
 import dev.flotilla.bench.driver.Driver;
 import dev.flotilla.bench.driver.LoadOperation;
 import dev.flotilla.bench.driver.OperationFailure.Effect;
+import dev.flotilla.net.Backoff;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -148,8 +149,7 @@ public final class SocketDriver<M> implements Driver {
         connect(next);
       } else {
         long backoffMillis =
-            Math.min(
-                MIN_RECONNECT_MILLIS << Math.min(failedAttempts - 1, 16), MAX_RECONNECT_MILLIS);
+            Backoff.doubled(MIN_RECONNECT_MILLIS, MAX_RECONNECT_MILLIS, failedAttempts - 1);
         loop.schedule(() -> connect(next), backoffMillis, TimeUnit.MILLISECONDS);
       }
     }

@@ -1,5 +1,6 @@
 package dev.flotilla.client.connection;
 
+import dev.flotilla.net.Backoff;
 import dev.flotilla.proto.link.RoundTrip;
 import java.util.concurrent.TimeUnit;
 
@@ -68,9 +69,9 @@ final class Pings {
     isNear |= RoundTrip.wanRtt(nowNanos - sentNanos) == 0;
     if (isNear || replyCount >= WARM_UP_PINGS || roundTripNanos != 0) {
       roundTripNanos = isNear && !looksNear ? roundTripNanos : roundTrip.nanos();
-      long pause = FIRST_INTERVAL_NANOS << Math.max(0, replyCount - WARM_UP_PINGS);
-      dueNanos =
-          nowNanos + (isNear ? RoundTrip.PERIOD_NANOS : Math.min(pause, RoundTrip.PERIOD_NANOS));
+      long pause =
+          Backoff.doubled(FIRST_INTERVAL_NANOS, RoundTrip.PERIOD_NANOS, replyCount - WARM_UP_PINGS);
+      dueNanos = nowNanos + (isNear ? RoundTrip.PERIOD_NANOS : pause);
     }
     inFlight = false;
   }

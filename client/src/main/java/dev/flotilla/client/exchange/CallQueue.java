@@ -7,6 +7,7 @@ import dev.flotilla.client.routing.call.ClientSession;
 import dev.flotilla.client.routing.call.RouterEvents;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.RetryReason;
+import dev.flotilla.net.Backoff;
 import dev.flotilla.proto.exchange.v1.Answer;
 import dev.flotilla.proto.exchange.v1.Call;
 import dev.flotilla.proto.exchange.v1.ExchangeHeader;
@@ -202,8 +203,7 @@ final class CallQueue {
   }
 
   private void retryOrGiveUp(PendingCall call, FailureCode code) {
-    long maxPauseNanos =
-        Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS << Math.min(call.attempts - 1, 16));
+    long maxPauseNanos = Backoff.doubled(FIRST_PAUSE_NANOS, MAX_PAUSE_NANOS, call.attempts - 1);
     long pauseNanos = maxPauseNanos / 2 + loop.environment().random().nextLong(maxPauseNanos / 2);
     // An attempt just before the deadline would time out, turning a definite failure into an
     // unknown outcome.

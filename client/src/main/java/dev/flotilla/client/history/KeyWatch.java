@@ -6,6 +6,7 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.scan.EpochRound;
+import dev.flotilla.net.Backoff;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.range.KeyInterval;
@@ -344,7 +345,7 @@ public final class KeyWatch {
       if (marker != null && state != null) {
         atMarker = true;
         subscribe(state);
-        awaitSource(marker, MIN_POLL_NANOS);
+        awaitSource(marker, /* polls= */ 0);
       }
       List<Event> changes = new ArrayList<>(events.size());
       for (Event event : events) {
@@ -380,9 +381,9 @@ public final class KeyWatch {
      * Polls until the source group has been read up to its freeze. The source's position advances
      * without a callback when it has no events for this watch.
      */
-    private void awaitSource(Event marker, long pauseNanos) {
+    private void awaitSource(Event marker, int polls) {
       loop.after(
-          pauseNanos,
+          Backoff.doubled(MIN_POLL_NANOS, MAX_POLL_NANOS, polls),
           () -> {
             if (stopped) {
               return;
@@ -391,7 +392,7 @@ public final class KeyWatch {
               atMarker = false;
               resume();
             } else {
-              awaitSource(marker, Math.min(MAX_POLL_NANOS, 2 * pauseNanos));
+              awaitSource(marker, polls + 1);
             }
           });
     }
@@ -471,14 +472,16 @@ public final class KeyWatch {
 
   /** Reports the position as soon as it reaches {@code awaited}. May be called by any thread. */
   public void reportAt(WatchPosition awaited) {
-    loop.execute(() -> reportAt(awaited, MIN_POLL_NANOS));
+    loop.execute(() -> reportAt(awaited, /* polls= */ 0));
   }
 
-  private void reportAt(WatchPosition awaited, long pauseNanos) {
+  private void reportAt(WatchPosition awaited, int polls) {
     if (position().hasReached(awaited)) {
       report();
     } else if (!closed) {
-      loop.after(pauseNanos, () -> reportAt(awaited, Math.min(MAX_POLL_NANOS, 2 * pauseNanos)));
+      loop.after(
+          Backoff.doubled(MIN_POLL_NANOS, MAX_POLL_NANOS, polls),
+          () -> reportAt(awaited, polls + 1));
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.flotilla.control.move;
 
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.net.Backoff;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -39,7 +40,7 @@ final class Timers {
    * processes from retrying in lockstep.
    */
   long backoffNanos(int failures, long maxNanos) {
-    long nanos = Math.min(FIRST_BACKOFF_NANOS << Math.clamp(failures, 0, 20), maxNanos);
+    long nanos = Backoff.doubled(FIRST_BACKOFF_NANOS, maxNanos, failures);
     return nanos / 2 + environment.random().nextLong(nanos / 2 + 1);
   }
 

@@ -2,6 +2,7 @@ package dev.flotilla.raft.snapshot;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.net.Backoff;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.SnapshotChunk;
 import dev.flotilla.proto.raft.v1.SnapshotFile;
@@ -247,7 +248,7 @@ final class OutgoingTransfer implements AutoCloseable {
     resetRetryTimer(nowNanos);
     // Several attempts must fit into the stall timeout.
     long maxRetryNanos = Math.min(MAX_RETRY_NANOS, context.options().stallNanos() / 8);
-    retryNanos = Math.max(FIRST_RETRY_NANOS, Math.min(maxRetryNanos, retryNanos * 2));
+    retryNanos = Math.max(FIRST_RETRY_NANOS, Backoff.doubled(retryNanos, maxRetryNanos, 1));
   }
 
   /** Returns the round-trip time to a distant peer, or 0 if it is near or was not measured. */

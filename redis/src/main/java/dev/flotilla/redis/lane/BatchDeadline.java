@@ -3,6 +3,7 @@ package dev.flotilla.redis.lane;
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.net.Backoff;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
@@ -150,7 +151,7 @@ final class BatchDeadline {
     if (cause.maxBackoffNanos == 0) {
       return 0;
     }
-    long limit = Math.min(cause.maxBackoffNanos, MIN_BACKOFF_NANOS << Math.min(++backoffs, 16));
+    long limit = Backoff.doubled(MIN_BACKOFF_NANOS, cause.maxBackoffNanos, ++backoffs);
     return random.nextLong(limit / 2, limit);
   }
 }

@@ -8,6 +8,7 @@ import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.RetryReason;
 import dev.flotilla.client.routing.request.StepAnswer;
 import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.net.Backoff;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.TxnLimits;
@@ -46,7 +47,7 @@ abstract class StepDelivery<T> {
   private final CompletableFuture<Boolean> done = new CompletableFuture<>();
   private List<T> postponed = new ArrayList<>();
   private int busyGroups;
-  private long pauseNanos = MIN_PAUSE_NANOS;
+  private int backoffs;
   private long lastSuccessNanos;
 
   /** Whether some step with an unknown outcome may have taken effect, or still may. */
@@ -183,9 +184,9 @@ abstract class StepDelivery<T> {
     if (rest.isEmpty()) {
       done.complete(true);
     } else {
+      long pauseNanos = Backoff.doubled(MIN_PAUSE_NANOS, MAX_PAUSE_NANOS, backoffs++);
       environment.after(
           pauseNanos, environment.loop(), () -> runGuarded(() -> partitionAndSend(rest)));
-      pauseNanos = Math.min(2 * pauseNanos, MAX_PAUSE_NANOS);
     }
   }
 }
