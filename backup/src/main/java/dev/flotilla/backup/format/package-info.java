@@ -11,9 +11,8 @@
  * GENERATION/started/ID                   empty; marks that a backup has begun to upload files
  * </pre>
  *
- * <p>The marker and the numbered inventories are used from feature level 5 on (the feature level is
- * the cluster-wide version that enables new formats). The marker makes release 0.3, which knows
- * only a single inventory, reject the generation.
+ * <p>The marker and the numbered inventories are used from feature level 5 on. The marker makes
+ * release 0.3, which knows only a single inventory, reject the generation.
  *
  * <p>A generation is one timeline of a cluster: bootstrapping, restoring or rolling back the
  * cluster starts a new one. A cut is a consistent set of log positions, one per group. A chain is a

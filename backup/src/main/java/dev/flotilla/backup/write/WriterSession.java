@@ -250,7 +250,7 @@ public final class WriterSession implements AutoCloseable {
     return hasEnded;
   }
 
-  /** Returns the last known feature level (the cluster-wide version that enables new formats). */
+  /** Returns the last known feature level. */
   public int level() {
     return level;
   }

@@ -16,8 +16,8 @@ import java.util.Optional;
  * {@link LiveLayout} provides the newest layout.
  *
  * @param groups the groups in ascending order of id
- * @param level the feature level (the cluster-wide version that enables new formats); see {@link
- *     Levels}. It decides what may be sent, never how a command is applied
+ * @param level the feature level; see {@link Levels}. It decides what may be sent, never how a
+ *     command is applied
  * @param movesAllowed whether slots may migrate, in which case nodes reject clients that do not
  *     support migrations
  */

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * The groups and nodes of a cluster, and their progress towards the desired state. The HTTP API
  * serializes these records directly, so their component names are part of the API.
  *
- * @param level the feature level (the cluster-wide version that enables new formats)
+ * @param level the feature level
  * @param epoch the version of the slot table
  * @param sites the data centres, or empty unless the {@code sites} setting is configured
  */

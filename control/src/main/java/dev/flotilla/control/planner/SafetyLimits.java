@@ -76,7 +76,7 @@ final class SafetyLimits {
     return disabledReason;
   }
 
-  /** Checks that the feature level (the cluster-wide version) supports automatic placement. */
+  /** Checks that the feature level supports automatic placement. */
   private Optional<String> checkFeatureLevel() {
     return draft.state.featureLevel() < Levels.V0_3
         ? blocked("the cluster can still go back to 0.2; run flotilla upgrade finalize")

@@ -153,8 +153,7 @@ public final class ReservationTable {
     Claim writer = step.hasPrepare() ? step.getPrepare().getClaim() : step.getCommit().getClaim();
     for (Command op : CommandOperation.of(step).nestedCommands(step)) {
       CommandOperation operation = CommandOperation.of(op);
-      // isSingleKey() selects the writes: it is false for reads and condition checks.
-      Holder holder = operation.isSingleKey() ? byKey.get(operation.key(op)) : null;
+      Holder holder = operation.isWrite() ? byKey.get(operation.key(op)) : null;
       if (holder != null && holder.expiresAtMillis > nowMillis && isOlder(holder.batch, writer)) {
         return true;
       }

@@ -54,7 +54,7 @@ public final class StepChecks {
           switch (step.getKind()) {
             case KIND_LOCK -> op.hasCheck();
             case KIND_STAGE -> op.hasPut() && edits.stream().allMatch(StepChecks::isWholePage);
-            case KIND_PREPARE -> CommandOperation.of(op).isSingleKey() && edits.isEmpty();
+            case KIND_PREPARE -> CommandOperation.of(op).isWrite() && edits.isEmpty();
             default -> false;
           };
       if (!isAllowed) {

@@ -284,9 +284,8 @@ public final class SubTransaction {
     for (int i = 0; i < operationKeys.size(); i++) {
       Command command = part.getOps(i);
       Key key = operationKeys.get(i);
-      // isSingleKey() selects the writes: it is false for reads and condition checks.
       QuotaRule rule =
-          CommandOperation.of(command).isSingleKey()
+          CommandOperation.of(command).isWrite()
               ? group.quotas().fullQuotaFor(command, key.recordKey)
               : null;
       if (rule != null && !checked.get(key.ordinal)) {
@@ -310,7 +309,7 @@ public final class SubTransaction {
     for (int i = 0; i < operationKeys.size(); i++) {
       Command command = part.getOps(i);
       Key key = operationKeys.get(i);
-      if (CommandOperation.of(command).isSingleKey()
+      if (CommandOperation.of(command).isWrite()
           && !command.getPassesQuota()
           && key.write instanceof PendingWrite.Removal
           && liveBefore(key) != null) {

@@ -373,6 +373,11 @@ public enum CommandOperation implements Operation<Command> {
     return singleKey && !returnsValue(command);
   }
 
+  /** Returns whether the operation itself writes a key, and not through nested commands. */
+  public final boolean isWrite() {
+    return singleKey;
+  }
+
   /** Returns whether the operation is allowed in a transaction. */
   public final boolean isAllowedInTransaction() {
     return singleKey || isReadOnly();

@@ -9,7 +9,7 @@ import java.util.List;
 
 /**
  * The metadata of each operation that a {@link Query} can carry: its name, the keys that the user
- * must be permitted to read, and its feature level (the cluster-wide version that it needs).
+ * must be permitted to read, and its feature level.
  */
 public enum QueryOperation implements Operation<Query> {
   GET("get", Levels.V0_1, true) {

@@ -28,7 +28,7 @@ import java.util.function.Supplier;
  * @param reads serves read-only commands from this event loop's cache
  * @param directSets sends SET commands that have no option but EX or PX to their groups' leaders,
  *     bypassing the lanes
- * @param lanes schedules the lanes: queues of commands that share keys and run as one batch
+ * @param lanes queues commands and runs them in batches
  * @param listing lists and deletes the keys of whole databases
  * @param waiters the wait queues of blocked commands
  * @param idlePops lets a command such as BRPOP block without first reading its keys, if one with

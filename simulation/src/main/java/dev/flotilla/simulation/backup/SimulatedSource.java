@@ -122,9 +122,7 @@ final class SimulatedSource implements ClusterSource {
     return Optional.ofNullable(metaChecker.state()).orElseThrow(() -> unavailable("meta is empty"));
   }
 
-  /**
-   * Returns the groups and the feature level (the cluster-wide version that enables new formats).
-   */
+  /** Returns the groups and the feature level. */
   @Override
   public ClusterLayout layout() throws SourceException {
     return ClusterLayout.newBuilder()

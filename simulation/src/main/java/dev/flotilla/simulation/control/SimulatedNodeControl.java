@@ -117,8 +117,7 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
     }
     state = next;
     Router router = process.router();
-    // Update the router, including the feature level (the cluster-wide version that enables new
-    // formats) and whether moves (slot migrations) are allowed.
+    // Update the router, including the feature level and whether moves are allowed.
     router.learn(
         new Layout(
             World.CLUSTER,

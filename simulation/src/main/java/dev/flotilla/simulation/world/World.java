@@ -248,8 +248,7 @@ public final class World {
     for (Balancer balancer : balancers) {
       balancer.onStart(process -> {
         if (!topology().hasMetadataGroup()) {
-          // Without a metadata group, set the feature level (the cluster-wide version that enables
-          // new formats) directly.
+          // Without a metadata group, set the feature level directly.
           process.router().learnLevel(Levels.NEWEST);
         }
         process.openCache();

@@ -45,8 +45,7 @@
  * another group before the key's group learns of it. An election or a slot migration drops all of a
  * group's records. A separate port serves clients that accept slightly stale data. That port
  * responds immediately if a round that began within the staleness bound has confirmed the records;
- * only these reads trust a clock. Roll calls need a feature level (the cluster-wide version that
- * enables new formats) of at least 6.
+ * only these reads trust a clock. Roll calls need a feature level of at least 6.
  */
 @NullMarked
 package dev.flotilla.client.routing.cache;

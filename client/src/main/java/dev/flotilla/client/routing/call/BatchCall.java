@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests that start together. The writes to each group are combined in order into {@link
- * BatchRequest}s. Other requests, and writes that the cluster's feature level (the cluster-wide
- * version that enables new formats) does not allow, go to the router individually.
+ * BatchRequest}s. Other requests, and writes that the cluster's feature level does not allow, go to
+ * the router individually.
  *
  * <p>A write is resent individually, with a new sequence number, only when its batch has certainly
  * not applied it and never will: the batch skipped the write, or was rejected as a whole. An
