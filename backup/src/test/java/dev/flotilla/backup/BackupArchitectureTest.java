@@ -22,7 +22,7 @@ final class BackupArchitectureTest {
   }
 
   @Test
-  void whatReadsOrWritesAnArchiveHasNoThreadOrClock() {
+  void archiveCodeUsesNoThreadOrClock() {
     noClasses()
         .that()
         .resideInAnyPackage(

@@ -46,7 +46,7 @@ final class NodeEventsTest {
   }
 
   @Test
-  void aLaterLifeOfTheNodeGoesOnWithHigherNumbers() {
+  void eventNumbersKeepRisingAfterARestart() {
     publish("before");
     long last = events.after(0).getLast().getNumber();
     NodeEvents later =

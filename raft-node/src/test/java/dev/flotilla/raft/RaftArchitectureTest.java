@@ -136,7 +136,7 @@ final class RaftArchitectureTest {
   }
 
   @Test
-  void whatIsSimulatedStartsNoThreads() {
+  void simulatedCodeStartsNoThreads() {
     noClasses()
         .that()
         .resideInAnyPackage(

@@ -86,7 +86,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void openWritesThatNobodySawCostNoSearch() {
+  void unobservedOpenWritesCostNoSearch() {
     HistoryBuilder told = HistoryBuilder.nothing();
     for (int i = 1; i <= 60; i++) {
       told.open(30 * i, put("lost" + i));

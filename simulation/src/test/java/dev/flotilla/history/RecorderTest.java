@@ -31,7 +31,7 @@ class RecorderTest {
   }
 
   @Test
-  void aWorkerIsSomebodyElseAfterAnOpenOperation() {
+  void aWorkerGetsANewProcessIdAfterAnIndeterminateOperation() {
     Recorder.Worker worker = recorder.worker();
     Recorder.Worker other = recorder.worker();
     worker.begin("k", put("a")).indeterminate();
@@ -42,7 +42,7 @@ class RecorderTest {
   }
 
   @Test
-  void aRetriedCommandIsOneOperationAndItsRefusalNoLongerMeansThatItDidNotHappen() {
+  void aRefusedRetryLeavesTheOperationIndeterminate() {
     Recorder.Pending retried = recorder.worker().begin("k", put("a"));
     retried.markInDoubt();
     retried.refused();
@@ -60,7 +60,7 @@ class RecorderTest {
   }
 
   @Test
-  void whatIsStillUnderWayIsOpen() {
+  void unfinishedOperationsAreOpen() {
     recorder.worker().begin("k", put("a"));
     assertThat(operations("k"))
         .extracting(RecordedOperation::completion)
@@ -68,7 +68,7 @@ class RecorderTest {
   }
 
   @Test
-  void momentsAreToldApartWhereTheClockDoesNot() {
+  void timestampsAreDistinctWithinOneClockTick() {
     Recorder.Worker worker = recorder.worker();
     worker.begin("k", put("a")).ok(created(1));
     worker.begin("k", get()).ok(new Answer.Found("a", 1));

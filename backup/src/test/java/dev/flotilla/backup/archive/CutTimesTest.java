@@ -127,8 +127,7 @@ final class CutTimesTest {
   }
 
   @Test
-  void aLabelFarAfterAllTimesIsTakenWithANoticeBecauseTheCommandMayHaveBeenBehind()
-      throws IOException {
+  void aRestoreTimeFarInTheFutureIsAcceptedWithANotice() throws IOException {
     rig.cluster.lead = Duration.ofDays(30);
     long label = rig.create().manifest().getCut().getMillis();
 

@@ -219,8 +219,7 @@ final class RecoveryDuringMovesTest {
   }
 
   @Test
-  void aTargetThatHasMissedTheSealGetsItsSlotsFromTheSourceWhichThenMovesAgain()
-      throws IOException {
+  void aTargetThatMissedTheSealRecoversItsSlotsFromTheSource() throws IOException {
     Scene scene = new Scene(DECISION);
     scene.nodes.loseMajority(TARGET, 2);
     assertThat(scene.cluster.runUntil(Duration.ofSeconds(20), scene.cluster::isSettled)).isFalse();

@@ -34,7 +34,7 @@ final class BackupJobTest {
   }
 
   @Test
-  void whatTheTargetHasIsNeitherReadFromTheNodesNorSent() throws IOException {
+  void filesAlreadyInTheTargetAreNotTransferred() throws IOException {
     IntStream.range(0, 20).forEach(_ -> rig.cluster.write(3, 500_000));
     BackupJob.Result first = rig.create();
     assertThat(first.manifest().getGroups(2).getFilesList())

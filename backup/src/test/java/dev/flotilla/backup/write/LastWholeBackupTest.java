@@ -192,7 +192,7 @@ final class LastWholeBackupTest {
   }
 
   @Test
-  void whatAnInterruptedBackupHasSentStaysForAWeek() throws IOException {
+  void uploadsOfAnInterruptedBackupAreKeptForAWeek() throws IOException {
     backUp();
     backUp();
     List<String> before = rig.target.names();
@@ -226,7 +226,7 @@ final class LastWholeBackupTest {
   }
 
   @Test
-  void theServiceGoesOnWhereNothingCanBeDeletedAndAsksOnlyAFewTimes() throws IOException {
+  void theServiceContinuesAndLimitsRetriesIfDeletesAreDenied() throws IOException {
     rig.target.locked = name -> !name.endsWith("/inventory");
     rig.start(Duration.ofMinutes(2), Duration.ofMinutes(1), 1 << 30);
     rig.rounds(70);
@@ -274,7 +274,7 @@ final class LastWholeBackupTest {
   }
 
   @Test
-  void theCutOffIsToldByTheEarlierClock() throws IOException {
+  void theCutOffUsesTheEarlierClock() throws IOException {
     backUp();
     rig.cluster.lead = Duration.ofDays(30);
     List<Instant> told = new ArrayList<>();

@@ -88,7 +88,7 @@ final class ChangingClusterViewTest {
   }
 
   @Test
-  void whatIsRemovedIsGoneAlthoughItsLastStatusIsRemembered() {
+  void aCachedStatusDoesNotUndoARemoval() {
     addG2AndLoseItsNodes();
     setStateOfG2(GroupState.GROUP_STATE_REMOVED);
     cluster.apply(

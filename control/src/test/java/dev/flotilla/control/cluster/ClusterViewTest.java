@@ -111,7 +111,7 @@ final class ClusterViewTest {
   }
 
   @Test
-  void ofTwoThatSayTheyLeadTheNewerTermIsBelieved() {
+  void theLeaderWithTheHigherTermIsShown() {
     answers(1, replica(Role.ROLE_LEADER, 4, 100));
     answers(2, replica(Role.ROLE_LEADER, 5, 101));
     answers(3, replica(Role.ROLE_FOLLOWER, 5, 101));

@@ -184,7 +184,7 @@ final class HealthMonitorTest {
   }
 
   @Test
-  void aRecoveringNodeGivesWayToASickOneAndASlowOneToOneWithoutBalancers() {
+  void theNodeWithTheWorseProblemIsDegradedFirst() {
     scene.losePacketsOf(0.05, 1);
     untilDegraded(1);
     scene.losePacketsOf(0);

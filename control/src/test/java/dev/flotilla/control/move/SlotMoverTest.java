@@ -149,7 +149,7 @@ class SlotMoverTest {
   }
 
   @Test
-  void aMoveIsBackgroundWorkAlsoAfterATimedOutHandoverButNeverWhileItsSlotsAreFrozen() {
+  void aMoveIsBackgroundWorkExceptWhileSlotsAreFrozen() {
     scene.setWeight(3, 1);
     fill(scene.movingTag(), 100, 100);
     // The first handover times out, because the request after its freeze is lost.

@@ -68,7 +68,7 @@ final class WaitingReadsTest {
   }
 
   @Test
-  void h8WhateverTheOrderOfTheirIndexesEachReadWaitsForItsOwnAndNoneIsLost() {
+  void h8EachReadWaitsForItsOwnIndexInAnyOrder() {
     SplittableRandom random = new SplittableRandom(8);
     record Asked(long id, long minIndex) {}
     List<Asked> asked = new ArrayList<>();

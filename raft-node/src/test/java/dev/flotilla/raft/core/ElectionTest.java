@@ -1,5 +1,6 @@
 package dev.flotilla.raft.core;
 
+import static dev.flotilla.raft.core.RaftMessageBuilder.from;
 import static dev.flotilla.raft.core.TestReplica.MILLIS;
 import static dev.flotilla.raft.core.TestReplica.only;
 import static dev.flotilla.raft.core.TestReplica.sent;
@@ -9,13 +10,10 @@ import dev.flotilla.raft.core.Effect.PersistHardState;
 import dev.flotilla.raft.core.Effect.RoleChanged;
 import dev.flotilla.raft.core.Effect.Send;
 import dev.flotilla.raft.core.Effect.SendTiming;
-import dev.flotilla.raft.core.Message.AppendEntries;
 import dev.flotilla.raft.core.Message.Heartbeat;
 import dev.flotilla.raft.core.Message.HeartbeatReply;
 import dev.flotilla.raft.core.Message.PreVoteReply;
-import dev.flotilla.raft.core.Message.PreVoteRequest;
 import dev.flotilla.raft.core.Message.VoteReply;
-import dev.flotilla.raft.core.Message.VoteRequest;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -26,28 +24,28 @@ class ElectionTest {
 
   @Test
   void asksBeforeItCampaignsAndCampaignsBeforeItLeads() {
-    TestReplica replica = TestReplica.of(1, 1, 2, 3);
+    TestReplica replica = TestReplica.ofThree(1);
     assertThat(replica.tickAtDeadline())
         .containsExactly(
-            new Send(new PreVoteRequest(1, 2, 1, 0, 0), SendTiming.AFTER_DURABLE),
-            new Send(new PreVoteRequest(1, 3, 1, 0, 0), SendTiming.AFTER_DURABLE),
+            new Send(from(1).to(2).term(1).preVoteRequest(), SendTiming.AFTER_DURABLE),
+            new Send(from(1).to(3).term(1).preVoteRequest(), SendTiming.AFTER_DURABLE),
             new RoleChanged(Role.PRE_CANDIDATE, 0, 0));
-    assertThat(replica.receive(new PreVoteReply(2, 1, 1, true)))
+    assertThat(replica.receive(from(2).to(1).term(1).preVoteGranted()))
         .as("H11: requests wait for the vote for itself")
         .containsExactly(
             new PersistHardState(new HardState(1, 1)),
-            new Send(new VoteRequest(1, 2, 1, 0, 0, false), SendTiming.AFTER_DURABLE),
-            new Send(new VoteRequest(1, 3, 1, 0, 0, false), SendTiming.AFTER_DURABLE),
+            new Send(from(1).to(2).term(1).voteRequest(), SendTiming.AFTER_DURABLE),
+            new Send(from(1).to(3).term(1).voteRequest(), SendTiming.AFTER_DURABLE),
             new RoleChanged(Role.CANDIDATE, 1, 0));
     assertThat(replica.sync()).isEmpty();
-    List<Effect> won = replica.receive(new VoteReply(3, 1, 1, true));
+    List<Effect> won = replica.receive(from(3).to(1).term(1).voteGranted());
     Entry noop = only(won, Effect.Append.class).getFirst().entries().getFirst();
     assertThat(noop.kind()).isEqualTo(EntryKind.NOOP);
     assertThat(won)
         .containsExactly(
             new Effect.Append(List.of(noop)),
-            new Send(new AppendEntries(1, 2, 1, 0, 0, 1, 0, List.of(noop)), SendTiming.IMMEDIATE),
-            new Send(new AppendEntries(1, 3, 1, 0, 0, 1, 0, List.of(noop)), SendTiming.IMMEDIATE),
+            new Send(from(1).to(2).term(1).checksum(1).append(List.of(noop)), SendTiming.IMMEDIATE),
+            new Send(from(1).to(3).term(1).checksum(1).append(List.of(noop)), SendTiming.IMMEDIATE),
             new RoleChanged(Role.LEADER, 1, 1));
   }
 
@@ -67,26 +65,26 @@ class ElectionTest {
 
   @Test
   void h10AVoteLeavesOnlyAfterItIsWritten() {
-    TestReplica replica = TestReplica.of(1, 1, 2, 3);
-    assertThat(replica.receive(new VoteRequest(2, 1, 5, 0, 0, false)))
+    TestReplica replica = TestReplica.ofThree(1);
+    assertThat(replica.receive(from(2).to(1).term(5).voteRequest()))
         .containsExactly(
             new PersistHardState(new HardState(5, 2)),
-            new Send(new VoteReply(1, 2, 5, true), SendTiming.AFTER_DURABLE),
+            new Send(from(1).to(2).term(5).voteGranted(), SendTiming.AFTER_DURABLE),
             new RoleChanged(Role.FOLLOWER, 5, 0));
   }
 
   @Test
   void h12AVoteIsKeptThroughStepDownRestartAndRepetition() {
-    TestReplica replica = TestReplica.of(1, 1, 2, 3);
-    replica.receive(new VoteRequest(2, 1, 5, 0, 0, false));
+    TestReplica replica = TestReplica.ofThree(1);
+    replica.receive(from(2).to(1).term(5).voteRequest());
     replica.write();
-    assertThat(sent(replica.receive(new VoteRequest(3, 1, 5, 9, 4, false))))
-        .containsExactly(new VoteReply(1, 3, 5, false));
+    assertThat(sent(replica.receive(from(3).to(1).term(5).lastEntry(9, 4).voteRequest())))
+        .containsExactly(from(1).to(3).term(5).voteDenied());
     replica.restart(0);
-    assertThat(sent(replica.receive(new VoteRequest(3, 1, 5, 9, 4, false))))
-        .containsExactly(new VoteReply(1, 3, 5, false));
-    assertThat(sent(replica.receive(new VoteRequest(2, 1, 5, 0, 0, false))))
-        .containsExactly(new VoteReply(1, 2, 5, true));
+    assertThat(sent(replica.receive(from(3).to(1).term(5).lastEntry(9, 4).voteRequest())))
+        .containsExactly(from(1).to(3).term(5).voteDenied());
+    assertThat(sent(replica.receive(from(2).to(1).term(5).voteRequest())))
+        .containsExactly(from(1).to(2).term(5).voteGranted());
   }
 
   @Test
@@ -97,14 +95,14 @@ class ElectionTest {
     }
     assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
     assertThat(leader.status().vote()).isEqualTo(1);
-    assertThat(sent(leader.receive(new VoteRequest(3, 1, 1, 99, 1, false))))
-        .containsExactly(new VoteReply(1, 3, 1, false));
+    assertThat(sent(leader.receive(from(3).to(1).term(1).lastEntry(99, 1).voteRequest())))
+        .containsExactly(from(1).to(3).term(1).voteDenied());
   }
 
   @Test
   void h13ATermIsWrittenBeforeItsEntries() {
-    TestReplica replica = TestReplica.of(1, 1, 2, 3);
-    List<Effect> effects = replica.append(2, 5, 0, 0, 0, 5);
+    TestReplica replica = TestReplica.ofThree(1);
+    List<Effect> effects = replica.append(from(2).term(5).entriesOfTerms(5));
     assertThat(effects.get(0)).isEqualTo(new PersistHardState(new HardState(5, 0)));
     assertThat(effects.get(1)).isInstanceOf(Effect.Append.class);
   }
@@ -125,44 +123,46 @@ class ElectionTest {
       long term = 1 + random.nextInt(4);
       long index = random.nextInt(6);
       boolean upToDate = term > ownTerm || (term == ownTerm && index >= ownIndex);
-      assertThat(sent(replica.receive(new PreVoteRequest(2, 1, 9, index, term))))
+      assertThat(
+              sent(replica.receive(from(2).to(1).term(9).lastEntry(index, term).preVoteRequest())))
           .containsExactly(new PreVoteReply(1, 2, upToDate ? 9 : ownTerm, upToDate));
-      assertThat(sent(replica.receive(new VoteRequest(2, 1, 9, index, term, false))))
+      assertThat(sent(replica.receive(from(2).to(1).term(9).lastEntry(index, term).voteRequest())))
           .containsExactly(new VoteReply(1, 2, 9, upToDate));
     }
   }
 
   @Test
   void h15APreCandidateForgetsItsLeaderAndSupportsOthers() {
-    TestReplica replica = TestReplica.of(1, 1, 2, 3);
-    replica.receive(new Heartbeat(2, 1, 4, 1, 0));
-    assertThat(sent(replica.receive(new PreVoteRequest(3, 1, 5, 0, 0))))
-        .containsExactly(new PreVoteReply(1, 3, 4, false));
+    TestReplica replica = TestReplica.ofThree(1);
+    replica.receive(from(2).to(1).term(4).round(1).heartbeat());
+    assertThat(sent(replica.receive(from(3).to(1).term(5).preVoteRequest())))
+        .containsExactly(from(1).to(3).term(4).preVoteDenied());
     replica.tickAtDeadline();
     assertThat(replica.status().leader()).isZero();
-    assertThat(sent(replica.receive(new PreVoteRequest(3, 1, 5, 0, 0))))
+    assertThat(sent(replica.receive(from(3).to(1).term(5).preVoteRequest())))
         .as("a grant carries the request's term")
-        .containsExactly(new PreVoteReply(1, 3, 5, true));
+        .containsExactly(from(1).to(3).term(5).preVoteGranted());
   }
 
   @Test
   void h15AHigherTermInARefusedPreVoteIsAdopted() {
-    TestReplica replica = TestReplica.of(1, 1, 2, 3);
+    TestReplica replica = TestReplica.ofThree(1);
     replica.tickAtDeadline();
-    replica.receive(new PreVoteReply(2, 1, 7, false));
+    replica.receive(from(2).to(1).term(7).preVoteDenied());
     assertThat(replica.role()).isEqualTo(Role.FOLLOWER);
     assertThat(replica.term()).isEqualTo(7);
   }
 
   @Test
   void h15AStaleLeaderIsToldTheTerm() {
-    TestReplica replica = TestReplica.of(1, 1, 2, 3);
-    replica.receive(new VoteRequest(3, 1, 6, 0, 0, false));
-    HeartbeatReply told = new HeartbeatReply(1, 2, 6, 0);
-    assertThat(sent(replica.receive(new Heartbeat(2, 1, 4, 9, 0)))).containsExactly(told);
-    assertThat(sent(replica.append(2, 4, 0, 0, 0, 4))).containsExactly(told);
+    TestReplica replica = TestReplica.ofThree(1);
+    replica.receive(from(3).to(1).term(6).voteRequest());
+    HeartbeatReply told = from(1).to(2).term(6).heartbeatReply();
+    assertThat(sent(replica.receive(from(2).to(1).term(4).round(9).heartbeat())))
+        .containsExactly(told);
+    assertThat(sent(replica.append(from(2).term(4).entriesOfTerms(4)))).containsExactly(told);
     TestReplica leader = TestReplica.settledLeaderOfThree();
-    leader.receive(new HeartbeatReply(2, 1, 6, 0));
+    leader.receive(from(2).to(1).term(6).heartbeatReply());
     assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
     assertThat(leader.term()).isEqualTo(6);
   }
@@ -189,7 +189,7 @@ class ElectionTest {
       leader.tickAtDeadline();
       List<Heartbeat> beats = only(sent(leader.take()), Heartbeat.class);
       if (!beats.isEmpty()) {
-        leader.receive(new HeartbeatReply(2, 1, 1, beats.getFirst().round()));
+        leader.receive(from(2).to(1).term(1).round(beats.getFirst().round()).heartbeatReply());
       }
     }
     assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
@@ -199,9 +199,9 @@ class ElectionTest {
   void h17LateAnswersToAPreVoteDoNotDisturbALeader() {
     TestReplica leader = TestReplica.leaderOfThree();
     leader.take();
-    leader.receive(new PreVoteReply(3, 1, 1, true));
-    leader.receive(new PreVoteReply(3, 1, 2, true));
-    leader.receive(new VoteReply(3, 1, 1, true));
+    leader.receive(from(3).to(1).term(1).preVoteGranted());
+    leader.receive(from(3).to(1).term(2).preVoteGranted());
+    leader.receive(from(3).to(1).term(1).voteGranted());
     leader.receive(new Message.TimeoutNow(2, 1, 1, 0));
     assertThat(leader.take()).isEmpty();
     assertThat(leader.role()).isEqualTo(Role.LEADER);
@@ -211,59 +211,59 @@ class ElectionTest {
   void anAnswerRepeatedByTheNetworkCountsOnce() {
     TestReplica replica = TestReplica.of(1, 1, 2, 3, 4, 5);
     replica.tickAtDeadline();
-    replica.receive(new PreVoteReply(2, 1, 1, true));
-    replica.receive(new PreVoteReply(2, 1, 1, true));
-    replica.receive(new PreVoteReply(9, 1, 1, true));
+    replica.receive(from(2).to(1).term(1).preVoteGranted());
+    replica.receive(from(2).to(1).term(1).preVoteGranted());
+    replica.receive(from(9).to(1).term(1).preVoteGranted());
     assertThat(replica.role()).isEqualTo(Role.PRE_CANDIDATE);
   }
 
   @Test
   void aFollowerOfALivingLeaderIgnoresCandidates() {
-    TestReplica replica = TestReplica.of(1, 1, 2, 3);
-    replica.receive(new Heartbeat(2, 1, 4, 1, 0));
+    TestReplica replica = TestReplica.ofThree(1);
+    replica.receive(from(2).to(1).term(4).round(1).heartbeat());
     replica.pass(499);
-    assertThat(replica.receive(new VoteRequest(3, 1, 9, 9, 9, false))).isEmpty();
-    assertThat(sent(replica.receive(new VoteRequest(3, 1, 9, 9, 9, true))))
+    assertThat(replica.receive(from(3).to(1).term(9).lastEntry(9, 9).voteRequest())).isEmpty();
+    assertThat(sent(replica.receive(from(3).to(1).term(9).lastEntry(9, 9).transferVoteRequest())))
         .as("unless the leader itself sent them")
-        .containsExactly(new VoteReply(1, 3, 9, true));
+        .containsExactly(from(1).to(3).term(9).voteGranted());
   }
 
   @Test
   void aBrokenConnectionToTheLeaderShortensTheWaitAndEndsLoyalty() {
-    TestReplica replica = TestReplica.of(1, 1, 2, 3);
-    replica.receive(new Heartbeat(2, 1, 4, 1, 0));
+    TestReplica replica = TestReplica.ofThree(1);
+    replica.receive(from(2).to(1).term(4).round(1).heartbeat());
     replica.step(new Input.PeerUnreachable(3));
     assertThat(replica.core.nextDeadlineNanos() - replica.now).isGreaterThanOrEqualTo(500 * MILLIS);
     replica.step(new Input.PeerUnreachable(2));
     assertThat(replica.core.nextDeadlineNanos() - replica.now).isLessThan(150 * MILLIS);
-    assertThat(sent(replica.receive(new PreVoteRequest(3, 1, 5, 0, 0))))
-        .containsExactly(new PreVoteReply(1, 3, 5, true));
-    replica.receive(new Heartbeat(2, 1, 4, 2, 0));
-    assertThat(sent(replica.receive(new PreVoteRequest(3, 1, 5, 0, 0))))
+    assertThat(sent(replica.receive(from(3).to(1).term(5).preVoteRequest())))
+        .containsExactly(from(1).to(3).term(5).preVoteGranted());
+    replica.receive(from(2).to(1).term(4).round(2).heartbeat());
+    assertThat(sent(replica.receive(from(3).to(1).term(5).preVoteRequest())))
         .as("a sign of life restores it")
-        .containsExactly(new PreVoteReply(1, 3, 4, false));
+        .containsExactly(from(1).to(3).term(4).preVoteDenied());
   }
 
   @Test
   void h4ALeasePromiseOutlivesABrokenConnectionAndARestart() {
     TestReplica replica = new TestReplica(1, FakeLog.ofVoters(1, 2, 3), TestReplica.options(true));
-    assertThat(replica.receive(new VoteRequest(3, 1, 9, 9, 9, false)))
+    assertThat(replica.receive(from(3).to(1).term(9).lastEntry(9, 9).voteRequest()))
         .as("what was promised before the start is not known")
         .isEmpty();
     replica.pass(500);
-    replica.receive(new Heartbeat(2, 1, 4, 1, 0));
+    replica.receive(from(2).to(1).term(4).round(1).heartbeat());
     replica.step(new Input.PeerUnreachable(2));
     assertThat(replica.core.nextDeadlineNanos() - replica.now).isGreaterThanOrEqualTo(500 * MILLIS);
-    assertThat(replica.receive(new VoteRequest(3, 1, 9, 9, 9, false))).isEmpty();
+    assertThat(replica.receive(from(3).to(1).term(9).lastEntry(9, 9).voteRequest())).isEmpty();
     replica.pass(500);
-    assertThat(sent(replica.receive(new VoteRequest(3, 1, 9, 9, 9, false))))
-        .containsExactly(new VoteReply(1, 3, 9, true));
+    assertThat(sent(replica.receive(from(3).to(1).term(9).lastEntry(9, 9).voteRequest())))
+        .containsExactly(from(1).to(3).term(9).voteGranted());
   }
 
   @Test
   void h28AFollowerThatSleptListensBeforeItCampaigns() {
-    TestReplica replica = TestReplica.of(1, 1, 2, 3);
-    replica.receive(new Heartbeat(2, 1, 4, 1, 0));
+    TestReplica replica = TestReplica.ofThree(1);
+    replica.receive(from(2).to(1).term(4).round(1).heartbeat());
     replica.pass(10_000);
     assertThat(replica.tick()).isEmpty();
     assertThat(replica.role()).isEqualTo(Role.FOLLOWER);
@@ -309,16 +309,16 @@ class ElectionTest {
     TestReplica learner = new TestReplica(3, log, TestReplica.OPTIONS);
     assertThat(learner.role()).isEqualTo(Role.LEARNER);
     assertThat(learner.core.nextDeadlineNanos()).isEqualTo(Long.MAX_VALUE);
-    assertThat(sent(learner.receive(new VoteRequest(2, 3, 3, 0, 0, false))))
-        .containsExactly(new VoteReply(3, 2, 3, true));
-    learner.receive(new Heartbeat(2, 3, 3, 1, 0));
+    assertThat(sent(learner.receive(from(2).to(3).term(3).voteRequest())))
+        .containsExactly(from(3).to(2).term(3).voteGranted());
+    learner.receive(from(2).to(3).term(3).round(1).heartbeat());
     assertThat(learner.receive(new Message.TimeoutNow(2, 3, 3, 0))).isEmpty();
   }
 
   @Test
   void messagesForAnotherNodeAreDropped() {
-    TestReplica replica = TestReplica.of(1, 1, 2, 3);
-    assertThat(replica.receive(new VoteRequest(2, 3, 9, 9, 9, false))).isEmpty();
+    TestReplica replica = TestReplica.ofThree(1);
+    assertThat(replica.receive(from(2).to(3).term(9).lastEntry(9, 9).voteRequest())).isEmpty();
     assertThat(replica.term()).isZero();
   }
 }

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.core;
 
+import static dev.flotilla.raft.core.RaftMessageBuilder.from;
 import static dev.flotilla.raft.core.TestReplica.only;
 import static dev.flotilla.raft.core.TestReplica.sent;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,7 +10,6 @@ import dev.flotilla.raft.core.Effect.Send;
 import dev.flotilla.raft.core.Effect.SendTiming;
 import dev.flotilla.raft.core.Effect.TransferEnded;
 import dev.flotilla.raft.core.Message.Heartbeat;
-import dev.flotilla.raft.core.Message.HeartbeatReply;
 import dev.flotilla.raft.core.Message.TimeoutNow;
 import dev.flotilla.raft.core.Message.VoteRequest;
 import org.junit.jupiter.api.Test;
@@ -17,19 +17,19 @@ import org.junit.jupiter.api.Test;
 class LeadershipTransferTest {
 
   @Test
-  void h51ALevelTargetIsToldAtOnceAndTheLeaderReportsItsSuccessor() {
+  void h51ATransferToACaughtUpTargetStartsAtOnceAndIsReported() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     assertThat(leader.step(new Input.TransferLeadership(3)))
         .containsExactly(new Send(new TimeoutNow(1, 3, 1, 1), SendTiming.IMMEDIATE));
-    leader.receive(new VoteRequest(3, 1, 2, 1, 1, true));
+    leader.receive(from(3).to(1).term(2).lastEntry(1, 1).transferVoteRequest());
     assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
     leader.take();
-    leader.receive(new Heartbeat(3, 1, 2, 1, 0));
+    leader.receive(from(3).to(1).term(2).round(1).heartbeat());
     assertThat(leader.take()).contains(new TransferEnded(3, "transferred"));
   }
 
   @Test
-  void aFollowerWhoseConnectionBrokeIsFitToLeadThoughNobodyWritesSince() {
+  void aReconnectedFollowerOfAnIdleGroupCanLead() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     leader.step(new Input.PeerUnreachable(2));
     leader.step(new Input.PeerUnreachable(3));
@@ -59,7 +59,7 @@ class LeadershipTransferTest {
       for (Heartbeat beat : only(sent(leader.take()), Heartbeat.class)) {
         round = beat.round();
       }
-      leader.receive(new HeartbeatReply(3, 1, 1, round));
+      leader.receive(from(3).to(1).term(1).round(round).heartbeatReply());
     }
     assertThat(leader.role()).isEqualTo(Role.LEADER);
     assertThat(only(leader.propose(5), Effect.ProposalAccepted.class)).hasSize(1);
@@ -78,7 +78,7 @@ class LeadershipTransferTest {
   void h51LosingLeadershipWithoutASuccessorDoesNotHang() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     leader.step(new Input.TransferLeadership(2));
-    leader.receive(new VoteRequest(2, 1, 2, 1, 1, true));
+    leader.receive(from(2).to(1).term(2).lastEntry(1, 1).transferVoteRequest());
     leader.take();
     for (int i = 0; i < 10 && leader.status().transferring(); i++) {
       leader.tickAtDeadline();
@@ -89,21 +89,22 @@ class LeadershipTransferTest {
 
   @Test
   void h51TheTargetSkipsPreVoteAndRaisesItsTermAtOnce() {
-    TestReplica target = TestReplica.of(2, 1, 2, 3);
-    target.append(1, 1, 0, 0, 0, 1);
+    TestReplica target = TestReplica.ofThree(2);
+    target.append(from(1).term(1).entriesOfTerms(1));
     target.write();
     assertThat(only(sent(target.receive(new TimeoutNow(1, 2, 1, 1))), VoteRequest.class))
         .containsExactly(
-            new VoteRequest(2, 1, 2, 1, 1, true), new VoteRequest(2, 3, 2, 1, 1, true));
+            from(2).to(1).term(2).lastEntry(1, 1).transferVoteRequest(),
+            from(2).to(3).term(2).lastEntry(1, 1).transferVoteRequest());
     target.take();
-    target.receive(new Heartbeat(1, 2, 1, 9, 1));
+    target.receive(from(1).to(2).term(1).round(9).commit(1).heartbeat());
     assertThat(target.role()).as("an old heartbeat changes nothing").isEqualTo(Role.CANDIDATE);
   }
 
   @Test
   void h51ATargetThatIsBehindDoesNotCampaign() {
-    TestReplica target = TestReplica.of(2, 1, 2, 3);
-    target.append(1, 1, 0, 0, 0, 1);
+    TestReplica target = TestReplica.ofThree(2);
+    target.append(from(1).term(1).entriesOfTerms(1));
     assertThat(target.receive(new TimeoutNow(1, 2, 1, 2))).isEmpty();
     assertThat(target.receive(new TimeoutNow(1, 2, 0, 0))).isEmpty();
     assertThat(target.role()).isEqualTo(Role.FOLLOWER);
@@ -127,7 +128,7 @@ class LeadershipTransferTest {
         .containsExactly(new TransferEnded(0, "node 9 is no voter"));
     assertThat(leader.step(new Input.TransferLeadership(1)))
         .containsExactly(new TransferEnded(1, "already the leader"));
-    TestReplica follower = TestReplica.of(1, 1, 2, 3);
+    TestReplica follower = TestReplica.ofThree(1);
     assertThat(follower.step(new Input.TransferLeadership(2)))
         .containsExactly(new TransferEnded(0, "not the leader"));
     TestReplica alone = TestReplica.of(1, 1);

@@ -1,11 +1,11 @@
 package dev.flotilla.raft.core;
 
+import static dev.flotilla.raft.core.RaftMessageBuilder.from;
 import static dev.flotilla.raft.core.TestReplica.only;
 import static dev.flotilla.raft.core.TestReplica.sent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.raft.core.Message.AppendEntries;
-import dev.flotilla.raft.core.Message.AppendEntriesReply;
 import dev.flotilla.raft.core.Message.LogDiffers;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -23,11 +23,16 @@ final class LogComparisonTest {
   }
 
   private static AppendEntries append(long prev, int chain, Entry... entries) {
-    return new AppendEntries(2, 1, 1, prev, prev == 0 ? 0 : 1, chain, 0, List.of(entries));
+    return from(2)
+        .to(1)
+        .term(1)
+        .after(prev, prev == 0 ? 0 : 1)
+        .checksum(chain)
+        .append(List.of(entries));
   }
 
   private static TestReplica followerWith(Entry... entries) {
-    TestReplica follower = TestReplica.of(1, 1, 2, 3);
+    TestReplica follower = TestReplica.ofThree(1);
     follower.receive(append(0, LogChain.START, entries));
     follower.sync();
     follower.take();
@@ -63,17 +68,22 @@ final class LogComparisonTest {
     assertThat(chain).isNotEqualTo(LogChain.UNKNOWN);
     follower.restart(0);
     assertThat(follower.core.checksumAt(3)).isEqualTo(chain);
-    follower.receive(new AppendEntries(2, 1, 1, 3, 1, chain, 2, List.of()));
+    follower.receive(from(2).to(1).term(1).after(3, 1).checksum(chain).commit(2).append(List.of()));
     follower.step(new Input.Applied(2));
     follower.step(new Input.Compact(2));
     follower.sync();
     follower.restart(2);
     assertThat(follower.core.checksumAt(3)).isEqualTo(chain);
 
-    TestReplica late = TestReplica.of(3, 1, 2, 3);
+    TestReplica late = TestReplica.ofThree(3);
     late.step(new Input.SnapshotReceived(2, 1, follower.status().base()));
     late.receive(
-        new AppendEntries(2, 3, 1, 2, 1, follower.core.checksumAt(2), 0, List.of(entry(3, "c"))));
+        from(2)
+            .to(3)
+            .term(1)
+            .after(2, 1)
+            .checksum(follower.core.checksumAt(2))
+            .append(List.of(entry(3, "c"))));
     assertThat(late.core.checksumAt(3)).isEqualTo(chain);
   }
 
@@ -83,13 +93,14 @@ final class LogComparisonTest {
     FakeLog log = new FakeLog(new SnapshotMeta(10, 1, TestReplica.voters(1, 2, 3)));
     log.hardState = new HardState(1, 0);
     TestReplica follower = new TestReplica(1, log, TestReplica.OPTIONS);
-    follower.receive(new AppendEntries(2, 1, 1, 10, 1, OTHER_CHAIN, 0, List.of(entry(11, "a"))));
+    follower.receive(
+        from(2).to(1).term(1).after(10, 1).checksum(OTHER_CHAIN).append(List.of(entry(11, "a"))));
     assertThat(follower.core.checksumAt(10)).isEqualTo(OTHER_CHAIN);
     assertThat(follower.core.checksumAt(11)).isNotEqualTo(LogChain.UNKNOWN);
   }
 
   @Test
-  void aFollowerGivesUpItsLogOnlyWhenItsLeaderSaysSoAndItHasSeenTheDifference() {
+  void discardingALogNeedsBothTheLeadersOrderAndAMismatch() {
     TestReplica follower = followerWith(entry(1, "a"));
     assertThat(follower.receive(new LogDiffers(2, 1, 1, 1))).isEmpty();
     follower.receive(append(1, OTHER_CHAIN));
@@ -147,7 +158,7 @@ final class LogComparisonTest {
   @Test
   void h19AnAnswerForEntriesThatTheLeaderNeverMadeDoesNotCount() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
-    assertThat(leader.receive(new AppendEntriesReply(3, 1, 1, true, 9, 0, 0, 0)))
+    assertThat(leader.receive(from(3).to(1).term(1).appendedUpTo(9)))
         .contains(new Effect.LogDiffers(3, 9));
     assertThat(leader.status().peers().getLast().matchIndex()).isEqualTo(1);
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.core;
 
+import static dev.flotilla.raft.core.RaftMessageBuilder.from;
 import static dev.flotilla.raft.core.TestReplica.only;
 import static dev.flotilla.raft.core.TestReplica.sent;
 import static dev.flotilla.raft.core.TestReplica.voters;
@@ -60,7 +61,7 @@ class MembershipChangeTest {
     List<Effect> settled = leader.acknowledge(2, 3);
     assertThat(only(sent(settled), Heartbeat.class))
         .as("the removed node hears what is committed of what it has")
-        .contains(new Heartbeat(1, 3, 1, 1, 2));
+        .contains(from(1).to(3).term(1).round(1).commit(2).heartbeat());
     assertThat(leader.status().peers())
         .extracting(CoreStatus.PeerStatus::node)
         .containsExactly(2, 4);
@@ -125,7 +126,7 @@ class MembershipChangeTest {
       assertThat(change(leader, senseless))
           .containsExactly(new ProposalRefused(5, Refusal.INVALID));
     }
-    assertThat(change(TestReplica.of(1, 1, 2, 3), voters(1, 2)))
+    assertThat(change(TestReplica.ofThree(1), voters(1, 2)))
         .containsExactly(new ProposalRefused(5, Refusal.NOT_LEADER));
   }
 
@@ -143,7 +144,7 @@ class MembershipChangeTest {
   }
 
   @Test
-  void h49ARemovedLeaderLeadsUntilTheChangeIsCommittedAndThenTransfersLeadership() {
+  void h49ARemovedLeaderTransfersLeadershipAfterTheCommit() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     change(leader, voters(2, 3));
     leader.sync();
@@ -170,11 +171,11 @@ class MembershipChangeTest {
 
   @Test
   void h49ARemovedNodeCannotDisturbAGroupWithALeader() {
-    TestReplica member = TestReplica.of(1, 1, 2, 3);
-    member.receive(new Heartbeat(2, 1, 4, 1, 0));
-    assertThat(sent(member.receive(new PreVoteRequest(9, 1, 50, 99, 4))))
-        .containsExactly(new PreVoteReply(1, 9, 4, false));
-    assertThat(member.receive(new Message.VoteRequest(9, 1, 50, 99, 4, false))).isEmpty();
+    TestReplica member = TestReplica.ofThree(1);
+    member.receive(from(2).to(1).term(4).round(1).heartbeat());
+    assertThat(sent(member.receive(from(9).to(1).term(50).lastEntry(99, 4).preVoteRequest())))
+        .containsExactly(from(1).to(9).term(4).preVoteDenied());
+    assertThat(member.receive(from(9).to(1).term(50).lastEntry(99, 4).voteRequest())).isEmpty();
     assertThat(member.term()).isEqualTo(4);
   }
 
@@ -183,46 +184,47 @@ class MembershipChangeTest {
    * committed.
    */
   private static TestReplica memberThatGoesOnWithout3() {
-    TestReplica member = TestReplica.of(1, 1, 2, 3);
-    member.receive(new AppendEntries(2, 1, 1, 0, 0, 0, 0, List.of(membership(1, voters(1, 2)))));
+    TestReplica member = TestReplica.ofThree(1);
+    member.receive(from(2).to(1).term(1).append(List.of(membership(1, voters(1, 2)))));
     member.sync();
     return member;
   }
 
   @Test
-  void h49AReplicaThatMissedItsRemovalIsToldByThoseWhoKnowItCommitted() {
+  void h49PeersReportACommittedRemovalToTheRemovedReplica() {
     TestReplica member = memberThatGoesOnWithout3();
-    PreVoteRequest asked = new PreVoteRequest(3, 1, 2, 9, 1);
+    PreVoteRequest asked = from(3).to(1).term(2).lastEntry(9, 1).preVoteRequest();
     assertThat(sent(member.receive(asked)))
         .as("3 may still be a member")
         .containsExactly(new PreVoteReply(1, 3, 1, false, 0));
-    member.receive(new Heartbeat(2, 1, 1, 1, 1));
+    member.receive(from(2).to(1).term(1).round(1).commit(1).heartbeat());
     assertThat(sent(member.receive(asked))).containsExactly(new PreVoteReply(1, 3, 1, false, 1));
-    assertThat(sent(member.receive(new PreVoteRequest(2, 1, 2, 9, 1))))
+    assertThat(sent(member.receive(from(2).to(1).term(2).lastEntry(9, 1).preVoteRequest())))
         .containsExactly(new PreVoteReply(1, 2, 1, false, 0));
   }
 
   @Test
-  void h49NobodyIsToldOfARemovalThatALaterMembershipMayTakeBack() {
+  void h49ARemovalIsNotReportedWhileALaterChangeMayUndoIt() {
     TestReplica member = memberThatGoesOnWithout3();
     Membership back = new Membership(Set.of(1, 2), Set.of(), Set.of(3), Set.of());
-    member.receive(new AppendEntries(2, 1, 1, 1, 1, 0, 1, List.of(membership(2, back))));
-    assertThat(sent(member.receive(new PreVoteRequest(3, 1, 2, 9, 1))))
+    member.receive(
+        from(2).to(1).term(1).after(1, 1).commit(1).append(List.of(membership(2, back))));
+    assertThat(sent(member.receive(from(3).to(1).term(2).lastEntry(9, 1).preVoteRequest())))
         .containsExactly(new PreVoteReply(1, 3, 1, false, 0));
   }
 
   @Test
   void h49AReplicaThatStandsInOneHalfOfAJointMembershipIsNotRemoved() {
-    TestReplica member = TestReplica.of(1, 1, 2, 3);
+    TestReplica member = TestReplica.ofThree(1);
     Membership joint = new Membership(Set.of(1, 2), Set.of(1, 2, 3), Set.of(), Set.of());
-    member.receive(new AppendEntries(2, 1, 1, 0, 0, 0, 1, List.of(membership(1, joint))));
-    assertThat(sent(member.receive(new PreVoteRequest(3, 1, 2, 9, 1))))
+    member.receive(from(2).to(1).term(1).commit(1).append(List.of(membership(1, joint))));
+    assertThat(sent(member.receive(from(3).to(1).term(2).lastEntry(9, 1).preVoteRequest())))
         .containsExactly(new PreVoteReply(1, 3, 1, false, 0));
   }
 
   @Test
-  void h49AReplicaThatIsToldOfItsRemovalFallsSilentAndSaysSoOnce() {
-    TestReplica removed = TestReplica.of(3, 1, 2, 3);
+  void h49ARemovedReplicaBecomesPassiveAndReportsItOnce() {
+    TestReplica removed = TestReplica.ofThree(3);
     assertThat(only(sent(removed.tickAtDeadline()), PreVoteRequest.class)).hasSize(2);
     assertThat(removed.receive(new PreVoteReply(1, 3, 4, false, 7)))
         .contains(new RemovalLearned(1, 7));
@@ -237,8 +239,8 @@ class MembershipChangeTest {
 
   @Test
   void h49ARemovedReplicaThatHoldsTheEntryButNotItsCommitIsSilencedToo() {
-    TestReplica removed = TestReplica.of(3, 1, 2, 3);
-    removed.receive(new AppendEntries(2, 3, 1, 0, 0, 0, 0, List.of(membership(1, voters(1, 2)))));
+    TestReplica removed = TestReplica.ofThree(3);
+    removed.receive(from(2).to(3).term(1).append(List.of(membership(1, voters(1, 2)))));
     assertThat(removed.role()).as("the removal may never be committed").isEqualTo(Role.FOLLOWER);
     removed.receive(new PreVoteReply(1, 3, 1, false, 1));
     assertThat(removed.role()).isEqualTo(Role.LEARNER);
@@ -249,7 +251,7 @@ class MembershipChangeTest {
    * Found by the simulator.
    */
   @Test
-  void h49AnAnswerOfARemovedReplicaInALaterTermDeposesNobody() {
+  void h49AHigherTermOfARemovedReplicaDoesNotDeposeTheLeader() {
     FakeLog log = FakeLog.ofVoters(1, 2, 3);
     log.append(List.of(membership(1, voters(1, 2))));
     log.hardState = new HardState(1, 0);
@@ -259,46 +261,46 @@ class MembershipChangeTest {
     leader.acknowledge(2, 2);
     assertThat(leader.status().commitIndex()).isEqualTo(2);
 
-    leader.receive(new Message.HeartbeatReply(3, 1, 9, 1));
+    leader.receive(from(3).to(1).term(9).round(1).heartbeatReply());
     leader.receive(new Message.AppendEntriesReply(3, 1, 9, false, 0, 0, 0, 0));
-    leader.receive(new Message.VoteReply(3, 1, 9, false));
-    leader.receive(new PreVoteReply(3, 1, 9, false));
+    leader.receive(from(3).to(1).term(9).voteDenied());
+    leader.receive(from(3).to(1).term(9).preVoteDenied());
     assertThat(leader.role()).isEqualTo(Role.LEADER);
     assertThat(leader.status().term()).isEqualTo(2);
 
-    leader.receive(new Message.HeartbeatReply(2, 1, 9, 1));
+    leader.receive(from(2).to(1).term(9).round(1).heartbeatReply());
     assertThat(leader.role()).as("a member's answer is another matter").isEqualTo(Role.FOLLOWER);
   }
 
   @Test
   void h49ARemovedReplicaStillVotes() {
-    TestReplica removed = TestReplica.of(3, 1, 2, 3);
+    TestReplica removed = TestReplica.ofThree(3);
     removed.receive(new PreVoteReply(1, 3, 0, false, 7));
-    assertThat(sent(removed.receive(new Message.VoteRequest(2, 3, 5, 9, 4, false))))
-        .containsExactly(new Message.VoteReply(3, 2, 5, true));
+    assertThat(sent(removed.receive(from(2).to(3).term(5).lastEntry(9, 4).voteRequest())))
+        .containsExactly(from(3).to(2).term(5).voteGranted());
   }
 
   @Test
-  void h49OldNewsOfARemovalSilencesNobodyWhoWasLetInAgain() {
-    TestReplica member = TestReplica.of(3, 1, 2, 3);
+  void h49AReaddedReplicaIgnoresAStaleRemovalNotice() {
+    TestReplica member = TestReplica.ofThree(3);
     Membership out = voters(1, 2);
     List<Entry> entries = List.of(membership(1, out), membership(2, voters(1, 2, 3)));
-    member.receive(new AppendEntries(2, 3, 1, 0, 0, 0, 1, entries));
+    member.receive(from(2).to(3).term(1).commit(1).append(entries));
     assertThat(member.receive(new PreVoteReply(1, 3, 1, false, 1))).isEmpty();
     assertThat(member.role()).isEqualTo(Role.FOLLOWER);
     assertThat(member.status().membershipStatus()).isEqualTo(MembershipStatus.MEMBER);
-    member.receive(new AppendEntries(2, 3, 2, 1, 1, 0, 1, List.of()));
-    member.append(2, 2, 1, 1, 1, 2);
+    member.receive(from(2).to(3).term(2).after(1, 1).commit(1).append(List.of()));
+    member.append(from(2).term(2).after(1, 1).commit(1).entriesOfTerms(2));
     assertThat(member.role()).as("without what had let it in").isEqualTo(Role.LEARNER);
   }
 
   @Test
   void h49ARemovedReplicaIsAMemberAgainOnceALeaderAppendsWhatLetItIn() {
-    TestReplica removed = TestReplica.of(3, 1, 2, 3);
+    TestReplica removed = TestReplica.ofThree(3);
     removed.receive(new PreVoteReply(1, 3, 0, false, 1));
     assertThat(removed.role()).isEqualTo(Role.LEARNER);
     List<Entry> entries = List.of(membership(1, voters(1, 2)), membership(2, voters(1, 2, 3)));
-    removed.receive(new AppendEntries(2, 3, 1, 0, 0, 0, 2, entries));
+    removed.receive(from(2).to(3).term(1).commit(2).append(entries));
     assertThat(removed.role()).isEqualTo(Role.FOLLOWER);
     assertThat(removed.status().membershipStatus()).isEqualTo(MembershipStatus.MEMBER);
     assertThat(only(sent(removed.tickAtDeadline()), PreVoteRequest.class)).isNotEmpty();
@@ -324,11 +326,11 @@ class MembershipChangeTest {
 
   @Test
   void aCutTailBringsThePreviousMembershipBack() {
-    TestReplica follower = TestReplica.of(1, 1, 2, 3);
+    TestReplica follower = TestReplica.ofThree(1);
     Entry entry = new Entry(1, 1, EntryKind.MEMBERSHIP, 0, MembershipCodec.encode(voters(1, 2)));
-    follower.receive(new AppendEntries(2, 1, 1, 0, 0, 0, 0, List.of(entry)));
+    follower.receive(from(2).to(1).term(1).append(List.of(entry)));
     assertThat(follower.status().membership()).isEqualTo(voters(1, 2));
-    assertThat(only(follower.append(3, 2, 0, 0, 0, 2), MembershipChanged.class))
+    assertThat(only(follower.append(from(3).term(2).entriesOfTerms(2)), MembershipChanged.class))
         .containsExactly(new MembershipChanged(voters(1, 2, 3), 0));
   }
 }

@@ -47,7 +47,7 @@ class MembershipCodecTest {
   }
 
   @Test
-  void whatIsEncodedIsDecoded() {
+  void encodingRoundTrips() {
     assertThat(MembershipCodec.decode(MembershipCodec.encode(JOINT))).isEqualTo(JOINT);
     assertThat(MembershipCodec.decode(MembershipCodec.encode(BOUND))).isEqualTo(BOUND);
     assertThat(MembershipCodec.decode(MembershipCodec.encode(Membership.EMPTY)))

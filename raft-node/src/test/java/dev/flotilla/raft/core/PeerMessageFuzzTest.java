@@ -1,5 +1,6 @@
 package dev.flotilla.raft.core;
 
+import static dev.flotilla.raft.core.RaftMessageBuilder.from;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -105,8 +106,8 @@ final class PeerMessageFuzzTest {
     Optional<Message> message = MessageCodec.decode(wire.toBuilder().setFrom(2).setTo(1).build());
     if (message.isPresent()) {
       receive(TestReplica.settledLeaderOfThree(), message.get());
-      TestReplica follower = TestReplica.of(1, 1, 2, 3);
-      follower.append(3, 1, 0, 0, 1, 1);
+      TestReplica follower = TestReplica.ofThree(1);
+      follower.append(from(3).term(1).commit(1).entriesOfTerms(1));
       receive(follower, message.get());
     }
   }

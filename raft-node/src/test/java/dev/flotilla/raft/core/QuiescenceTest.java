@@ -1,12 +1,12 @@
 package dev.flotilla.raft.core;
 
+import static dev.flotilla.raft.core.RaftMessageBuilder.from;
 import static dev.flotilla.raft.core.TestReplica.MILLIS;
 import static dev.flotilla.raft.core.TestReplica.only;
 import static dev.flotilla.raft.core.TestReplica.sent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.raft.core.Message.Heartbeat;
-import dev.flotilla.raft.core.Message.HeartbeatReply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -20,7 +20,12 @@ class QuiescenceTest {
     for (int i = 0; i < 5 && !leader.core.isQuiescent(); i++) {
       for (Heartbeat heartbeat : only(sent(leader.tickAtDeadline()), Heartbeat.class)) {
         if (Set.of(followers).contains(heartbeat.to())) {
-          leader.receive(new HeartbeatReply(heartbeat.to(), 1, leader.term(), heartbeat.round()));
+          leader.receive(
+              from(heartbeat.to())
+                  .to(1)
+                  .term(leader.term())
+                  .round(heartbeat.round())
+                  .heartbeatReply());
         }
       }
     }
@@ -28,7 +33,7 @@ class QuiescenceTest {
   }
 
   private static TestReplica quiescentFollower() {
-    TestReplica follower = TestReplica.of(2, 1, 2, 3);
+    TestReplica follower = TestReplica.ofThree(2);
     follower.receive(new Heartbeat(1, 2, 1, 1, 0, 0, true));
     follower.sync();
     return follower;

@@ -36,7 +36,7 @@ class QuorumTest {
   }
 
   @Test
-  void whatIsReachedIsTheLargestValueAQuorumHolds() {
+  void reachedReturnsTheLargestValueOfAQuorum() {
     SplittableRandom random = new SplittableRandom(1);
     for (int i = 0; i < 2_000; i++) {
       TreeSet<Integer> incoming = draw(random);

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.core;
 
+import static dev.flotilla.raft.core.RaftMessageBuilder.from;
 import static dev.flotilla.raft.core.TestReplica.only;
 import static dev.flotilla.raft.core.TestReplica.sent;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,7 +9,6 @@ import dev.flotilla.raft.core.Effect.ReadReady;
 import dev.flotilla.raft.core.Effect.ReadRefused;
 import dev.flotilla.raft.core.Effect.Refusal;
 import dev.flotilla.raft.core.Message.Heartbeat;
-import dev.flotilla.raft.core.Message.HeartbeatReply;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -19,10 +19,12 @@ class ReadIndexTest {
   void aReadOnAnIdleLeaderStartsARoundAtOnce() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     assertThat(sent(leader.step(new Input.Read(9, false))))
-        .containsExactly(new Heartbeat(1, 2, 1, 1, 1), new Heartbeat(1, 3, 1, 1, 1));
-    assertThat(leader.receive(new HeartbeatReply(3, 1, 1, 1)))
+        .containsExactly(
+            from(1).to(2).term(1).round(1).commit(1).heartbeat(),
+            from(1).to(3).term(1).round(1).commit(1).heartbeat());
+    assertThat(leader.receive(from(3).to(1).term(1).round(1).heartbeatReply()))
         .containsExactly(new ReadReady(9, 1, QUORUM));
-    assertThat(leader.receive(new HeartbeatReply(2, 1, 1, 1))).isEmpty();
+    assertThat(leader.receive(from(2).to(1).term(1).round(1).heartbeatReply())).isEmpty();
   }
 
   @Test
@@ -31,12 +33,14 @@ class ReadIndexTest {
     leader.take();
     assertThat(leader.step(new Input.Read(9, false))).isEmpty();
     leader.tickAtDeadline();
-    assertThat(only(leader.receive(new HeartbeatReply(2, 1, 1, 1)), ReadReady.class)).isEmpty();
+    assertThat(
+            only(leader.receive(from(2).to(1).term(1).round(1).heartbeatReply()), ReadReady.class))
+        .isEmpty();
     leader.sync();
     List<Effect> opened = leader.acknowledge(2, 1);
     assertThat(only(opened, ReadReady.class)).isEmpty();
     assertThat(only(sent(opened), Heartbeat.class).getFirst().round()).isEqualTo(2);
-    assertThat(leader.receive(new HeartbeatReply(2, 1, 1, 2)))
+    assertThat(leader.receive(from(2).to(1).term(1).round(2).heartbeatReply()))
         .containsExactly(new ReadReady(9, 1, QUORUM));
   }
 
@@ -46,10 +50,10 @@ class ReadIndexTest {
     leader.tickAtDeadline(); // round 1, of no concern to the read
     leader.step(new Input.Read(9, false)); // round 2
     leader.take();
-    leader.receive(new HeartbeatReply(2, 1, 1, 1));
-    leader.receive(new HeartbeatReply(3, 1, 1, 1));
+    leader.receive(from(2).to(1).term(1).round(1).heartbeatReply());
+    leader.receive(from(3).to(1).term(1).round(1).heartbeatReply());
     assertThat(leader.take()).isEmpty();
-    leader.receive(new HeartbeatReply(3, 1, 1, 2));
+    leader.receive(from(3).to(1).term(1).round(2).heartbeatReply());
     assertThat(leader.take()).containsExactly(new ReadReady(9, 1, QUORUM));
   }
 
@@ -57,10 +61,10 @@ class ReadIndexTest {
   void h2TheSameReaderAskingAgainIsConfirmedByItsOwnRoundOnly() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     leader.step(new Input.Read(9, false));
-    leader.receive(new HeartbeatReply(3, 1, 1, 1));
+    leader.receive(from(3).to(1).term(1).round(1).heartbeatReply());
     leader.step(new Input.Read(9, false));
     leader.take();
-    leader.receive(new HeartbeatReply(2, 1, 1, 1));
+    leader.receive(from(2).to(1).term(1).round(1).heartbeatReply());
     assertThat(leader.take()).isEmpty();
   }
 
@@ -73,11 +77,11 @@ class ReadIndexTest {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     for (int round = 1; round <= 7; round++) {
       leader.tickAtDeadline();
-      leader.receive(new HeartbeatReply(2, 1, 1, round));
+      leader.receive(from(2).to(1).term(1).round(round).heartbeatReply());
     }
     leader.take();
     leader.step(new Input.Read(9, false));
-    assertThat(leader.receive(new HeartbeatReply(2, 1, 1, 8)))
+    assertThat(leader.receive(from(2).to(1).term(1).round(8).heartbeatReply()))
         .containsExactly(new ReadReady(9, 1, QUORUM));
   }
 
@@ -100,10 +104,12 @@ class ReadIndexTest {
       leader.step(new Input.Read(i, false));
     }
     assertThat(only(sent(leader.take()), Heartbeat.class).getLast().round()).isEqualTo(4);
-    List<Effect> effects = leader.receive(new HeartbeatReply(2, 1, 1, 1));
+    List<Effect> effects = leader.receive(from(2).to(1).term(1).round(1).heartbeatReply());
     assertThat(only(effects, ReadReady.class)).containsExactly(new ReadReady(1, 1, QUORUM));
     assertThat(only(sent(effects), Heartbeat.class).getLast().round()).isEqualTo(5);
-    assertThat(only(leader.receive(new HeartbeatReply(2, 1, 1, 5)), ReadReady.class)).hasSize(9);
+    assertThat(
+            only(leader.receive(from(2).to(1).term(1).round(5).heartbeatReply()), ReadReady.class))
+        .hasSize(9);
   }
 
   @Test
@@ -112,7 +118,7 @@ class ReadIndexTest {
     leader.step(new Input.Read(9, false));
     leader.tickAtDeadline();
     leader.take();
-    leader.receive(new HeartbeatReply(2, 1, 1, 2));
+    leader.receive(from(2).to(1).term(1).round(2).heartbeatReply());
     assertThat(only(leader.take(), ReadReady.class)).hasSize(1);
   }
 
@@ -121,10 +127,10 @@ class ReadIndexTest {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     leader.step(new Input.Read(9, false));
     leader.take();
-    leader.receive(new Heartbeat(2, 1, 5, 1, 0));
+    leader.receive(from(2).to(1).term(5).round(1).heartbeat());
     assertThat(only(leader.take(), ReadRefused.class))
         .containsExactly(new ReadRefused(9, Refusal.NOT_LEADER));
-    leader.receive(new HeartbeatReply(3, 1, 1, 1));
+    leader.receive(from(3).to(1).term(1).round(1).heartbeatReply());
     assertThat(only(leader.take(), ReadReady.class)).isEmpty();
   }
 
@@ -135,10 +141,10 @@ class ReadIndexTest {
     leader.take();
     leader.step(new Input.Read(9, false));
     long round = only(sent(leader.take()), Heartbeat.class).getFirst().round();
-    leader.receive(new HeartbeatReply(2, 1, 1, round));
-    leader.receive(new HeartbeatReply(3, 1, 1, round));
+    leader.receive(from(2).to(1).term(1).round(round).heartbeatReply());
+    leader.receive(from(3).to(1).term(1).round(round).heartbeatReply());
     assertThat(only(leader.take(), ReadReady.class)).isEmpty();
-    leader.receive(new HeartbeatReply(5, 1, 1, round));
+    leader.receive(from(5).to(1).term(1).round(round).heartbeatReply());
     assertThat(only(leader.take(), ReadReady.class)).hasSize(1);
   }
 
@@ -156,13 +162,13 @@ class ReadIndexTest {
   private static TestReplica leaseHolder() {
     TestReplica leader = TestReplica.settledLeaderOfThree(TestReplica.options(true));
     leader.tickAtDeadline();
-    leader.receive(new HeartbeatReply(2, 1, 1, 1));
+    leader.receive(from(2).to(1).term(1).round(1).heartbeatReply());
     leader.take();
     return leader;
   }
 
   @Test
-  void aLeaseReadAsksNobody() {
+  void aLeaseReadSendsNoMessage() {
     TestReplica leader = leaseHolder();
     long end = leader.now + 400 * TestReplica.MILLIS;
     assertThat(leader.step(new Input.Read(9, true))).containsExactly(new ReadReady(9, 1, end));
@@ -177,7 +183,7 @@ class ReadIndexTest {
     leader.tickAtDeadline();
     long sentAt = leader.now;
     leader.pass(300);
-    leader.receive(new HeartbeatReply(2, 1, 1, 1));
+    leader.receive(from(2).to(1).term(1).round(1).heartbeatReply());
     leader.take();
     assertThat(leader.step(new Input.Read(9, true)))
         .containsExactly(new ReadReady(9, 1, sentAt + 400 * TestReplica.MILLIS));
@@ -195,7 +201,7 @@ class ReadIndexTest {
   void h5ALeaseIsNoUseBeforeACommitOfTheTerm() {
     TestReplica leader = TestReplica.leaderOfThree(TestReplica.options(true));
     leader.tickAtDeadline();
-    leader.receive(new HeartbeatReply(2, 1, 1, 1));
+    leader.receive(from(2).to(1).term(1).round(1).heartbeatReply());
     leader.take();
     assertThat(leader.step(new Input.Read(9, true))).isEmpty();
   }
@@ -204,7 +210,7 @@ class ReadIndexTest {
   void leasesAreOffUnlessConfigured() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     leader.tickAtDeadline();
-    leader.receive(new HeartbeatReply(2, 1, 1, 1));
+    leader.receive(from(2).to(1).term(1).round(1).heartbeatReply());
     assertThat(only(leader.step(new Input.Read(9, true)), ReadReady.class)).isEmpty();
   }
 
@@ -214,11 +220,11 @@ class ReadIndexTest {
     leader.step(new Input.TransferLeadership(2));
     assertThat(leader.step(new Input.Read(9, true)))
         .containsExactly(new ReadRefused(9, Refusal.TRANSFERRING));
-    leader.receive(new HeartbeatReply(2, 1, 1, 1));
+    leader.receive(from(2).to(1).term(1).round(1).heartbeatReply());
     for (int i = 0; i < 25 && leader.status().transferring(); i++) {
       leader.tickAtDeadline();
       Heartbeat beat = only(sent(leader.take()), Heartbeat.class).getLast();
-      leader.receive(new HeartbeatReply(2, 1, 1, beat.round()));
+      leader.receive(from(2).to(1).term(1).round(beat.round()).heartbeatReply());
     }
     assertThat(leader.role()).isEqualTo(Role.LEADER);
     assertThat(only(leader.step(new Input.Read(10, true)), ReadReady.class))
@@ -233,7 +239,7 @@ class ReadIndexTest {
     TestReplica leader = leaseHolder();
     leader.pass(30_000);
     // A reply from before the pause was still queued.
-    leader.receive(new HeartbeatReply(3, 1, 1, 1));
+    leader.receive(from(3).to(1).term(1).round(1).heartbeatReply());
     assertThat(leader.role()).as("a pause alone deposes nobody").isEqualTo(Role.LEADER);
     assertThat(only(sent(leader.take()), Heartbeat.class).getFirst().round()).isEqualTo(2);
     assertThat(only(leader.step(new Input.Read(9, true)), ReadReady.class)).isEmpty();
@@ -241,7 +247,7 @@ class ReadIndexTest {
     long resumed = leader.now;
     while (leader.role() == Role.LEADER) {
       leader.tickAtDeadline();
-      leader.receive(new HeartbeatReply(2, 1, 1, 1));
+      leader.receive(from(2).to(1).term(1).round(1).heartbeatReply());
       assertThat(leader.now - resumed).isLessThan(1_200 * TestReplica.MILLIS);
     }
   }
@@ -253,7 +259,7 @@ class ReadIndexTest {
     for (int i = 0; i < 40; i++) {
       leader.tickAtDeadline();
       Heartbeat beat = only(sent(leader.take()), Heartbeat.class).getLast();
-      leader.receive(new HeartbeatReply(2, 1, 1, beat.round()));
+      leader.receive(from(2).to(1).term(1).round(beat.round()).heartbeatReply());
     }
     assertThat(leader.role()).isEqualTo(Role.LEADER);
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.core;
 
+import static dev.flotilla.raft.core.RaftMessageBuilder.from;
 import static dev.flotilla.raft.core.TestReplica.only;
 import static dev.flotilla.raft.core.TestReplica.sent;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,14 +9,7 @@ import dev.flotilla.raft.core.Effect.Append;
 import dev.flotilla.raft.core.Effect.ProposalRefused;
 import dev.flotilla.raft.core.Effect.Refusal;
 import dev.flotilla.raft.core.Effect.UnknownPeerSeen;
-import dev.flotilla.raft.core.Message.AppendEntries;
-import dev.flotilla.raft.core.Message.AppendEntriesReply;
 import dev.flotilla.raft.core.Message.Heartbeat;
-import dev.flotilla.raft.core.Message.HeartbeatReply;
-import dev.flotilla.raft.core.Message.PreVoteReply;
-import dev.flotilla.raft.core.Message.PreVoteRequest;
-import dev.flotilla.raft.core.Message.VoteReply;
-import dev.flotilla.raft.core.Message.VoteRequest;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
@@ -53,11 +47,11 @@ class ReplicaIdentityTest {
 
   private static void elect(TestReplica candidate) {
     candidate.tickAtDeadline();
-    candidate.receive(new PreVoteReply(2, 1, candidate.term() + 1, true), 20);
-    candidate.receive(new PreVoteReply(3, 1, candidate.term() + 1, true), 30);
+    candidate.receive(from(2).to(1).term(candidate.term() + 1).preVoteGranted(), 20);
+    candidate.receive(from(3).to(1).term(candidate.term() + 1).preVoteGranted(), 30);
     candidate.sync();
-    candidate.receive(new VoteReply(2, 1, candidate.term(), true), 20);
-    candidate.receive(new VoteReply(3, 1, candidate.term(), true), 30);
+    candidate.receive(from(2).to(1).term(candidate.term()).voteGranted(), 20);
+    candidate.receive(from(3).to(1).term(candidate.term()).voteGranted(), 30);
   }
 
   /**
@@ -68,20 +62,19 @@ class ReplicaIdentityTest {
     TestReplica candidate =
         replica(1, Membership.ofVoters(Set.of(1, 2, 3)), ReplicaIdentity.of(10));
     candidate.tickAtDeadline();
-    candidate.receive(new PreVoteReply(2, 1, 1, true), 20);
+    candidate.receive(from(2).to(1).term(1).preVoteGranted(), 20);
     assertThat(candidate.status().role()).isEqualTo(Role.PRE_CANDIDATE);
-    candidate.receive(new PreVoteReply(3, 1, 1, true), 30);
+    candidate.receive(from(3).to(1).term(1).preVoteGranted(), 30);
     candidate.sync();
     assertThat(candidate.status().role()).isEqualTo(Role.CANDIDATE);
-    candidate.receive(new VoteReply(2, 1, 1, true), 20);
+    candidate.receive(from(2).to(1).term(1).voteGranted(), 20);
     assertThat(candidate.status().role()).isEqualTo(Role.CANDIDATE);
-    candidate.receive(new VoteReply(3, 1, 1, false), 30);
+    candidate.receive(from(3).to(1).term(1).voteDenied(), 30);
     assertThat(candidate.status().role()).isEqualTo(Role.FOLLOWER);
   }
 
   private static List<Effect> acknowledge(TestReplica leader, int node, long replica, long index) {
-    return leader.receive(
-        new AppendEntriesReply(node, 1, leader.term(), true, index, 0, 0, 0), replica);
+    return leader.receive(from(node).to(1).term(leader.term()).appendedUpTo(index), replica);
   }
 
   private static Membership proposed(List<Effect> effects) {
@@ -103,7 +96,11 @@ class ReplicaIdentityTest {
         for (long replica : replicas) {
           if (replica / 10 == heartbeat.to()) {
             leader.receive(
-                new HeartbeatReply(heartbeat.to(), 1, heartbeat.term(), heartbeat.round()),
+                from(heartbeat.to())
+                    .to(1)
+                    .term(heartbeat.term())
+                    .round(heartbeat.round())
+                    .heartbeatReply(),
                 replica);
           }
         }
@@ -129,11 +126,11 @@ class ReplicaIdentityTest {
         replica(1, Membership.ofVoters(Set.of(1, 2, 3, 4, 5)), ReplicaIdentity.of(10));
     leader.tickAtDeadline();
     for (int voter = 2; voter <= 5; voter++) {
-      leader.receive(new PreVoteReply(voter, 1, 1, true), 10 * voter);
+      leader.receive(from(voter).to(1).term(1).preVoteGranted(), 10 * voter);
     }
     leader.sync();
     for (int voter = 2; voter <= 5; voter++) {
-      leader.receive(new VoteReply(voter, 1, 1, true), 10 * voter);
+      leader.receive(from(voter).to(1).term(1).voteGranted(), 10 * voter);
     }
     leader.sync();
     for (int voter = 2; voter <= 3; voter++) {
@@ -167,23 +164,23 @@ class ReplicaIdentityTest {
   void h50AVoteOfAnotherReplicaDoesNotCount() {
     TestReplica candidate = replica(1, INITIALISED, ReplicaIdentity.of(10));
     candidate.tickAtDeadline();
-    candidate.receive(new PreVoteReply(2, 1, 1, true), 21);
+    candidate.receive(from(2).to(1).term(1).preVoteGranted(), 21);
     assertThat(candidate.role()).isEqualTo(Role.PRE_CANDIDATE);
-    candidate.receive(new PreVoteReply(2, 1, 1, true), 20);
+    candidate.receive(from(2).to(1).term(1).preVoteGranted(), 20);
     assertThat(candidate.role()).isEqualTo(Role.CANDIDATE);
     candidate.sync();
-    candidate.receive(new VoteReply(2, 1, 1, true), 21);
+    candidate.receive(from(2).to(1).term(1).voteGranted(), 21);
     assertThat(candidate.role()).isEqualTo(Role.CANDIDATE);
-    candidate.receive(new VoteReply(2, 1, 1, true), 20);
+    candidate.receive(from(2).to(1).term(1).voteGranted(), 20);
     assertThat(candidate.role()).isEqualTo(Role.LEADER);
   }
 
   @Test
-  void h50InAnInitialisedGroupAnUnregisteredVoterHelpsElectNobody() {
+  void h50AnUnregisteredVoterDoesNotCountAfterInitialisation() {
     Membership base = INITIALISED.with(Member.unregistered(2));
     TestReplica candidate = replica(1, base, ReplicaIdentity.of(10));
     candidate.tickAtDeadline();
-    candidate.receive(new PreVoteReply(2, 1, 1, true), 20);
+    candidate.receive(from(2).to(1).term(1).preVoteGranted(), 20);
     assertThat(candidate.role()).isEqualTo(Role.PRE_CANDIDATE);
     TestReplica unregistered = replica(2, base, ReplicaIdentity.of(20));
     assertThat(unregistered.core.nextDeadlineNanos()).isEqualTo(Long.MAX_VALUE);
@@ -207,9 +204,9 @@ class ReplicaIdentityTest {
     TestReplica leader = leaderOfInitialisedGroup();
     List<Effect> read = leader.step(new Input.Read(9, false));
     long round = only(sent(read), Heartbeat.class).getFirst().round();
-    assertThat(leader.receive(new HeartbeatReply(3, 1, 1, round), 31))
+    assertThat(leader.receive(from(3).to(1).term(1).round(round).heartbeatReply(), 31))
         .containsExactly(new UnknownPeerSeen(3, 30, 31));
-    assertThat(leader.receive(new HeartbeatReply(3, 1, 1, round), 30))
+    assertThat(leader.receive(from(3).to(1).term(1).round(round).heartbeatReply(), 30))
         .contains(new Effect.ReadReady(9, 1, Long.MAX_VALUE));
   }
 
@@ -219,30 +216,30 @@ class ReplicaIdentityTest {
     assertThat(replaced.role()).isEqualTo(Role.LEARNER);
     assertThat(replaced.status().membershipStatus()).isEqualTo(MembershipStatus.REPLACED);
     assertThat(replaced.core.nextDeadlineNanos()).isEqualTo(Long.MAX_VALUE);
-    assertThat(sent(replaced.receive(new PreVoteRequest(1, 2, 7, 9, 6), 10)))
-        .containsExactly(new PreVoteReply(2, 1, 0, false));
-    assertThat(sent(replaced.receive(new VoteRequest(1, 2, 7, 9, 6, false), 10)))
-        .containsExactly(new VoteReply(2, 1, 7, false));
+    assertThat(sent(replaced.receive(from(1).to(2).term(7).lastEntry(9, 6).preVoteRequest(), 10)))
+        .containsExactly(from(2).to(1).term(0).preVoteDenied());
+    assertThat(sent(replaced.receive(from(1).to(2).term(7).lastEntry(9, 6).voteRequest(), 10)))
+        .containsExactly(from(2).to(1).term(7).voteDenied());
   }
 
   @Test
-  void h50ADamagedReplicaThatGaveUpItsIdentityKeepsSilentEvenWhereNobodyIsBound() {
+  void h50ARejoiningReplicaDoesNotVoteEvenAmongUnregisteredVoters() {
     TestReplica damaged =
         replica(2, Membership.ofVoters(Set.of(1, 2, 3)), new ReplicaIdentity(21, true));
     assertThat(damaged.core.nextDeadlineNanos()).isEqualTo(Long.MAX_VALUE);
-    assertThat(sent(damaged.receive(new VoteRequest(1, 2, 7, 9, 6, false), 10)))
-        .containsExactly(new VoteReply(2, 1, 7, false));
+    assertThat(sent(damaged.receive(from(1).to(2).term(7).lastEntry(9, 6).voteRequest(), 10)))
+        .containsExactly(from(2).to(1).term(7).voteDenied());
     assertThat(damaged.status().membershipStatus()).isEqualTo(MembershipStatus.REPLACED);
   }
 
   @Test
-  void h50AHeartbeatForTheReplicaBeforeDoesNotMoveTheCommitIndex() {
+  void h50AHeartbeatForAnEarlierIncarnationCommitsNothing() {
     TestReplica fresh = replica(2, Membership.ofVoters(Set.of(1, 2, 3)), ReplicaIdentity.of(21));
-    fresh.append(3, 4, 0, 0, 0, 4, 4); // from a leader that is later deposed
+    fresh.append(from(3).term(4).entriesOfTerms(4, 4)); // from a leader that is later deposed
     fresh.receive(new Heartbeat(1, 2, 5, 1, 2, 20, false), 10);
     assertThat(fresh.status().commitIndex()).isZero();
     fresh.receive(new Heartbeat(1, 2, 5, 2, 9, 20, false), 10);
-    fresh.receive(new AppendEntries(1, 2, 5, 0, 0, 0, 1, List.of(TestReplica.entry(1, 5))), 10);
+    fresh.receive(from(1).to(2).term(5).commit(1).append(List.of(TestReplica.entry(1, 5))), 10);
     fresh.receive(new Heartbeat(1, 2, 5, 3, 1, 21, false), 10);
     assertThat(fresh.status().commitIndex()).isEqualTo(1);
   }
@@ -250,7 +247,7 @@ class ReplicaIdentityTest {
   @Test
   void h50AMemberThatWasAwayFollowsALeaderItsMembershipDoesNotKnow() {
     TestReplica away = replica(2, INITIALISED, ReplicaIdentity.of(20));
-    away.receive(new AppendEntries(1, 2, 5, 0, 0, 0, 1, List.of(TestReplica.entry(1, 5))), 11);
+    away.receive(from(1).to(2).term(5).commit(1).append(List.of(TestReplica.entry(1, 5))), 11);
     assertThat(away.status().leader()).isEqualTo(1);
     assertThat(away.status().lastIndex()).isEqualTo(1);
   }
@@ -278,7 +275,7 @@ class ReplicaIdentityTest {
 
   /** A group without writes sends no appends, so a follower may stay in the probe state forever. */
   @Test
-  void aLearnerThatHasEverythingIsPromotedThoughItsConnectionBrokeAndNobodyWrites() {
+  void aReconnectedLearnerOfAnIdleGroupIsPromoted() {
     TestReplica leader = leaderOfInitialisedGroup();
     heartbeats(leader, 100, 20, 31);
     leader.sync();
@@ -294,7 +291,7 @@ class ReplicaIdentityTest {
   void h50AnEchoOfAReplicaThatIsGoneChangesNothing() {
     TestReplica leader = leaderOfInitialisedGroup();
     for (int i = 0; i < 100; i++) {
-      leader.receive(new HeartbeatReply(3, 1, 1, 0), 31);
+      leader.receive(from(3).to(1).term(1).heartbeatReply(), 31);
       assertThat(heartbeats(leader, 1, 20, 30)).isEmpty();
     }
     assertThat(leader.status().membership()).isEqualTo(INITIALISED);
@@ -373,8 +370,8 @@ class ReplicaIdentityTest {
   void h47ALearnerVotesForACandidateThatKnowsOfItsPromotion() {
     Membership base = bound(new Membership(Set.of(1, 2), Set.of(), Set.of(3), Set.of()));
     TestReplica learner = replica(3, base, ReplicaIdentity.of(30));
-    assertThat(sent(learner.receive(new VoteRequest(1, 3, 2, 5, 1, false), 10)))
-        .containsExactly(new VoteReply(3, 1, 2, true));
+    assertThat(sent(learner.receive(from(1).to(3).term(2).lastEntry(5, 1).voteRequest(), 10)))
+        .containsExactly(from(3).to(1).term(2).voteGranted());
   }
 
   @Test
@@ -382,11 +379,11 @@ class ReplicaIdentityTest {
     TestReplica joining = replica(4, Membership.EMPTY, new ReplicaIdentity(40, true));
     assertThat(joining.status().membershipStatus()).isEqualTo(MembershipStatus.JOINING);
     assertThat(joining.core.nextDeadlineNanos()).isEqualTo(Long.MAX_VALUE);
-    assertThat(sent(joining.receive(new VoteRequest(1, 4, 2, 5, 1, false), 10)))
-        .containsExactly(new VoteReply(4, 1, 2, false));
+    assertThat(sent(joining.receive(from(1).to(4).term(2).lastEntry(5, 1).voteRequest(), 10)))
+        .containsExactly(from(4).to(1).term(2).voteDenied());
     Membership holding = bound(new Membership(Set.of(1, 2, 3), Set.of(), Set.of(4), Set.of()));
     Entry entry = new Entry(1, 2, EntryKind.MEMBERSHIP, 0, MembershipCodec.encode(holding));
-    joining.receive(new AppendEntries(1, 4, 2, 0, 0, 0, 1, List.of(entry)), 10);
+    joining.receive(from(1).to(4).term(2).commit(1).append(List.of(entry)), 10);
     assertThat(joining.status().membershipStatus()).isEqualTo(MembershipStatus.MEMBER);
     assertThat(joining.status().commitIndex()).isEqualTo(1);
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.core;
 
+import static dev.flotilla.raft.core.RaftMessageBuilder.from;
 import static dev.flotilla.raft.core.TestReplica.only;
 import static dev.flotilla.raft.core.TestReplica.sent;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,9 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.flotilla.raft.core.Effect.Send;
 import dev.flotilla.raft.core.Effect.SendTiming;
 import dev.flotilla.raft.core.Message.AppendEntries;
-import dev.flotilla.raft.core.Message.AppendEntriesReply;
 import dev.flotilla.raft.core.Message.Heartbeat;
-import dev.flotilla.raft.core.Message.HeartbeatReply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -33,8 +32,12 @@ class ReplicationTest {
         .containsExactly(
             new Effect.Append(sent),
             new Effect.ProposalAccepted(77, 2, 1),
-            new Send(new AppendEntries(1, 2, 1, 1, 1, chain, 1, sent), SendTiming.IMMEDIATE),
-            new Send(new AppendEntries(1, 3, 1, 1, 1, chain, 1, sent), SendTiming.IMMEDIATE));
+            new Send(
+                from(1).to(2).term(1).after(1, 1).checksum(chain).commit(1).append(sent),
+                SendTiming.IMMEDIATE),
+            new Send(
+                from(1).to(3).term(1).after(1, 1).checksum(chain).commit(1).append(sent),
+                SendTiming.IMMEDIATE));
   }
 
   @Test
@@ -47,7 +50,7 @@ class ReplicationTest {
   }
 
   @Test
-  void aMajorityOfFollowersCommitsWithoutTheLeadersDiskButNothingIsAppliedAheadOfIt() {
+  void applyingWaitsForTheLeadersDiskButCommittingDoesNot() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     leader.propose(5);
     leader.acknowledge(2, 2);
@@ -73,9 +76,9 @@ class ReplicationTest {
 
   @Test
   void h23AReportAboutAReplacedTailIsIgnored() {
-    TestReplica replica = TestReplica.of(1, 1, 2, 3);
-    replica.append(2, 1, 0, 0, 0, 1, 1, 1);
-    replica.append(3, 2, 1, 1, 0, 2, 2);
+    TestReplica replica = TestReplica.ofThree(1);
+    replica.append(from(2).term(1).entriesOfTerms(1, 1, 1));
+    replica.append(from(3).term(2).after(1, 1).entriesOfTerms(2, 2));
     replica.step(new Input.LogDurable(3, 1));
     assertThat(replica.status().durableIndex()).isZero();
     replica.step(new Input.LogDurable(1, 1));
@@ -89,12 +92,12 @@ class ReplicationTest {
   @Test
   void h18AnswersOfEarlierTermsAreDropped() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
-    leader.receive(new Heartbeat(2, 1, 2, 1, 0));
+    leader.receive(from(2).to(1).term(2).round(1).heartbeat());
     leader.winElection(3);
     leader.sync();
     long end = leader.status().lastIndex();
-    leader.receive(new AppendEntriesReply(2, 1, 1, true, end, 0, 0, 0));
-    leader.receive(new HeartbeatReply(2, 1, 2, 1));
+    leader.receive(from(2).to(1).term(1).appendedUpTo(end));
+    leader.receive(from(2).to(1).term(2).round(1).heartbeatReply());
     assertThat(leader.term()).isEqualTo(3);
     assertThat(leader.status().peers().getFirst().matchIndex()).isZero();
   }
@@ -103,14 +106,14 @@ class ReplicationTest {
   void h18TheAnswerToAHeartbeatOfAnEarlierTermNamesNoRound() {
     // The deposed leader may have won the follower's term by the time the reply arrives, and would
     // mistake the old round number for a current one.
-    TestReplica follower = TestReplica.of(3, 1, 2, 3);
-    follower.receive(new Message.VoteRequest(2, 3, 6, 0, 0, false));
-    assertThat(sent(follower.receive(new Heartbeat(1, 3, 5, 58, 0))))
-        .containsExactly(new HeartbeatReply(3, 1, 6, HeartbeatRounds.NO_ROUND));
+    TestReplica follower = TestReplica.ofThree(3);
+    follower.receive(from(2).to(3).term(6).voteRequest());
+    assertThat(sent(follower.receive(from(1).to(3).term(5).round(58).heartbeat())))
+        .containsExactly(from(3).to(1).term(6).round(HeartbeatRounds.NO_ROUND).heartbeatReply());
     TestReplica leader = TestReplica.settledLeaderOfThree();
     leader.step(new Input.Read(1, false));
     leader.take();
-    leader.receive(new HeartbeatReply(2, 1, 1, HeartbeatRounds.NO_ROUND));
+    leader.receive(from(2).to(1).term(1).round(HeartbeatRounds.NO_ROUND).heartbeatReply());
     assertThat(leader.take()).isEmpty();
   }
 
@@ -119,8 +122,8 @@ class ReplicationTest {
     TestReplica leader = TestReplica.leaderOfThree();
     leader.sync();
     leader.tickAtDeadline();
-    leader.receive(new HeartbeatReply(2, 1, 1, 1));
-    leader.receive(new HeartbeatReply(3, 1, 1, 1));
+    leader.receive(from(2).to(1).term(1).round(1).heartbeatReply());
+    leader.receive(from(3).to(1).term(1).round(1).heartbeatReply());
     assertThat(leader.status().commitIndex()).isZero();
     assertThat(leader.status().peers().getFirst().matchIndex()).isZero();
   }
@@ -132,8 +135,8 @@ class ReplicationTest {
     leader.sync();
     leader.acknowledge(2, 2);
     List<Heartbeat> beats = only(sent(leader.tickAtDeadline()), Heartbeat.class);
-    assertThat(beats.get(0)).isEqualTo(new Heartbeat(1, 2, 1, 1, 2));
-    assertThat(beats.get(1)).isEqualTo(new Heartbeat(1, 3, 1, 1, 1));
+    assertThat(beats.get(0)).isEqualTo(from(1).to(2).term(1).round(1).commit(2).heartbeat());
+    assertThat(beats.get(1)).isEqualTo(from(1).to(3).term(1).round(1).commit(1).heartbeat());
   }
 
   @Test
@@ -195,12 +198,12 @@ class ReplicationTest {
     leader.take();
     leader.tickAtDeadline();
     leader.take();
-    leader.receive(new HeartbeatReply(2, 1, 1, 1));
+    leader.receive(from(2).to(1).term(1).round(1).heartbeatReply());
     List<AppendEntries> again = only(sent(leader.take()), AppendEntries.class);
     assertThat(again).hasSize(1);
     assertThat(again.getFirst().prevIndex()).isEqualTo(1);
     assertThat(again.getFirst().entries()).hasSize(1);
-    leader.receive(new HeartbeatReply(2, 1, 1, 1));
+    leader.receive(from(2).to(1).term(1).round(1).heartbeatReply());
     assertThat(leader.take()).as("but not the same round again").isEmpty();
   }
 
@@ -213,7 +216,7 @@ class ReplicationTest {
         .containsExactly(3);
     leader.tickAtDeadline();
     leader.take();
-    leader.receive(new HeartbeatReply(2, 1, 1, 1));
+    leader.receive(from(2).to(1).term(1).round(1).heartbeatReply());
     assertThat(only(sent(leader.take()), AppendEntries.class))
         .extracting(AppendEntries::to)
         .containsExactly(2);
@@ -300,7 +303,7 @@ class ReplicationTest {
 
   @Test
   void aFollowerRefusesProposalsAndReads() {
-    TestReplica follower = TestReplica.of(1, 1, 2, 3);
+    TestReplica follower = TestReplica.ofThree(1);
     assertThat(follower.propose(1))
         .containsExactly(new Effect.ProposalRefused(77, Effect.Refusal.NOT_LEADER));
     assertThat(follower.step(new Input.Read(5, false)))
@@ -311,18 +314,17 @@ class ReplicationTest {
 
   @Test
   void anAcknowledgementWaitsForTheDisk() {
-    TestReplica follower = TestReplica.of(1, 1, 2, 3);
-    List<Effect> effects = follower.append(2, 1, 0, 0, 0, 1, 1);
+    TestReplica follower = TestReplica.ofThree(1);
+    List<Effect> effects = follower.append(from(2).term(1).entriesOfTerms(1, 1));
     assertThat(effects)
-        .contains(
-            new Send(new AppendEntriesReply(1, 2, 1, true, 2, 0, 0, 0), SendTiming.AFTER_DURABLE));
+        .contains(new Send(from(1).to(2).term(1).appendedUpTo(2), SendTiming.AFTER_DURABLE));
   }
 
   @Test
   void h20CommitIsBoundedByWhatTheRequestVerified() {
-    TestReplica follower = TestReplica.of(1, 1, 2, 3);
-    follower.append(2, 1, 0, 0, 0, 1, 1, 1, 1);
-    follower.append(3, 2, 1, 1, 4);
+    TestReplica follower = TestReplica.ofThree(1);
+    follower.append(from(2).term(1).entriesOfTerms(1, 1, 1, 1));
+    follower.append(from(3).term(2).after(1, 1).commit(4));
     assertThat(follower.status().commitIndex())
         .as("entries 2 to 4 are a deposed leader's")
         .isEqualTo(1);
@@ -330,11 +332,12 @@ class ReplicationTest {
 
   @Test
   void h21ADelayedAppendCutsNothing() {
-    TestReplica follower = TestReplica.of(1, 1, 2, 3);
-    follower.append(2, 1, 0, 0, 0, 1, 1, 1, 1);
-    assertThat(only(follower.append(2, 1, 0, 0, 0, 1, 1), Effect.Append.class)).isEmpty();
+    TestReplica follower = TestReplica.ofThree(1);
+    follower.append(from(2).term(1).entriesOfTerms(1, 1, 1, 1));
+    assertThat(only(follower.append(from(2).term(1).entriesOfTerms(1, 1)), Effect.Append.class))
+        .isEmpty();
     assertThat(follower.status().lastIndex()).isEqualTo(4);
-    List<Effect> overlapping = follower.append(2, 1, 2, 1, 0, 1, 1, 1);
+    List<Effect> overlapping = follower.append(from(2).term(1).after(2, 1).entriesOfTerms(1, 1, 1));
     assertThat(only(overlapping, Effect.Append.class).getFirst().entries())
         .extracting(Entry::index)
         .containsExactly(5L);
@@ -342,9 +345,9 @@ class ReplicationTest {
 
   @Test
   void h21AConflictIsCutFromTheFirstDifferingTerm() {
-    TestReplica follower = TestReplica.of(1, 1, 2, 3);
-    follower.append(2, 1, 0, 0, 0, 1, 1, 1, 1);
-    List<Effect> effects = follower.append(3, 2, 1, 1, 0, 1, 2);
+    TestReplica follower = TestReplica.ofThree(1);
+    follower.append(from(2).term(1).entriesOfTerms(1, 1, 1, 1));
+    List<Effect> effects = follower.append(from(3).term(2).after(1, 1).entriesOfTerms(1, 2));
     assertThat(only(effects, Effect.Append.class).getFirst().entries())
         .extracting(Entry::index)
         .containsExactly(3L);
@@ -353,22 +356,23 @@ class ReplicationTest {
 
   @Test
   void h21ACommittedEntryIsNeverCut() {
-    TestReplica follower = TestReplica.of(1, 1, 2, 3);
-    follower.append(2, 1, 0, 0, 2, 1, 1);
-    assertThatThrownBy(() -> follower.append(3, 2, 0, 0, 0, 1, 2))
+    TestReplica follower = TestReplica.ofThree(1);
+    follower.append(from(2).term(1).commit(2).entriesOfTerms(1, 1));
+    assertThatThrownBy(() -> follower.append(from(3).term(2).entriesOfTerms(1, 2)))
         .hasMessageContaining("is committed here");
   }
 
   @Test
-  void h21WhatLiesBeforeTheBaseAgrees() {
+  void h21EntriesBeforeTheSnapshotCountAsMatching() {
     FakeLog log = new FakeLog(new SnapshotMeta(10, 3, TestReplica.voters(1, 2, 3)));
     log.append(List.of(TestReplica.entry(11, 3)));
     log.hardState = new HardState(3, 0);
     TestReplica follower = new TestReplica(1, log, TestReplica.OPTIONS);
-    assertThat(sent(follower.append(2, 3, 5, 2, 0, 2, 3)))
-        .containsExactly(new AppendEntriesReply(1, 2, 3, true, 7, 0, 0, 0));
-    List<Effect> reaching = follower.append(2, 3, 8, 3, 12, 3, 3, 3, 3);
-    assertThat(sent(reaching)).containsExactly(new AppendEntriesReply(1, 2, 3, true, 12, 0, 0, 0));
+    assertThat(sent(follower.append(from(2).term(3).after(5, 2).entriesOfTerms(2, 3))))
+        .containsExactly(from(1).to(2).term(3).appendedUpTo(7));
+    List<Effect> reaching =
+        follower.append(from(2).term(3).after(8, 3).commit(12).entriesOfTerms(3, 3, 3, 3));
+    assertThat(sent(reaching)).containsExactly(from(1).to(2).term(3).appendedUpTo(12));
     assertThat(only(reaching, Effect.Append.class).getFirst().entries())
         .extracting(Entry::index)
         .containsExactly(12L);
@@ -376,16 +380,16 @@ class ReplicationTest {
 
   @Test
   void h27ACommitBeyondTheLogStopsTheReplicaWithAReason() {
-    TestReplica follower = TestReplica.of(1, 1, 2, 3);
-    assertThatThrownBy(() -> follower.receive(new Heartbeat(2, 1, 1, 1, 5)))
+    TestReplica follower = TestReplica.ofThree(1);
+    assertThatThrownBy(() -> follower.receive(from(2).to(1).term(1).round(1).commit(5).heartbeat()))
         .hasMessageContaining("entries this replica acknowledged are gone");
   }
 
   @Test
   void twoLeadersInOneTermStopTheReplica() {
-    TestReplica follower = TestReplica.of(1, 1, 2, 3);
-    follower.receive(new Heartbeat(2, 1, 4, 1, 0));
-    assertThatThrownBy(() -> follower.receive(new Heartbeat(3, 1, 4, 1, 0)))
+    TestReplica follower = TestReplica.ofThree(1);
+    follower.receive(from(2).to(1).term(4).round(1).heartbeat());
+    assertThatThrownBy(() -> follower.receive(from(3).to(1).term(4).round(1).heartbeat()))
         .hasMessageContaining("two leaders in term 4");
   }
 

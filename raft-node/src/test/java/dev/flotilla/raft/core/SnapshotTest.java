@@ -1,5 +1,6 @@
 package dev.flotilla.raft.core;
 
+import static dev.flotilla.raft.core.RaftMessageBuilder.from;
 import static dev.flotilla.raft.core.TestReplica.MILLIS;
 import static dev.flotilla.raft.core.TestReplica.only;
 import static dev.flotilla.raft.core.TestReplica.sent;
@@ -13,11 +14,7 @@ import dev.flotilla.raft.core.Effect.Send;
 import dev.flotilla.raft.core.Effect.SendTiming;
 import dev.flotilla.raft.core.Effect.SnapshotNeeded;
 import dev.flotilla.raft.core.Message.AppendEntries;
-import dev.flotilla.raft.core.Message.AppendEntriesReply;
 import dev.flotilla.raft.core.Message.Heartbeat;
-import dev.flotilla.raft.core.Message.HeartbeatReply;
-import dev.flotilla.raft.core.Message.VoteReply;
-import dev.flotilla.raft.core.Message.VoteRequest;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -47,8 +44,8 @@ class SnapshotTest {
   private static void probeFails(TestReplica leader) {
     leader.tickAtDeadline();
     Heartbeat beat = only(sent(leader.take()), Heartbeat.class).getLast();
-    leader.receive(new HeartbeatReply(3, 1, 1, beat.round()));
-    leader.receive(new HeartbeatReply(2, 1, 1, beat.round()));
+    leader.receive(from(3).to(1).term(1).round(beat.round()).heartbeatReply());
+    leader.receive(from(2).to(1).term(1).round(beat.round()).heartbeatReply());
   }
 
   @Test
@@ -163,7 +160,7 @@ class SnapshotTest {
   }
 
   @Test
-  void h43TheNextSendIsATotalFunction() {
+  void h43EveryProgressStateHasADefinedNextSend() {
     SnapshotMeta base = new SnapshotMeta(5, 1, voters(1, 2, 3));
     for (Progress.State state : Progress.State.values()) {
       for (long match = 0; match <= 9; match++) {
@@ -196,8 +193,8 @@ class SnapshotTest {
   // --- follower ---
 
   private static TestReplica follower() {
-    TestReplica follower = TestReplica.of(1, 1, 2, 3);
-    follower.append(2, 1, 0, 0, 1, 1, 1, 1);
+    TestReplica follower = TestReplica.ofThree(1);
+    follower.append(from(2).term(1).commit(1).entriesOfTerms(1, 1, 1));
     follower.sync();
     follower.take();
     return follower;
@@ -206,12 +203,12 @@ class SnapshotTest {
   @Test
   void h42ASnapshotIsAcknowledgedAfterItsBaseIsWritten() {
     TestReplica follower = follower();
-    follower.receive(new Heartbeat(2, 1, 2, 1, 0));
+    follower.receive(from(2).to(1).term(2).round(1).heartbeat());
     follower.take();
     assertThat(follower.step(new Input.SnapshotReceived(2, 2, AT_TEN)))
         .containsExactly(
             new InstallSnapshot(AT_TEN),
-            new Send(new AppendEntriesReply(1, 2, 2, true, 10, 0, 0, 0), SendTiming.AFTER_DURABLE),
+            new Send(from(1).to(2).term(2).appendedUpTo(10), SendTiming.AFTER_DURABLE),
             new Effect.MembershipChanged(AT_TEN.membership(), 10));
     assertThat(follower.status().lastTerm()).isEqualTo(2);
     assertThat(follower.status().commitIndex()).isEqualTo(10);
@@ -219,10 +216,10 @@ class SnapshotTest {
 
   @Test
   void h40ASnapshotReplacesEveryMembershipNewerOnesToo() {
-    TestReplica follower = TestReplica.of(1, 1, 2, 3);
+    TestReplica follower = TestReplica.ofThree(1);
     Entry newer = new Entry(12, 1, EntryKind.MEMBERSHIP, 0, MembershipCodec.encode(voters(1, 9)));
-    follower.append(2, 1, 0, 0, 0, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1);
-    follower.receive(new AppendEntries(2, 1, 1, 11, 1, 0, 0, List.of(newer)));
+    follower.append(from(2).term(1).entriesOfTerms(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1));
+    follower.receive(from(2).to(1).term(1).after(11, 1).append(List.of(newer)));
     assertThat(follower.status().membership()).isEqualTo(voters(1, 9));
     follower.step(new Input.SnapshotReceived(3, 3, AT_TEN));
     assertThat(follower.status().membership()).isEqualTo(AT_TEN.membership());
@@ -237,43 +234,42 @@ class SnapshotTest {
    * there has an empty membership.
    */
   @Test
-  void h40WhoInstallsASnapshotThatNamesNobodyOnlyFollowsUntilItsLogNamesSomebody() {
+  void h40SnapshotWithoutMembersLeavesReplicaPassive() {
     TestReplica follower = follower();
     SnapshotMeta blank = new SnapshotMeta(10, 2, Membership.EMPTY);
-    follower.receive(new Heartbeat(2, 1, 2, 1, 0));
+    follower.receive(from(2).to(1).term(2).round(1).heartbeat());
     follower.step(new Input.SnapshotReceived(2, 2, blank));
     follower.write();
     follower.take();
     assertThat(follower.core.nextDeadlineNanos()).as("never campaigns").isEqualTo(Long.MAX_VALUE);
-    assertThat(sent(follower.receive(new VoteRequest(3, 1, 3, 20, 2, true))))
-        .containsExactly(new VoteReply(1, 3, 3, false));
+    assertThat(sent(follower.receive(from(3).to(1).term(3).lastEntry(20, 2).transferVoteRequest())))
+        .containsExactly(from(1).to(3).term(3).voteDenied());
 
     Entry named =
         new Entry(11, 2, EntryKind.MEMBERSHIP, 0, MembershipCodec.encode(voters(1, 2, 3)));
-    follower.receive(new AppendEntries(3, 1, 3, 10, 2, 0, 10, List.of(named)));
+    follower.receive(from(3).to(1).term(3).after(10, 2).commit(10).append(List.of(named)));
     follower.sync();
     follower.take();
     assertThat(follower.status().membership()).isEqualTo(voters(1, 2, 3));
     assertThat(follower.core.nextDeadlineNanos()).isLessThan(Long.MAX_VALUE);
-    assertThat(sent(follower.receive(new VoteRequest(2, 1, 4, 20, 3, true))))
-        .containsExactly(new VoteReply(1, 2, 4, true));
+    assertThat(sent(follower.receive(from(2).to(1).term(4).lastEntry(20, 3).transferVoteRequest())))
+        .containsExactly(from(1).to(2).term(4).voteGranted());
   }
 
   @Test
   void h41AnOldSnapshotOnlyTellsTheLeaderWhereTheReplicaIs() {
     TestReplica follower = follower();
-    follower.receive(new Heartbeat(2, 1, 1, 1, 3));
+    follower.receive(from(2).to(1).term(1).round(1).commit(3).heartbeat());
     follower.take();
     SnapshotMeta old = new SnapshotMeta(2, 1, voters(1, 2, 3));
     assertThat(follower.step(new Input.SnapshotReceived(2, 1, old)))
-        .containsExactly(
-            new Send(new AppendEntriesReply(1, 2, 1, true, 3, 0, 0, 0), SendTiming.AFTER_DURABLE));
+        .containsExactly(new Send(from(1).to(2).term(1).appendedUpTo(3), SendTiming.AFTER_DURABLE));
   }
 
   @Test
   void h41ASnapshotThatContradictsWhatIsCommittedIsRefused() {
     TestReplica follower = follower();
-    follower.receive(new Heartbeat(2, 1, 1, 1, 3));
+    follower.receive(from(2).to(1).term(1).round(1).commit(3).heartbeat());
     follower.take();
     SnapshotMeta foreign = new SnapshotMeta(2, 7, voters(1, 2, 3));
     assertThat(follower.step(new Input.SnapshotReceived(2, 1, foreign))).isEmpty();
@@ -285,7 +281,7 @@ class SnapshotTest {
     SnapshotMeta inside = new SnapshotMeta(3, 1, voters(1, 2, 3));
     assertThat(follower.step(new Input.SnapshotReceived(2, 1, inside)))
         .containsExactly(
-            new Send(new AppendEntriesReply(1, 2, 1, true, 3, 0, 0, 0), SendTiming.AFTER_DURABLE),
+            new Send(from(1).to(2).term(1).appendedUpTo(3), SendTiming.AFTER_DURABLE),
             new Effect.ApplyUpTo(3));
     assertThat(follower.status().base().index()).isZero();
   }

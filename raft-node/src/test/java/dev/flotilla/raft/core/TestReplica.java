@@ -64,6 +64,11 @@ final class TestReplica {
     return new TestReplica(self, FakeLog.ofVoters(voters), OPTIONS);
   }
 
+  /** Returns node {@code self} of {1,2,3}. */
+  static TestReplica ofThree(int self) {
+    return of(self, 1, 2, 3);
+  }
+
   /** Returns node 1 of {1,2,3} with the given random seed. */
   static TestReplica ofSeed(long seed) {
     return new TestReplica(1, FakeLog.ofVoters(1, 2, 3), OPTIONS, ReplicaIdentity.NONE, seed);
@@ -191,13 +196,8 @@ final class TestReplica {
     return step(new Input.Propose(77, 1_234, new byte[bytes]));
   }
 
-  List<Effect> append(int leader, long term, long prev, long prevTerm, long commit, long... terms) {
-    List<Entry> entries = new ArrayList<>();
-    for (int i = 0; i < terms.length; i++) {
-      entries.add(entry(prev + 1 + i, terms[i]));
-    }
-    return receive(
-        new Message.AppendEntries(leader, self, term, prev, prevTerm, 0, commit, entries));
+  List<Effect> append(RaftMessageBuilder message) {
+    return receive(message.to(self).append());
   }
 
   static Entry entry(long index, long term) {

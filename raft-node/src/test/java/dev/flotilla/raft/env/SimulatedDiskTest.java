@@ -45,7 +45,7 @@ final class SimulatedDiskTest extends DiskContract {
   }
 
   @Test
-  void whatWasSyncedWithItsNameSurvivesEveryCrash() throws IOException {
+  void aFileSyncedWithItsDirectorySurvivesEveryCrash() throws IOException {
     for (int seed = 0; seed < 200; seed++) {
       SimulatedDisk disk = new SimulatedDisk();
       writeSynced(disk, "a", "durable");
@@ -200,7 +200,7 @@ final class SimulatedDiskTest extends DiskContract {
   }
 
   @Test
-  void aMisdirectedWriteMayHitNobody() throws IOException {
+  void aWriteMisdirectedToAMissingFileIsLost() throws IOException {
     writeSynced(disk, "a", "old");
     disk.setFaults(writeBack((path, position) -> new SimulatedWriteBack.Misdirected("nowhere", 0)));
     try (DiskFile file = disk.open("a", OpenMode.READ_WRITE)) {

@@ -85,7 +85,7 @@ final class LogDamageTest {
   }
 
   @Test
-  void aTornTailIsToldAndAnEndInPeaceIsNot() throws IOException {
+  void aTornTailIsReportedButACleanEndIsNot() throws IOException {
     log.create(1, base(0, 0));
     syncedEntries(1, 1, 2);
     Logger logger = (Logger) LoggerFactory.getLogger(LogRecovery.class);

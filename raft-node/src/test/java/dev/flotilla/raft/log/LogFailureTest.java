@@ -82,7 +82,7 @@ final class LogFailureTest {
    * page cache. Data recovered that way must survive a later power loss.
    */
   @Test
-  void whatANewProcessReadsFromTheCacheIsDurableBeforeItIsBelieved() throws IOException {
+  void recoverySyncsRecordsReadFromThePageCache() throws IOException {
     fail(Operation.SYNC);
     group.append(entries(3, 3, 1));
     assertThatThrownBy(log::sync).hasMessage("EIO");

@@ -40,7 +40,7 @@ final class LogFormatTest {
   }
 
   @Test
-  void aLogOfFormat2GoesOnInSegmentsOfVersion3OnceItsFolderIsRaised() throws IOException {
+  void anUpgradedLogOfFormat2WritesSegmentsOfVersion3() throws IOException {
     SimulatedDisk disk = new SimulatedDisk();
     try (WriteAheadLog log = Logs.open(disk)) {
       log.create(5, base(6, 2)).append(List.of(entry(7, 3, "seven")));

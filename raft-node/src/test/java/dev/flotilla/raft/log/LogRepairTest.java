@@ -113,7 +113,7 @@ final class LogRepairTest {
   }
 
   @Test
-  void aFlippedBitAnywhereLeavesEachGroupWholeOrSaidToBeCut() throws IOException {
+  void aFlippedBitLeavesEachGroupIntactOrReportedAsTruncated() throws IOException {
     SplittableRandom random = new SplittableRandom(1);
     int repaired = 0;
     for (String name : disk.list("wal")) {
@@ -224,7 +224,7 @@ final class LogRepairTest {
    * tail (H34) only while the log is busy.
    */
   @Test
-  void aSealedLogHasNoTailThatDamageCouldPassFor() throws IOException {
+  void damageInASealedLogIsNeverTakenForATornTail() throws IOException {
     List<String> cut = new ArrayList<>();
     String last = "";
     for (String name : disk.list("wal")) {

@@ -39,7 +39,7 @@ final class ReplicaFileTest {
   }
 
   @Test
-  void whatWasKeptIsThereAfterAPowerLoss() throws IOException {
+  void theStoredRecordSurvivesAPowerLoss() throws IOException {
     assertThat(ReplicaFile.open(disk, FOLDER, Logs.IDENTITY, 3)).isEmpty();
     ReplicaFile file = create();
     file.saveHardState(new HardState(5, 0));
@@ -49,7 +49,7 @@ final class ReplicaFileTest {
   }
 
   @Test
-  void whoLostSomethingIsAnotherReplicaUntilItHasRejoined() throws IOException {
+  void aNewIncarnationAndItsRejoiningFlagAreDurable() throws IOException {
     ReplicaFile file = create();
     file.renew(78, new HardState(6, 2));
     disk.crashLosingAllUnsynced();

@@ -57,7 +57,7 @@ final class WriteAheadLogTest {
   }
 
   @Test
-  void whatWasSyncedSurvivesPowerLoss() throws IOException {
+  void syncedRecordsSurvivePowerLoss() throws IOException {
     GroupLog g1 = log.create(1, base(0, 0));
     g1.setHardState(new HardState(5, 2));
     g1.append(entries(1, 3, 5));

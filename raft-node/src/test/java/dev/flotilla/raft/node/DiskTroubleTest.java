@@ -108,7 +108,7 @@ final class DiskTroubleTest {
   }
 
   @Test
-  void whatFreesRoomIsTakenUntilLittleOfTheReserveIsLeft() throws IOException {
+  void writesThatFreeSpaceMayUseMostOfTheReserve() throws IOException {
     try (RuntimeCluster cluster = withAReserve()) {
       int leader = cluster.awaitLeader(GROUP);
       leave(cluster, leader, RESERVE / 2);
@@ -127,7 +127,7 @@ final class DiskTroubleTest {
   }
 
   @Test
-  void whatOnlyLeadsToRoomLeavesHalfTheReserveToDeletes() throws IOException {
+  void shrinkingWritesLeaveHalfTheReserveToDeletes() throws IOException {
     try (RuntimeCluster cluster = withAReserve()) {
       int leader = cluster.awaitLeader(GROUP);
       leave(cluster, leader, RESERVE * 3 / 4);
@@ -149,7 +149,7 @@ final class DiskTroubleTest {
    * space.
    */
   @Test
-  void aFollowerWithoutRoomHoldsNobodyUpAndRecovers() throws IOException {
+  void aFollowerWithAFullDiskBlocksNoWritesAndRecovers() throws IOException {
     try (RuntimeCluster cluster = withAReserve()) {
       int leader = cluster.awaitLeader(GROUP);
       int follower = cluster.followerOf(leader);

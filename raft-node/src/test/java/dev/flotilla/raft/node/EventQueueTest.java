@@ -72,7 +72,7 @@ final class EventQueueTest {
   }
 
   @Test
-  void quietMailWakesNobodyAndIsDeliveredWithTheRest() {
+  void aQuietEventIsDeliveredWithoutWakingTheLoop() {
     EventQueue queue = new EventQueue(1_000);
     List<String> wakes = new ArrayList<>();
     queue.setWakeUp(() -> wakes.add("wake"));

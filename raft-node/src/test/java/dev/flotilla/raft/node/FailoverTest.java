@@ -207,7 +207,7 @@ final class FailoverTest {
   }
 
   @Test
-  void aLeaderThatIsLeavingSendsNobodyToItself() throws IOException {
+  void aLeavingLeaderDoesNotRedirectToItself() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       cluster.write("set a 1");
       int leader = cluster.awaitLeader(GROUP);

@@ -52,7 +52,7 @@ final class GroupTimeTest {
   }
 
   @Test
-  void whatOneLeaderCalledExpiredStaysAbsentUnderTheNext() throws IOException {
+  void anExpiredKeyStaysAbsentAfterAFailover() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       cluster.write("ttl k v 60000");
       int leader = cluster.awaitLeader(RuntimeCluster.GROUP);

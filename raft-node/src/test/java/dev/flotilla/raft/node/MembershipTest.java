@@ -345,7 +345,7 @@ final class MembershipTest {
    * persisted.
    */
   @Test
-  void aNodeThatMissedItsRemovalIsToldAndFallsSilentAndCanBeAddedAgain() throws IOException {
+  void aNodeThatMissedItsRemovalBecomesPassiveAndCanRejoin() throws IOException {
     try (RuntimeCluster cluster = initialisedGroupOfThree()) {
       int leader = cluster.awaitLeader(GROUP);
       int removed = cluster.followerOf(leader);

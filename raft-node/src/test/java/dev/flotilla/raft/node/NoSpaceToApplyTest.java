@@ -32,7 +32,7 @@ final class NoSpaceToApplyTest {
   }
 
   @Test
-  void aLeaderWithoutRoomToApplyRefusesWritesAndDoesWhatItOwesWhenThereIsRoom() throws IOException {
+  void aLeaderWithoutSpaceRefusesWritesAndAppliesItsBacklogLater() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       cluster.write("append a 1");
       int leader = cluster.awaitLeader(GROUP);
@@ -92,7 +92,7 @@ final class NoSpaceToApplyTest {
   }
 
   @Test
-  void aFollowerWithoutRoomToApplyHoldsNobodyUp() throws IOException {
+  void aFollowerWithoutSpaceToApplyBlocksNoWrites() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       cluster.write("set a 1");
       int leader = cluster.awaitLeader(GROUP);

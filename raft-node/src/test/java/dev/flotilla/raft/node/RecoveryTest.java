@@ -134,7 +134,7 @@ final class RecoveryTest {
 
   /** A newer snapshot had arrived, and the log was not emptied for it yet. */
   @Test
-  void theSnapshotThatTheLogBeginsAfterIsInstalledThoughANewerOneIsThere() throws IOException {
+  void recoveryInstallsTheLogsBaseSnapshotDespiteANewerOne() throws IOException {
     try (RuntimeCluster cluster = SnapshotFlowTest.withAFollowerFarBehind(3)) {
       cluster.start(3);
       cluster.nodes.get(3).applierPaused = true;

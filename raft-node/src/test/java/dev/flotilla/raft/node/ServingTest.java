@@ -239,7 +239,7 @@ final class ServingTest {
   }
 
   @Test
-  void whatCannotBeUnderstoodOrIsTooLargeOrNotHostedIsRefusedAtOnce() throws IOException {
+  void malformedOversizedAndMisroutedRequestsAreRefusedAtOnce() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       int leader = cluster.awaitLeader(RuntimeCluster.GROUP);
       NodeRuntime node = cluster.nodes.get(leader).assembly();

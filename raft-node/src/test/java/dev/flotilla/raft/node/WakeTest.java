@@ -26,7 +26,7 @@ final class WakeTest {
   }
 
   @Test
-  void whatIsDueExpiresAlthoughNobodyWrites() throws IOException {
+  void keysExpireInAnIdleGroup() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       cluster.write("ttl a 1 3000");
       int leader = cluster.awaitLeader(RuntimeCluster.GROUP);

@@ -16,7 +16,7 @@ final class LogThrottleTest {
   }
 
   @Test
-  void aReplicaThatNobodyLetsCampaignIsToldOfOnceAMinute() {
+  void repeatedFailedPreVotesAreLoggedOnceAMinute() {
     int told = 0;
     for (int second = 0; second < 600; second++) {
       Role role = second % 2 == 0 ? Role.PRE_CANDIDATE : Role.FOLLOWER;
@@ -28,7 +28,7 @@ final class LogThrottleTest {
   }
 
   @Test
-  void everyTermAndEveryLeaderIsNews() {
+  void everyNewTermAndLeaderIsLogged() {
     assertThat(isDue(Role.FOLLOWER, 4, 0, 0)).isTrue();
     assertThat(isDue(Role.FOLLOWER, 4, 2, 0)).isTrue();
     assertThat(isDue(Role.FOLLOWER, 5, 2, 0)).isTrue();
@@ -37,7 +37,7 @@ final class LogThrottleTest {
   }
 
   @Test
-  void aLostLeaderIsNewsAlsoWhenTheReplicaKnewNoneJustBefore() {
+  void aLostLeaderIsLoggedEvenSoonAfterALeaderlessPeriod() {
     assertThat(isDue(Role.FOLLOWER, 4, 0, 0)).as("after a restart").isTrue();
     assertThat(isDue(Role.FOLLOWER, 4, 2, 1)).isTrue();
     assertThat(isDue(Role.PRE_CANDIDATE, 4, 0, 30)).isTrue();
@@ -47,7 +47,7 @@ final class LogThrottleTest {
   }
 
   @Test
-  void aLeaderThatIsLostAndFoundAllTheTimeIsToldOfNowAndThen() {
+  void aFlappingLeaderIsLoggedAtIntervals() {
     int told = 0;
     for (int second = 0; second < 600; second++) {
       told += isDue(Role.FOLLOWER, 4, second % 2 == 0 ? 0 : 2, second) ? 1 : 0;

@@ -61,7 +61,7 @@ final class SnapshotExchangeTest {
 
   /** H42: a snapshot reported as received survives a power loss that discards all unsynced data. */
   @Test
-  void whatWasReportedReceivedSurvivesAPowerLoss() throws IOException {
+  void acknowledgedDataSurvivesAPowerLoss() throws IOException {
     Node leader = fleet.node(1);
     Node follower = fleet.node(2);
     StoredSnapshot snapshot = fleet.publish(leader, 1, 100, 3_000, 0, 2_500);
@@ -227,7 +227,7 @@ final class SnapshotExchangeTest {
    * forever.
    */
   @Test
-  void aReceiverThatHoldsANewerSnapshotSaysSoAndNothingTravels() throws IOException {
+  void aReceiverWithANewerSnapshotDeclinesTheTransfer() throws IOException {
     Node leader = fleet.node(1);
     Node follower = fleet.node(2);
     StoredSnapshot newer = fleet.publish(follower, 1, 150, 2_000);
@@ -387,8 +387,7 @@ final class SnapshotExchangeTest {
    */
   @ParameterizedTest
   @ValueSource(strings = {"MANIFEST", "file-a"})
-  void whatANewProcessFindsInTheCacheIsDurableBeforeItIsReported(String failing)
-      throws IOException {
+  void aRestartedReceiverSyncsCachedDataBeforeReportingIt(String failing) throws IOException {
     Node leader = fleet.node(1);
     Node follower = fleet.node(2);
     StoredSnapshot snapshot = fleet.publish(leader, 1, 100, 20_000);

@@ -188,7 +188,7 @@ final class SnapshotStoreTest {
   }
 
   @Test
-  void whatACrashLeftInStagingIsSweptAway() throws IOException {
+  void stagingFilesAreDeletedAfterACrash() throws IOException {
     SnapshotStore store = open();
     staged(store, 500);
     staged(store, 500);

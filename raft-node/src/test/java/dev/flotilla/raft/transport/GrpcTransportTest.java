@@ -167,7 +167,7 @@ final class GrpcTransportTest extends TransportContract {
    * A node that is unaware of its removal can still send messages, but its peers do not dial it.
    */
   @Test
-  void aNodeThatIsNoLongerWantedMayStillWantUs() throws Exception {
+  void aPeerThatIsNoLongerDialedCanStillConnect() throws Exception {
     for (int wanting : List.of(1, 2)) {
       int other = 3 - wanting;
       transport(other).connect(addresses(List.of(3)));
@@ -282,7 +282,7 @@ final class GrpcTransportTest extends TransportContract {
   }
 
   @Test
-  void aMessageNobodyWouldTakeIsDroppedAndTheStreamLives() {
+  void anOversizedMessageIsDroppedWithoutClosingTheStream() {
     long before = created.get(1).stats().droppedMessages();
 
     transport(1).send(2, MessageBatch.newBuilder().addMessages(append(9 << 20)).build());

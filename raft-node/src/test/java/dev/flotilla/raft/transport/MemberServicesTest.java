@@ -117,7 +117,7 @@ final class MemberServicesTest {
   }
 
   @Test
-  void anOperatorWhoReadsNothingIsToldTheEndAllTheSameAndFillsNoMemory() {
+  void unreadProgressIsBoundedAndTheFinalStageArrives() {
     Iterator<ChangeMembersProgress> answers =
         admin.withDeadlineAfter(20, SECONDS).changeMembers(add(1, 10, ""));
     await().until(() -> node.listeners.size() == 1);
@@ -157,7 +157,7 @@ final class MemberServicesTest {
   }
 
   @Test
-  void whatMakesNoSenseIsRefusedOnArrival() {
+  void invalidRequestsAreRefusedOnArrival() {
     AddMember good = AddMember.newBuilder().setNode(10).setAddress("127.0.0.1:7010").build();
     ChangeMembersRequest.Builder one = ChangeMembersRequest.newBuilder().setGroup(1);
     assertRefused(ChangeMembersRequest.newBuilder().setAdd(good).build(), "names a group");
