@@ -48,17 +48,17 @@ public record ValueSizes(int inlineBytes, int chunkBytes, int maxBytes, String r
   /** Returns the error for a string above the limit. */
   public String stringTooLong() {
     return maxBytes == ValueLimits.MAX_REDIS_BYTES
-        ? "ERR string exceeds maximum allowed size (proto-max-bulk-len)"
+        ? "ERR string exceeds maximum allowed size (proto-max-bulk-len), the fixed limit of %d bytes"
+            .formatted(maxBytes)
         : "ERR string exceeds maximum allowed size (limits.value-bytes is %d); to raise it, %s"
             .formatted(maxBytes, remedy);
   }
 
   /** Returns the error for anything else above the limit, such as "an element". */
   public String tooLong(String subject) {
-    return "ERR %s exceeds the limit of %d bytes (limits.value-bytes)%s"
-        .formatted(
-            subject,
-            maxBytes,
-            maxBytes == ValueLimits.MAX_REDIS_BYTES ? "" : "; to raise it, " + remedy);
+    return maxBytes == ValueLimits.MAX_REDIS_BYTES
+        ? "ERR %s exceeds the fixed limit of %d bytes".formatted(subject, maxBytes)
+        : "ERR %s exceeds the limit of %d bytes (limits.value-bytes); to raise it, %s"
+            .formatted(subject, maxBytes, remedy);
   }
 }

@@ -137,7 +137,8 @@ final class ReplyRules {
       return reply.with(
           reply
               .text()
-              .replaceFirst("(?<=maximum allowed size) \\(.*?\\)", "")
+              .replaceFirst(
+                  "(?<=maximum allowed size) \\(.*?\\)(, the fixed limit of \\d+ bytes)?", "")
               .replaceFirst("(?<=Unbalanced) .* must be", ""));
     }
     return switch (name) {
