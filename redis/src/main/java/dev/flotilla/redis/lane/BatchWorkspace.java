@@ -8,6 +8,7 @@ import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.NeedsMoreTime;
 import dev.flotilla.redis.view.NotReadYet;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.view.RedisLimit;
@@ -279,6 +280,18 @@ final class BatchWorkspace {
     completeJobs = wasDiscarded ? completeJobs : -1;
     missedPage = false;
     missedKey = false;
+  }
+
+  /**
+   * Blocks an ordinary job until a requested listing is read, or moves the job to a tier that may
+   * block. Missing keys still discard the run, so that one request reads many of them.
+   */
+  void awaitListing() {
+    if (reader != null && !tier.isLongRunning()) {
+      throw NeedsMoreTime.INSTANCE;
+    } else if (reader != null) {
+      awaitReads(isDiscarded());
+    }
   }
 
   /** Like {@link #use}, but the first few internal keys are exempt from the key limit. */

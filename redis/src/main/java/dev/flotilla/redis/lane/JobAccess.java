@@ -26,6 +26,9 @@ final class JobAccess {
 
   long bytesTouched;
 
+  /** The number of SCAN calls that have continued from a cursor. */
+  int continuedScans;
+
   /** The bytes that the job's scripts have read, or null if the job runs no script. */
   final @Nullable ScriptReads scriptReads;
 

@@ -29,6 +29,9 @@ final class ListedKeys implements DatabaseKeys {
   /** The heap overhead of each listed key in a reply. */
   private static final long REPLY_OVERHEAD_BYTES = 64;
 
+  /** The pages of a SCAN for which a script restarts. It waits for the later ones on a thread. */
+  private static final int MAX_RESTARTED_PAGES = 3;
+
   private final JobAccess access;
 
   private final BatchWorkspace workspace;
@@ -138,6 +141,11 @@ final class ListedKeys implements DatabaseKeys {
 
   private DatabaseListing.Result fetchListing(Query query, boolean write) {
     access.checkAccess(query.range(), write);
+    if (query.cursor() != 0
+        && ++access.continuedScans >= MAX_RESTARTED_PAGES
+        && workspace.reads.listing(query) == null) {
+      workspace.awaitListing();
+    }
     DatabaseListing.Result listed = workspace.reads.listing(query);
     if (listed == null) {
       workspace.recordMiss();

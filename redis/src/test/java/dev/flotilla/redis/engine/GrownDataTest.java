@@ -20,6 +20,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Commands whose data has outgrown one ordinary transaction. */
 class GrownDataTest {
+  private static final String CLEAR =
+      """
+      local cursor, count = '0', 0
+      repeat
+        local page = redis.call('SCAN', cursor)
+        cursor = page[1]
+        for _, key in ipairs(page[2]) do count = count + redis.call('DEL', key) end
+      until cursor == '0'
+      return count\
+      """;
+
   private final RedisFixture redis = new RedisFixture();
 
   private static List<ByteString> command(
@@ -113,19 +124,18 @@ class GrownDataTest {
   void aScriptThatScansAndDeletesLocksManyKeysInEachStep() {
     fill("MSET", 18_000, i -> "k" + i + " v");
     redis.groups.recording = true;
-    String clear =
-        """
-        local cursor, count = '0', 0
-        repeat
-          local page = redis.call('SCAN', cursor)
-          cursor = page[1]
-          for _, key in ipairs(page[2]) do count = count + redis.call('DEL', key) end
-        until cursor == '0'
-        return count\
-        """;
 
-    assertThat(redis.call("EVAL", clear, "0")).isEqualTo(Reply.integer(18_000));
+    assertThat(redis.call("EVAL", CLEAR, "0")).isEqualTo(Reply.integer(18_000));
     assertThat(redis.groups.commands.size()).isLessThan(500);
+  }
+
+  @Test
+  void aScriptThatScansDoesNotStartOverForEachPage() {
+    fill("MSET", 14_000, i -> "k" + i + " v");
+    RedisFixture.Balancer balancer = redis.addBalancer();
+
+    assertThat(balancer.connect().call("EVAL", CLEAR, "0")).isEqualTo(Reply.integer(14_000));
+    assertThat(balancer.runs).isLessThanOrEqualTo(9);
   }
 
   @Test
