@@ -82,7 +82,7 @@ public final class CollectionReader {
   /** Returns the heap that the key takes if it is a large string, and otherwise 0. */
   public long largeStringBytes() {
     return initialItem.type() == KeyType.LARGE_STRING
-        ? view.run(() -> StoredCollection.storedBytes(initialItem))
+        ? view.run(() -> StoredString.open(view, key).heapBytes())
         : 0;
   }
 

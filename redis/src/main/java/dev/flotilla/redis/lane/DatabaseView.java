@@ -216,6 +216,13 @@ class DatabaseView implements KeyView {
     return countBytes(part);
   }
 
+  @Override
+  public void discountRead(int bytes) {
+    if (access != null) {
+      access.countBytes(-bytes);
+    }
+  }
+
   private ByteString countBytes(ByteString bytes) {
     if (access != null) {
       access.countBytes(bytes.size());

@@ -54,6 +54,10 @@ final class Overflow {
           .array();
     }
 
+    Reference withTail(ByteString newTail) {
+      return new Reference(first, bytes, chunkBytes, stamp, newTail);
+    }
+
     /** Returns the number after that of the last page. */
     long end() {
       return first + Math.ceilDiv(bytes, chunkBytes);
@@ -116,6 +120,15 @@ final class Overflow {
         : ByteString.copyFrom(chunks).concat(reference.tail);
   }
 
+  /** Like {@link #read}, but only the bytes that the command uses count as its work. */
+  ByteString readChunk(Reference reference, int usedBytes) {
+    ByteString content = read(reference);
+    if (!content.isEmpty() && !isChanged(reference.first)) {
+      view.discountRead(content.size() - usedBytes);
+    }
+    return content;
+  }
+
   /** Loads the page of a large string's chunk, and those of the following chunks of its leaf. */
   void streamChunks(Page leaf, int index) {
     Reference reference = leaf.reference(index);
@@ -127,7 +140,9 @@ final class Overflow {
           List<Long> numbers = new ArrayList<>();
           int end = Math.min(leaf.count(), index + pagesPerRead(reference.chunkBytes));
           for (int i = index; i < end; i++) {
-            numbers.add(leaf.reference(i).first);
+            if (leaf.isReference(i)) {
+              numbers.add(leaf.reference(i).first);
+            }
           }
           return numbers;
         });

@@ -119,6 +119,11 @@ public final class StoredString {
     return chunks == null ? inline.size() : chunks.size();
   }
 
+  /** Returns an upper estimate of the heap that the string takes when it is read whole. */
+  public long heapBytes() {
+    return chunks == null ? inline.size() : chunks.heapBytes();
+  }
+
   /** Returns whether some bytes were read as zeros, so that this run will be repeated. */
   public boolean hasMissingPages() {
     return chunks != null && chunks.hasMissingPages();

@@ -10,14 +10,29 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A large string: a B+tree of chunks, each in one overflow page. Whatever no chunk covers reads as
- * zeros, and so does a page that is not loaded yet. A script or a pipeline therefore discovers all
- * the pages of one level in one run.
+ * A large string: a B+tree of chunks, each with at most one overflow page and some {@link
+ * ChunkPatches}. Whatever no chunk covers reads as zeros, and so does a page that is not loaded
+ * yet. A script or a pipeline therefore discovers all the pages of one level in one run.
  */
 final class StringChunks {
   private static final ByteString ZEROS = UnsafeByteOperations.unsafeWrap(new byte[64 << 10]);
+
+  /** The heap of the pieces that a read returns for one patch and the zeros before it. */
+  private static final int PATCH_HEAP_BYTES = 128;
+
+  /** A leaf's entry. The reference to the page has no tail. */
+  private record Chunk(Overflow.@Nullable Reference page, ChunkPatches patches) {
+    int pageBytes() {
+      return page == null ? 0 : page.bytes();
+    }
+
+    int end() {
+      return Math.max(pageBytes(), patches.end());
+    }
+  }
 
   private final PageStore store;
   private final Tree tree;
@@ -36,7 +51,10 @@ final class StringChunks {
     ByteBuffer header = store.root.header.asReadOnlyByteBuffer();
     int size = header.hasRemaining() ? header.getInt() : 0;
     int chunkBytes = header.hasRemaining() ? header.getInt() : 0;
-    if (size < 1 || size > ValueLimits.MAX_REDIS_BYTES || chunkBytes < 1) {
+    if (size < 1
+        || size > ValueLimits.MAX_REDIS_BYTES
+        || chunkBytes < 1
+        || chunkBytes > ChunkPatches.MAX_CHUNK_BYTES) {
       throw CommandError.unreadableData();
     }
     return new StringChunks(store, size, chunkBytes);
@@ -51,6 +69,10 @@ final class StringChunks {
 
   int size() {
     return size;
+  }
+
+  long heapBytes() {
+    return Math.min(size, tree.bytes() + tree.size() * ChunkPatches.MAX_COUNT * PATCH_HEAP_BYTES);
   }
 
   boolean hasMissingPages() {
@@ -88,19 +110,17 @@ final class StringChunks {
             && to - from > chunkBytes;
     TreeWalk.EntryVisitor chunks =
         (_, leaf, index) -> {
-          Overflow.Reference reference = reference(leaf, index);
           if (streams && store.hasMissingPages()) {
             return false;
-          } else if (streams) {
+          } else if (streams && leaf.isReference(index)) {
             store.overflow().streamChunks(leaf, index);
           }
-          ByteString chunk = store.overflow().read(reference);
           long start = leaf.numberInKey(index, 0, Integer.BYTES) * chunkBytes;
-          long first = Math.max(from, start);
-          long end = Math.min(to, start + chunk.size());
-          return first >= end
-              || visitor.visit(
-                  (int) first, chunk.substring((int) (first - start), (int) (end - start)));
+          return visit(
+              chunk(leaf, index),
+              Math.clamp(from - start, 0, chunkBytes),
+              Math.clamp(to - start, 0, chunkBytes),
+              (offset, bytes) -> visitor.visit((int) start + offset, bytes));
         };
     TreePath first = tree.find(key(from / chunkBytes));
     TreePath last = tree.find(key((to - 1) / chunkBytes));
@@ -110,11 +130,33 @@ final class StringChunks {
     }
   }
 
-  private Overflow.Reference reference(Page leaf, int index) {
-    if (!leaf.isReference(index) || leaf.fullValueLength(index) > chunkBytes) {
+  /** Visits a range of one chunk, with offsets that count from the chunk's start. */
+  private boolean visit(Chunk chunk, int from, int to, StoredString.Visitor visitor) {
+    int pageEnd = Math.min(to, chunk.pageBytes());
+    if (chunk.page != null && from < pageEnd) {
+      ByteString content = store.overflow().readChunk(chunk.page, pageEnd - from);
+      if (!content.isEmpty() && !visitor.visit(from, chunk.patches.read(content, from, pageEnd))) {
+        return false;
+      }
+    }
+    ChunkPatches rest = chunk.patches.between(Math.max(from, pageEnd), to);
+    for (int i = 0; i < rest.count(); i++) {
+      if (!visitor.visit(rest.offset(i), rest.value(i))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private Chunk chunk(Page leaf, int index) {
+    if (!leaf.isReference(index)) {
+      return new Chunk(null, ChunkPatches.decode(leaf.value(index), chunkBytes));
+    }
+    Overflow.Reference page = leaf.reference(index);
+    if (page.bytes() > chunkBytes) {
       throw CommandError.unreadableData();
     }
-    return leaf.reference(index);
+    return new Chunk(page.withTail(ByteString.EMPTY), ChunkPatches.decode(page.tail(), chunkBytes));
   }
 
   void grow(int newSize) {
@@ -143,25 +185,35 @@ final class StringChunks {
   }
 
   private void writeChunk(TreePath path, byte[] key, int start, ByteString piece) {
-    Overflow overflow = store.overflow();
-    Overflow.Reference old = path.found ? reference(path.leaf(), path.index()) : null;
-    if (start == 0 && (old == null || old.bytes() <= piece.size())) {
-      overflow.release(path.leaf(), path.index(), path.index() + (old == null ? 0 : 1));
-      tree.putReference(path, key, overflow.write(piece, chunkBytes, 0));
-      return;
+    Chunk old = path.found ? chunk(path.leaf(), path.index()) : new Chunk(null, ChunkPatches.NONE);
+    ChunkPatches patches = old.patches.with(start, piece);
+    if (patches != null && old.page != null) {
+      tree.putReference(path, key, old.page.withTail(patches.encoded()));
+    } else if (patches != null) {
+      store.limits.chargePageMemory(-old.patches.encoded().size());
+      tree.put(path, key, patches.encoded());
+    } else if (start == 0 && old.end() <= piece.size()) {
+      store.overflow().release(path.leaf(), path.index(), path.index() + (path.found ? 1 : 0));
+      tree.putReference(path, key, store.overflow().write(piece, chunkBytes, 0));
+    } else {
+      tree.putReference(path, key, merge(old, start, piece));
     }
+  }
+
+  /** Writes a chunk's patches and then a piece into its page. */
+  private Overflow.Reference merge(Chunk chunk, int start, ByteString piece) {
+    Overflow overflow = store.overflow();
+    Overflow.Reference old = chunk.page;
     ByteString before = old == null ? ByteString.EMPTY : overflow.read(old);
-    byte[] bytes = new byte[Math.max(before.size(), start + piece.size())];
+    byte[] bytes = new byte[Math.max(chunk.end(), start + piece.size())];
     before.copyTo(bytes, 0);
+    chunk.patches.applyTo(bytes, 0);
     piece.copyTo(bytes, start);
     ByteString after = UnsafeByteOperations.unsafeWrap(bytes);
     // A chunk that this command has changed before is counted already.
     boolean isCounted = old != null && overflow.isChanged(old.first());
     store.limits.chargePageMemory(bytes.length - (isCounted ? before.size() : 0));
-    tree.putReference(
-        path,
-        key,
-        old == null ? overflow.write(after, chunkBytes, 0) : overflow.rewrite(old, after));
+    return old == null ? overflow.write(after, chunkBytes, 0) : overflow.rewrite(old, after);
   }
 
   /** Returns whether at least three quarters of the chunks are zeros. */

@@ -103,8 +103,10 @@
  * </pre>
  *
  * <p>A large string has a type of its own, and the header {@code length(4) chunk-bytes(4)}. Its
- * tree maps the number(4) of each stored chunk to a reference to one overflow page, without a tail.
- * These entries share their leaves. Bytes that no chunk covers are zeros.
+ * tree maps the number(4) of each stored chunk to its <i>patches</i>, or to a reference to one
+ * overflow page whose tail is the patches. A patch is {@code offset(2) byte}, and overrides that
+ * byte of the chunk. The offsets ascend. These entries share their leaves. Bytes that no page or
+ * patch covers are zeros.
  *
  * <h2>Changing the format</h2>
  *

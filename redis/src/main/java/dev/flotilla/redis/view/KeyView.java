@@ -123,4 +123,7 @@ public interface KeyView {
   default boolean inScript() {
     return false;
   }
+
+  /** Reports that so many bytes of the part just read are not used, and so cost no time. */
+  default void discountRead(int bytes) {}
 }

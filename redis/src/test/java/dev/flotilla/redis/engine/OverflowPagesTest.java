@@ -11,6 +11,8 @@ import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.ValueSizes;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
@@ -54,6 +56,9 @@ final class OverflowPagesTest {
       "XADD K 1-* f V|XADD K 1-* f V g V|XADD K MAXLEN 3 1-* f V|XRANGE K - +|XDEL K 1-N"
           + "|XREVRANGE K + - COUNT 1|XTRIM K MAXLEN N|XLEN K|RENAME K K|COPY K K REPLACE"
           + "|XGROUP CREATE K g 0|XREADGROUP GROUP g c COUNT 2 STREAMS K >";
+
+  private static final String SET_BITS =
+      "local n = 0 for i = 1, #ARGV do n = n + 1 - redis.call('setbit', KEYS[1], ARGV[i], 1) end return n";
 
   private final RedisFixture redis = new RedisFixture();
   private final Client client;
@@ -177,10 +182,96 @@ final class OverflowPagesTest {
   void aChunkThatBitfieldChangesOftenCountsOnceAgainstTheMemory() {
     Client full = clientWithFullSizePages();
 
-    Reply reply = full.run("BITFIELD k" + " INCRBY u32 #4095 1".repeat(40_000));
+    // Five fields are more than a leaf buffers, so each round rewrites the page.
+    String round =
+        IntStream.range(2043, 2048).mapToObj(i -> " INCRBY i64 #" + i + " 1").collect(joining());
+
+    Reply reply = full.run("BITFIELD k" + round.repeat(14_000));
 
     assertThat(reply).isInstanceOf(Reply.Array.class);
-    assertThat(ReplyText.of(full.run("BITFIELD k GET u32 #4095"))).isEqualTo("[:40000]");
+    assertThat(ReplyText.of(full.run("BITFIELD k GET i64 #2047"))).isEqualTo("[:14000]");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"729844083, false", "64000000, true"})
+  void scatteredBitsWriteNoPageEach(int bits, boolean isDense) {
+    ByteString before = value(1, isDense ? bits / 8 : 0);
+    clientWithFullSizePages().run(command("SET k V", before));
+    RedisFixture.Balancer cold = redis.addBalancer();
+    BitSet expected = BitSet.valueOf(before.toByteArray());
+    List<String> add = new ArrayList<>(List.of("EVAL", SET_BITS, "1", "k"));
+    int known = expected.cardinality();
+    for (int bit : new Random(1).ints(5_000, 0, bits).toArray()) {
+      add.add("" + bit);
+      expected.set(bit ^ 7);
+    }
+    redis.groups.recording = true;
+
+    Reply added = cold.connect().call(add.toArray(String[]::new));
+
+    assertThat(added).isEqualTo(Reply.integer(expected.cardinality() - known));
+    assertThat(redis.groups.commands.stream().mapToInt(it -> it.getSerializedSize()).sum())
+        .isLessThan(60_000);
+    assertThat(
+            redis.groups.commands.stream()
+                .flatMap(it -> it.getCommit().getPart().getOpsList().stream())
+                .mapToInt(op -> op.getPut().getEditsCount())
+                .sum())
+        .isBetween(1, 60);
+    assertThat(cold.runs).isLessThanOrEqualTo(6);
+    assertThat(client.run("BITCOUNT k")).isEqualTo(Reply.integer(expected.cardinality()));
+  }
+
+  @Test
+  void smallWritesAndLargerOnesOverwriteEachOther() {
+    byte[] expected = new byte[5_000];
+    Random random = new Random(1);
+    for (int i = 0; i < 600; i++) {
+      if (i % 100 == 0) {
+        expected = new byte[expected.length];
+        client.pipeline("DEL k", "SETBIT k 39999 0");
+      }
+      ByteString bytes = value(i, 1 + random.nextInt(i % 20 == 19 ? 400 : 9));
+      int offset = random.nextInt(1_000);
+      client.run(command("SETRANGE k " + offset + " V", bytes));
+      bytes.copyTo(expected, offset);
+
+      int from = random.nextInt(500);
+      assertThat(client.run("GETRANGE k " + from + " " + (from + 799)))
+          .isEqualTo(Reply.bulk(ByteString.copyFrom(expected, from, 800)));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"APPEND k x", "SETRANGE k 536870912 x"})
+  void theErrorBeyondTheLargestStringSaysThatItsLimitIsFixed(String line) {
+    Client full = clientWithFullSizePages();
+    full.run("SETBIT k 4294967295 1");
+
+    assertThat(ReplyText.of(full.run(line)))
+        .contains(
+            "ERR string exceeds maximum allowed size (proto-max-bulk-len)",
+            "fixed limit of 536870912 bytes");
+  }
+
+  @Test
+  void aReadReturnsOneVersionAlthoughTheKeyKeepsChanging() {
+    Client writer = clientWithFullSizePages();
+    Client reader = redis.addBalancer().connect();
+    writer.run("SET k " + "v".repeat(6_000_000));
+    redis.groups.roundTrip = Duration.ofMillis(1);
+
+    reader.send("GET k");
+    List<Reply> replies = List.of();
+    for (int i = 100; i < 200 && replies.isEmpty(); i++) {
+      String text = ("" + i).repeat(20);
+      writer.pipeline("MULTI", "SETRANGE k 0 " + text, "SETRANGE k 5999940 " + text, "EXEC");
+      replies = reader.take();
+    }
+
+    assertThat(replies.size()).isOne();
+    ByteString read = ((Reply.Bulk) replies.getFirst()).value();
+    assertThat(read.substring(5_999_940)).isEqualTo(read.substring(0, 60));
   }
 
   /** Clearing the whole result for each absent source would take minutes. */
@@ -198,7 +289,7 @@ final class OverflowPagesTest {
   void aSparseBitmapIsSmallAndIsAString() {
     client.pipeline("SETBIT k 4000000 1", "SETBIT k 7 1");
 
-    assertThat(redis.storedParts()).isEqualTo(3);
+    assertThat(redis.storedParts()).isZero();
     assertThat(client.pipeline("STRLEN k", "BITCOUNT k", "TYPE k", "SCAN 0 TYPE string"))
         .map(ReplyText::of)
         .containsExactly(":500001", ":2", "+string", "[0, [k]]");
