@@ -29,7 +29,7 @@ record BalancerFindings(
   private Finding finding(BalancerSummary balancer, boolean anyRunning) {
     ConnectionFindings connections = new ConnectionFindings(installation);
     ConnectFailure failure = failures.get(balancer.name());
-    if (failure != null && connections.isNoSignOfAStop(failure)) {
+    if (failure != null && installation.isNoSignOfAStop(failure)) {
       return connections.of(balancer.name(), List.of(), failure);
     }
     Phrase removal =

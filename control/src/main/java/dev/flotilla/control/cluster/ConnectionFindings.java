@@ -17,14 +17,7 @@ final class ConnectionFindings {
 
   /** Returns why the node cannot be reached, unless starting it is the remedy. */
   Optional<ConnectFailure> failureOf(ClusterView.Node node) {
-    return ConnectFailure.withText(node.problem()).filter(this::isNoSignOfAStop);
-  }
-
-  /** The name of a container resolves only while the container runs. */
-  boolean isNoSignOfAStop(ConnectFailure failure) {
-    return failure != ConnectFailure.UNKNOWN_HOST
-        || (installation.kind() != Installation.Kind.CHART
-            && installation.kind() != Installation.Kind.COMPOSE);
+    return ConnectFailure.withText(node.problem()).filter(installation::isNoSignOfAStop);
   }
 
   Finding of(String process, List<String> groups, ConnectFailure failure) {

@@ -1,5 +1,6 @@
 package dev.flotilla.control.cluster;
 
+import dev.flotilla.net.ConnectFailure;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,6 +66,14 @@ public record Installation(
     return kind == Kind.PACKAGES || kind == Kind.SETUP;
   }
 
+  /**
+   * Returns whether a stopped process cannot explain the failure. The name of a container resolves
+   * only while the container runs.
+   */
+  public boolean isNoSignOfAStop(ConnectFailure failure) {
+    return failure != ConnectFailure.UNKNOWN_HOST || (kind != Kind.CHART && kind != Kind.COMPOSE);
+  }
+
   public static String nodeUnit(String node) {
     return "flotilla-node@" + node;
   }
@@ -92,6 +101,47 @@ public record Installation(
       case PACKAGES, SETUP -> ssh(address, "systemctl start " + quote(nodeUnit(node)));
       case COMPOSE -> "docker compose up -d --no-deps " + quote(node);
       case CHART -> kubectl("describe pod", address);
+    };
+  }
+
+  /**
+   * Returns a sentence on how to start a node that is about to join a group.
+   *
+   * @param address null if the cluster does not know the node yet
+   * @param options what {@code flotilla node} needs if the operator runs it, with a leading space
+   */
+  public String startAdvice(String node, @Nullable String address, String options) {
+    if (address != null) {
+      return "%s%s: %s%s"
+          .formatted(
+              kind == Kind.CHART ? "See why it does not run" : "Start it first",
+              where(address),
+              startNode(node, address),
+              kind == Kind.LOCAL || kind == Kind.MANUAL ? options : "");
+    }
+    return switch (kind) {
+      case LOCAL -> "Start it first: " + startNode(node, "") + options;
+      case MANUAL ->
+          "Start it first on its machine: " + startNode(node, "") + " --grpc HOST:PORT" + options;
+      case PACKAGES -> "To start a new node, see docs/operate/systemd.md.";
+      case SETUP -> "Add its machine, and install the bundle: flotilla setup add ADDRESS";
+      case COMPOSE -> "To start a new node, see docs/operate/compose.md.";
+      case CHART -> "To start a new node, see docs/operate/helm.md.";
+    };
+  }
+
+  /** Returns the advice for {@code flotilla restart --rolling} without {@code --exec}. */
+  public String rollingRestartAdvice() {
+    return switch (kind) {
+      case LOCAL, MANUAL ->
+          "Name the cluster file, and add --exec with your own command that restarts {node} on {host}.";
+      case PACKAGES, SETUP ->
+          "On the machine with the admin key, add: --exec 'ssh root@{host} systemctl restart %s'"
+              .formatted(nodeUnit("{node}"));
+      case COMPOSE ->
+          "On Docker's host, which must reach the nodes' addresses, add: --exec 'docker compose up -d --no-deps --force-recreate {node}'";
+      case CHART ->
+          "On a machine with kubectl, run: deploy/helm/rollout.sh NAMESPACE RELEASE --all";
     };
   }
 

@@ -159,8 +159,8 @@ public final class MembersCommand implements Callable<Integer> {
       description = {
         "Adds a node to a group.",
         "",
-        "The node joins as a learner, catches up, and becomes a voter. Start it first with",
-        "flotilla node NODE. Exit code 1 if the change is rejected, 5 if the group has no leader."
+        "The node joins as a learner, catches up, and becomes a voter. Start it first.",
+        "Exit code 1 if the change is rejected, 5 if the group has no leader."
       },
       footer = {
         "  flotilla members add g1 n10",

@@ -2,12 +2,14 @@ package dev.flotilla.launcher.admin;
 
 import dev.flotilla.control.cluster.ClusterView.Group;
 import dev.flotilla.control.cluster.ClusterView.Member;
+import dev.flotilla.control.cluster.NodeAnswer;
 import dev.flotilla.control.planner.SiteRule;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.proto.admin.v1.AddMember;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
@@ -89,16 +91,12 @@ final class Reconfiguration implements AutoCloseable {
    */
   Reconfiguration add(String name, @Nullable String explicitAddress) {
     nodeToAdd = resolveNodeId(name);
-    String startCommand =
-        "flotilla node " + name + " --join " + group.name() + options.cluster().commandSuffix();
     if (explicitAddress == null) {
       ClusterConfig.Node known = config.node(name).orElse(null);
       if (known == null) {
         throw CommandFailure.usage(
             "The cluster file does not say where " + name + " is.",
-            "Start it with: "
-                + startCommand
-                + ", or name its gRPC address with --address HOST:PORT.");
+            "If it runs, name its gRPC address with --address HOST:PORT. " + startAdvice(name));
       }
       address = known.grpcAddress();
     } else {
@@ -110,12 +108,7 @@ final class Reconfiguration implements AutoCloseable {
       }
       address = parsed.toString();
     }
-    // Try twice: on a busy machine, class loading and connecting can exhaust the first timeout.
-    NodeStatus status = cluster.status(address).or(() -> cluster.status(address)).orElse(null);
-    if (status == null) {
-      throw CommandFailure.failed(
-          name + " does not answer at " + address + ".", "Start it first: " + startCommand);
-    }
+    NodeStatus status = requireStatus(name);
     if (status.getNode() != nodeToAdd) {
       throw CommandFailure.failed(
           "At " + address + " is " + status.getName() + ", not " + name + ".",
@@ -127,9 +120,42 @@ final class Reconfiguration implements AutoCloseable {
         && status.getReplicasList().stream().noneMatch(r -> r.getGroup() == group.id())) {
       throw CommandFailure.failed(
           name + " runs, but hosts no replica of " + group.name() + ".",
-          "Stop it and start it with: " + startCommand);
+          "Restart it with the option --join " + group.name() + ".");
     }
     return this;
+  }
+
+  private NodeStatus requireStatus(String name) {
+    // Try twice: on a busy machine, class loading and connecting can exhaust the first timeout.
+    NodeAnswer first = cluster.status(address);
+    return switch (first instanceof NodeAnswer.Answered ? first : cluster.status(address)) {
+      case NodeAnswer.Answered(NodeStatus status) -> status;
+      case NodeAnswer.Unreachable(String reason) ->
+          throw CommandFailure.failed(
+              name + " does not answer at " + address + ".",
+              ConnectFailure.withText(reason)
+                  .filter(cluster.installation()::isNoSignOfAStop)
+                  .map(_ ->
+                      "It " + reason + ". See: flotilla status" + options.cluster().commandSuffix())
+                  .orElseGet(() -> startAdvice(name)));
+    };
+  }
+
+  private String startAdvice(String name) {
+    // A node rejects --join for a group that the cluster file lacks, or that began with the node.
+    boolean mayJoin =
+        options
+            .cluster()
+            .config()
+            .group(group.name())
+            .filter(initial -> !initial.nodes().contains(nodeToAdd))
+            .isPresent();
+    return cluster
+        .installation()
+        .startAdvice(
+            name,
+            config.node(name).map(ClusterConfig.Node::grpcAddress).orElse(null),
+            (mayJoin ? " --join " + group.name() : "") + options.cluster().commandSuffix());
   }
 
   Reconfiguration remove(String name) {

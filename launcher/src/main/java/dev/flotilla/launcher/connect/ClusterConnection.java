@@ -12,7 +12,6 @@ import dev.flotilla.control.cluster.NodeAnswer;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.net.Network;
-import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.level.Levels;
@@ -187,14 +186,10 @@ public final class ClusterConnection implements AutoCloseable {
     return monitor.fetchView(groups(current), current.config().grpcAddresses().values()).join();
   }
 
-  /** Returns the status of the node at a gRPC address, or empty if it does not respond in time. */
-  public Optional<NodeStatus> status(String address) {
+  /** Requests the status of the node at a gRPC address. */
+  public NodeAnswer status(String address) {
     Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
-    NodeAnswer response =
-        admin.status(address, StatusRequest.getDefaultInstance(), deadline).join();
-    return response instanceof NodeAnswer.Answered(NodeStatus status)
-        ? Optional.of(status)
-        : Optional.empty();
+    return admin.status(address, StatusRequest.getDefaultInstance(), deadline).join();
   }
 
   /** Returns the cluster file's settings, combined with the cluster's current groups and nodes. */

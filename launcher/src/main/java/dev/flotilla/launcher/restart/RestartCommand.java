@@ -5,6 +5,7 @@ import dev.flotilla.balancer.operator.LocalNodes.RefusedException;
 import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.ClusterView.Node;
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.ProcessFile;
@@ -14,6 +15,8 @@ import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.control.v1.Restart;
+import dev.flotilla.server.ServerException;
+import dev.flotilla.server.config.Installations;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.Durations;
 import java.nio.file.Path;
@@ -56,8 +59,6 @@ import picocli.CommandLine.Spec;
     })
 public final class RestartCommand implements Callable<Integer> {
   private static final String NODE_HELP = "The node's name.";
-  private static final String EXEC_ADVICE =
-      "Name the cluster file, and add: --exec 'ssh {host} sudo systemctl restart flotilla-node@{node}'";
 
   @Spec private @Nullable CommandSpec spec;
   @Mixin private RestartOptions options = new RestartOptions();
@@ -165,7 +166,7 @@ public final class RestartCommand implements Callable<Integer> {
       directory = options.cluster.directory();
     } catch (CommandFailure e) {
       throw CommandFailure.usage(
-          "Only flotilla up can restart its nodes without being told how.", EXEC_ADVICE);
+          "Only flotilla up can restart its nodes without being told how.", execAdvice());
     }
     ProcessFile running =
         ProcessFile.read(directory)
@@ -173,7 +174,7 @@ public final class RestartCommand implements Callable<Integer> {
                 CommandFailure.failed(
                     "No cluster runs from " + directory + ".",
                     options.cluster.defaultsToInstalledFile()
-                        ? "Run this command on the machine with the admin key. " + EXEC_ADVICE
+                        ? execAdvice()
                         : "Name its folder with --cluster."));
     if (!running.processes()) {
       throw CommandFailure.failed(
@@ -187,6 +188,15 @@ public final class RestartCommand implements Callable<Integer> {
         throw CommandFailure.failed(node.name() + ": " + e.getMessage() + ".", "", e);
       }
     };
+  }
+
+  private String execAdvice() {
+    try {
+      return Installations.of(options.cluster.config()).rollingRestartAdvice();
+    } catch (CommandFailure | ServerException _) {
+      // A URL or an unreadable file does not say how the cluster was installed.
+      return Installation.of(Installation.Kind.MANUAL).rollingRestartAdvice();
+    }
   }
 
   @Command(

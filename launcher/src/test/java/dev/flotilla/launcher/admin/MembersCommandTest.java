@@ -190,6 +190,13 @@ class MembersCommandTest {
   }
 
   @Test
+  void aFoundingMemberIsStartedWithoutJoinWhichItWouldReject() {
+    nodes.stop(3);
+    assertThat(run("add", "g1", "n3")).isEqualTo(ExitCode.FAILED);
+    assertThat(run.err()).contains("flotilla node n3 --cluster " + file);
+  }
+
+  @Test
   void whatCanBeSeenToBeWrongIsRefusedHere() {
     assertThat(run("remove", "g1", "n4")).isEqualTo(ExitCode.NOT_FOUND);
     assertThat(run.err()).contains("n4 is not a member of g1.", "Its members are n1 n2 n3.");

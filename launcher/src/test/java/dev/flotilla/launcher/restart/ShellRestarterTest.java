@@ -7,10 +7,14 @@ import dev.flotilla.control.cluster.ClusterView.Node;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.proto.admin.v1.NodeStatus;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class ShellRestarterTest {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
@@ -62,6 +66,28 @@ final class ShellRestarterTest {
     assertUsage("--exec", "restart", "--rolling", "-c", file);
     assertUsage("{node} or {host}", "restart", "--rolling", "-c", file, "--exec", "true");
     assertUsage("Options go after", "restart", "--timeout", "1s", "begin", "n1", "-c", file);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "/var/lib/flotilla, db1, ssh root@{host} systemctl restart flotilla-node@{node}",
+    "/var/lib/flotilla, n1, docker compose up -d --no-deps --force-recreate {node}",
+    "/var/lib/flotilla, shop-g1-0.shop-g1.db.svc, deploy/helm/rollout.sh",
+    "/srv/data, db1, your own command"
+  })
+  void theAdviceForAMissingCommandFitsTheInstallation(String data, String host, String advice)
+      throws IOException {
+    String text =
+        """
+        cluster: shop
+        data-dir: %s
+        tls: /etc/flotilla-tls
+        groups: [{name: g1, nodes: [n1]}]
+        nodes: [{name: n1, grpc: "%s:7001"}]
+        """
+            .formatted(data, host);
+    Path file = Files.writeString(temp.resolve("shop.yaml"), text);
+    assertUsage(advice, "restart", "--rolling", "-c", file.toString());
   }
 
   private static void assertUsage(String advice, String... arguments) {

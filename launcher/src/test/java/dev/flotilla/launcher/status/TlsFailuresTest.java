@@ -102,6 +102,7 @@ final class TlsFailuresTest {
             "  flotilla cert renew --cluster " + file);
     assertThat(run(ExitCode.FAILED, "health")).contains("it has a certificate that has expired");
     assertThat(run(ExitCode.NO_QUORUM, "init --timeout 1ms")).contains("has expired");
+    assertThat(run(ExitCode.FAILED, "members add g1 n1")).contains("has expired");
   }
 
   @Test

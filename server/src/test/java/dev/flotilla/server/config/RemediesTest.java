@@ -218,4 +218,21 @@ final class RemediesTest {
         .anyMatch(line -> line.contains("start n2 on db2"))
         .contains("flotilla node n2");
   }
+
+  @Test
+  void aJoiningNodeIsStartedInTheWayOfItsInstallation() {
+    String manual = SETUP.replace("/var/lib/flotilla", "/srv/data");
+    assertThat(startAdvice(SETUP, "n2")).endsWith("ssh root@db2 systemctl start flotilla-node@n2");
+    assertThat(startAdvice(SETUP, "n4")).contains("flotilla setup add");
+    assertThat(startAdvice(CHART, "n2")).endsWith("kubectl describe pod -n db shop-g1-1");
+    assertThat(startAdvice(CHART, "n4")).contains("helm.md");
+    assertThat(startAdvice(manual, "n2")).endsWith("on db2: flotilla node n2 --join g2");
+    assertThat(startAdvice(manual, "n4")).endsWith("flotilla node n4 --grpc HOST:PORT --join g2");
+  }
+
+  private String startAdvice(String file, String node) {
+    ClusterConfig config = ClusterYaml.parse("cluster.yaml", file, folder, Overrides.none());
+    String address = config.node(node).map(ClusterConfig.Node::grpcAddress).orElse(null);
+    return Installations.of(config).startAdvice(node, address, " --join g2");
+  }
 }
