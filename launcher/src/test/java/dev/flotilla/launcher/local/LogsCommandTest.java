@@ -26,6 +26,19 @@ class LogsCommandTest {
         logs.resolve(file), text, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
   }
 
+  private Path clusterFile(String host) throws IOException {
+    return Files.writeString(
+        Files.createDirectory(directory.resolve("etc")).resolve("cluster.yaml"),
+        """
+        cluster: shop
+        data-dir: ..
+        tls: tls
+        groups: [{name: g1, nodes: [n1]}]
+        nodes: [{name: n1, grpc: "%s:7001"}]
+        """
+            .formatted(host));
+  }
+
   private static String at(int second, String text) {
     return String.format("2026-11-21T14:55:%02d.000Z %s\n", second, text);
   }
@@ -59,15 +72,7 @@ class LogsCommandTest {
   @Test
   void aClusterFileLeadsToItsLogs() throws IOException {
     write("n1.log", at(1, "one"));
-    Path file = Files.createDirectory(directory.resolve("etc")).resolve("cluster.yaml");
-    Files.writeString(
-        file,
-        """
-        cluster: shop
-        data-dir: ..
-        groups: [{name: g1, nodes: [n1]}]
-        nodes: [{name: n1, grpc: "127.0.0.1:7001"}]
-        """);
+    Path file = clusterFile("127.0.0.1");
     assertThat(run.run(new LogsCommand(run.terminal), "--cluster", file.toString()))
         .as(run::err)
         .isEqualTo(ExitCode.DONE);
@@ -148,15 +153,7 @@ class LogsCommandTest {
 
   @Test
   void theLogsOfOtherMachinesAreNoReasonToStartACluster() throws IOException {
-    Path file =
-        Files.writeString(
-            directory.resolve("shop.yaml"),
-            """
-            cluster: shop
-            tls: tls
-            groups: [{name: g1, nodes: [n1]}]
-            nodes: [{name: n1, grpc: "10.0.0.1:7001"}]
-            """);
+    Path file = clusterFile("10.0.0.1");
     assertThat(run.run("logs", "--cluster", file.toString())).isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).contains("on its own machine").doesNotContain("flotilla start");
   }
