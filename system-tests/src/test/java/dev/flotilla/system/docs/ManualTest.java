@@ -272,4 +272,13 @@ final class ManualTest {
       return List.of(new AssertionError(String.join(" ", words) + ": " + e.getMessage(), e));
     }
   }
+
+  /** The {@code install} of Ubuntu 25.10 cannot replace an existing file from a pipe. */
+  @Test
+  void noCommandInstallsAFileFromStandardInput() {
+    assertThat(commands)
+        .extracting(ManualCommand::line)
+        .filteredOn(line -> line.matches("(?s).*\\binstall .*/dev/stdin.*"))
+        .isEmpty();
+  }
 }

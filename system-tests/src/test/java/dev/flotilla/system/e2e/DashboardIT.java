@@ -553,6 +553,8 @@ final class DashboardIT {
     await(() -> slotsOf("g1") < slotsBefore && find("change").getText().contains("slots moved"));
     assertThat(window.roomBelowOverview()).isPositive();
     assertThat(window.cutsText("#glance-nodes .note")).isFalse();
+    window.resize(1_400, 900);
+    assertThat(window.cutsText("#glance-nodes .note")).isFalse();
     assertThat(browser.findElements(test("groups-tile")))
         .hasSize(32)
         .allMatch(WebElement::isDisplayed);

@@ -117,7 +117,9 @@ final class DashboardWordsIT {
         .atMost(TIMEOUT)
         .untilAsserted(() ->
             assertThat(window.rows("#node-rows tr").toString())
-                .containsPattern("\\|[0-9.]+ %\\|[0-9.]+ [MG]iB\\|"));
+                .containsPattern("\\|[0-9.]+ %\\|[0-9.]+ [MG]iB\\|")
+                .as("the clients' delay, and the share of background work")
+                .containsPattern("\\|[0-9.]+ [mµ]?s\\|[0-9.]+ %"));
   }
 
   private static void sizesOpenOnTheFirstLevelThatBranches(DashboardWindow window) {
