@@ -454,7 +454,7 @@ final class DashboardIT {
       click(browser.findElement(By.cssSelector("[data-testid=finding] .finding-do > button")));
       return true; // retried if the findings were re-rendered meanwhile
     });
-    await(() -> find("runbook-dialog").getText().contains("Clients get 503 NO_LEADER"));
+    await(() -> find("runbook-dialog").getText().contains("keys cannot be read or written"));
     window.picture("3-runbook");
     browser.switchTo().activeElement().sendKeys(Keys.ESCAPE);
     await(() -> !find("runbook-dialog").isDisplayed());
