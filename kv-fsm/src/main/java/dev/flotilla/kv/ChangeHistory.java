@@ -52,6 +52,9 @@ final class ChangeHistory {
   /** Marks a change that is followed by a note. */
   private static final int HAS_NOTE = 0x10;
 
+  /** Marks the deletion of a key that an earlier entry flushed. No expiry has both bits. */
+  private static final int SWEPT = HAS_NOTE | EXPIRED;
+
   /**
    * Marks a change whose stored value is an id in {@link LargeValues}. The bit can be shared with
    * {@link #EXPIRED} because an expiry never has a value.
@@ -75,6 +78,9 @@ final class ChangeHistory {
 
   /** The history is complete from this index on. */
   private long oldest = 1;
+
+  /** The index of the last entry that flushed a database. */
+  private long flushIndex;
 
   /** The flags for the change that is being stored. */
   private int pendingFlags;
@@ -122,13 +128,18 @@ final class ChangeHistory {
     add(KeyCodec.userKey(recordKey), revision, null, type.getNumber() | pendingFlags);
   }
 
+  void beginFlush() {
+    flushIndex = index;
+  }
+
   void recordFlush(ByteString prefix) {
     add(prefix, 0, ByteString.EMPTY, FLUSH);
   }
 
   /** Records a flushed key's deletion, without the flags of the write that may have caused this. */
   void removeFlushed(byte[] recordKey, long revision, ValueType type) {
-    add(KeyCodec.userKey(recordKey), revision, null, type.getNumber());
+    int flags = index == flushIndex ? 0 : SWEPT;
+    add(KeyCodec.userKey(recordKey), revision, null, type.getNumber() | flags);
   }
 
   void expire(byte[] recordKey, DataRecord record) {
@@ -351,7 +362,11 @@ final class ChangeHistory {
       }
       kv.setValue(value);
     }
-    if (query.getKnowsTypes()) {
+    if (!changes.hasValue(position) && (changes.tag(position) & SWEPT) == SWEPT) {
+      event
+          .setValueType(query.getKnowsTypes() ? typeAt(position) : 0)
+          .setFlushed(query.getWithNotes());
+    } else if (query.getKnowsTypes()) {
       event
           .setValueType(typeAt(position))
           .setNoted(query.getWithNotes() && hasFlag(position, HAS_NOTE));

@@ -200,6 +200,7 @@ final class FlushSteps {
     }
     state.slotTable().forEachOwned(slot -> addTombstone(slot, bySlot[slot]));
     state.databaseCounters().onFlushed(databases);
+    state.watchHistory().beginFlush();
     sweep();
     if (table.hasTombstones()) {
       // Clients that cache keys cannot wait for the sweep's events.

@@ -213,6 +213,15 @@ final class FlushStepsTest {
     assertThat(flushEvents("redis/1/")).isEmpty();
   }
 
+  @Test
+  void onlyTheDeletionsAfterTheFlushItselfAreMarkedAsFlushed() {
+    flush();
+    assertThat(flushEvents(key(0))).as("the flush, but not the key's deletion").hasSize(1);
+
+    group.applyRaw(false, group.machine.wake().orElseThrow().command());
+    assertThat(flushEvents(PREFIX)).isNotEmpty().hasSameSizeAs(TxnSteps.events(group));
+  }
+
   private List<ByteString> flushEvents(String prefix) {
     Query.Builder query = Query.newBuilder();
     query

@@ -292,7 +292,7 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
     List<Map.Entry<ByteString, Long>> origins = new ArrayList<>();
     for (Event event : events) {
       ByteString key = event.getKv().getKey();
-      if (event.getFlushed()) {
+      if (event.getFlushed() && event.hasNote()) {
         lastGapClock = clock.incrementAndGet(); // outdates the reads in flight
         watchStarts++; // A live import would otherwise wait for the names of the flushed keys.
         invalidateAllClients();

@@ -17,7 +17,7 @@ public final class ChangeBatch {
   /** Why this batch may be missing changes, so that a full comparison is needed, or null. */
   @Nullable String lossReason;
 
-  /** Whether a client has changed a key. Expiry does not count. */
+  /** Whether a client has changed a key. Expiry and the sweep after a flush do not count. */
   boolean hasWrites;
 
   private long remainingBytes;
@@ -26,8 +26,8 @@ public final class ChangeBatch {
     this.remainingBytes = maxBytes;
   }
 
-  void add(DatabaseKey key, boolean hasExpired, boolean keepsOldEntries) {
-    hasWrites |= !hasExpired;
+  void add(DatabaseKey key, boolean isAutomatic, boolean keepsOldEntries) {
+    hasWrites |= !isAutomatic;
     remainingBytes -= keys.containsKey(key) ? 0 : key.heapBytes();
     if (remainingBytes < 0) {
       lossReason = "More keys changed at once than fit in memory";

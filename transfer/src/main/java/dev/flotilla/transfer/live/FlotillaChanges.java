@@ -184,7 +184,7 @@ public final class FlotillaChanges implements ChangeFeed {
     private void recordChange(Event change) {
       ByteString stored = change.getKv().getKey();
       int database = RedisKeys.databaseOf(stored);
-      if (change.getFlushed()) {
+      if (change.getFlushed() && change.getType() != Event.EventType.DELETE) {
         // The keys' own events may follow after the export has ended.
         batch.lossReason = "The source was flushed";
         batch.hasWrites = true;
@@ -195,7 +195,9 @@ public final class FlotillaChanges implements ChangeFeed {
         if (scope.includes(database, key)) {
           // If the key is a Redis stream, assume that its existing entries may have changed too.
           batch.add(
-              new DatabaseKey(database, key), change.getExpired(), /* keepsOldEntries= */ false);
+              new DatabaseKey(database, key),
+              change.getExpired() || change.getFlushed(),
+              /* keepsOldEntries= */ false);
         }
       }
     }

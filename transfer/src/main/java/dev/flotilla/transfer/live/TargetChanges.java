@@ -99,7 +99,9 @@ final class TargetChanges implements AutoCloseable {
           .filter(scope::includesName)
           .forEach(name ->
               batch.add(
-                  new DatabaseKey(0, name), /* hasExpired= */ false, /* keepsOldEntries= */ false));
+                  new DatabaseKey(0, name),
+                  /* isAutomatic= */ false,
+                  /* keepsOldEntries= */ false));
     } else if (watchStarts == null) {
       // An invalidation without keys means that any key may have changed, as after a flush. A
       // Flotilla balancer also sends one when its watch merely lags, so it is ignored if

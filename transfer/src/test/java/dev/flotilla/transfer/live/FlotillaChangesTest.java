@@ -13,6 +13,22 @@ import org.junit.jupiter.api.Test;
 class FlotillaChangesTest {
   @Test
   void aFlushRequiresAFullComparison() throws InterruptedException {
+    ChangeBatch batch = batchAfter(Event.newBuilder().setNote(ByteString.EMPTY), "redis/0/");
+    assertThat(batch.lossReason).isEqualTo("The source was flushed");
+    assertThat(batch.hasWrites).isTrue();
+    assertThat(batch.keys).isEmpty();
+  }
+
+  @Test
+  void aLateDeletionOfAFlushedKeyIsNoWrite() throws InterruptedException {
+    ChangeBatch batch = batchAfter(Event.newBuilder().setType(Event.EventType.DELETE), "redis/0/a");
+    assertThat(batch.lossReason).isNull();
+    assertThat(batch.hasWrites).isFalse();
+    assertThat(batch.keys).hasSize(1);
+  }
+
+  private static ChangeBatch batchAfter(Event.Builder event, String key)
+      throws InterruptedException {
     WatchPosition position = WatchPosition.parse("1:1").orElseThrow();
     List<KeyWatch.Listener> watches = new ArrayList<>();
     FlotillaChanges changes =
@@ -25,14 +41,8 @@ class FlotillaChangesTest {
             /* reportsExpiryChanges= */ true,
             new RedisScope(null, "", null));
     changes.subscribe(1 << 20);
-    Event.Builder flush = Event.newBuilder().setFlushed(true);
-    flush.getKvBuilder().setKey(ByteString.copyFromUtf8("redis/0/"));
-
-    watches.getFirst().onChanges(List.of(flush.build()), position);
-
-    ChangeBatch batch = changes.take(/* upToNow= */ false);
-    assertThat(batch.lossReason).isEqualTo("The source was flushed");
-    assertThat(batch.hasWrites).isTrue();
-    assertThat(batch.keys).isEmpty();
+    event.setFlushed(true).getKvBuilder().setKey(ByteString.copyFromUtf8(key));
+    watches.getFirst().onChanges(List.of(event.build()), position);
+    return changes.take(/* upToNow= */ false);
   }
 }
