@@ -8,6 +8,7 @@ import dev.flotilla.kv.record.FlushTable;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
 import dev.flotilla.kv.record.LockTable;
+import dev.flotilla.kv.record.PendingTombstones;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.record.Tombstone;
 import dev.flotilla.kv.txn.StepChecks;
@@ -22,7 +23,6 @@ import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -39,9 +39,10 @@ import org.jspecify.annotations.Nullable;
  *   <li><b>Prepare</b> stores a {@link FlushLock}, which acts like a pending write on every key of
  *       the databases. It succeeds once the older key locks are gone, and returns the group's
  *       slots. The coordinator commits only if all slots are covered.
- *   <li><b>Resolve</b> stores a {@link Tombstone} with a new revision in each slot, and drops the
- *       lock. {@link RecordStore#data} hides the records up to that revision, and later writes get
- *       higher ones.
+ *   <li><b>Resolve</b> gives each slot a {@link Tombstone} with a new revision, and drops the lock.
+ *       {@link RecordStore#data} hides the records up to that revision, and later writes get higher
+ *       ones. The tombstone is {@linkplain PendingTombstones pending} until its slot changes, moves
+ *       or is swept.
  *   <li><b>The sweep</b> removes the hidden records in the background, and then the tombstone.
  *       Watches get a key's deletion from the sweep, or just before the key is written again.
  * </ol>
@@ -64,7 +65,7 @@ final class FlushSteps {
   private static final long OLD_LOCK_MILLIS = 1_000;
 
   /** Up to this many keys of a database are listed, so that only their slots get a tombstone. */
-  private static final int MAX_LISTED_KEYS = 4_096;
+  private static final int MAX_LISTED_KEYS = 1_024;
 
   // The limits of a step of the sweep, which takes about two milliseconds.
   private static final int SWEEP_RECORDS = 256;
@@ -193,12 +194,12 @@ final class FlushSteps {
   }
 
   private void flush(int databases) {
-    int[] bySlot = new int[Slots.COUNT];
     int withKeys = 0;
     for (int database : Databases.inMask(databases)) {
-      withKeys |= markSlots(database, bySlot) ? Databases.bit(database) : 0;
+      BitSet slots = slotsWithKeys(database);
+      withKeys |= slots.isEmpty() ? 0 : Databases.bit(database);
+      table.addPending(database, slots);
     }
-    state.slotTable().forEachOwned(slot -> addTombstone(slot, bySlot[slot]));
     state.databaseCounters().onFlushed(databases);
     state.watchHistory().beginFlush();
     sweep();
@@ -210,39 +211,23 @@ final class FlushSteps {
     }
   }
 
-  /** Adds the database to the mask of each slot that may have its keys. Returns whether any may. */
-  private boolean markSlots(int database, int[] bySlot) {
+  /** Returns the owned slots that may have keys of the database. */
+  private BitSet slotsWithKeys(int database) {
+    BitSet found = new BitSet();
     KeyInterval keys = KeyInterval.ofPrefix(Databases.prefix(database));
     int[] listed = {0};
     state.scanWithinPrefix(
         KeyCodec.orderedIndexKey(keys.start()),
         KeyCodec.orderedIndexKey(Objects.requireNonNull(keys.end())),
         (key, _) -> {
-          bySlot[Slots.of(KeyCodec.userKeyOfIndexKey(key))] |= Databases.bit(database);
+          found.set(Slots.of(KeyCodec.userKeyOfIndexKey(key)));
           return ++listed[0] < MAX_LISTED_KEYS;
         });
-    if (listed[0] == MAX_LISTED_KEYS) {
-      Arrays.setAll(bySlot, slot -> bySlot[slot] | Databases.bit(database));
+    BitSet slots = BitSet.valueOf(state.ownedBitmap());
+    if (listed[0] < MAX_LISTED_KEYS) {
+      slots.and(found);
     }
-    return listed[0] > 0;
-  }
-
-  /** Hides the slot's keys in these databases. The caller must update the key counters. */
-  void addTombstone(int slot, int databases) {
-    if (databases != 0 && state.revision(slot) != 0) {
-      state.raiseRevision(slot, 0);
-      setTombstone(
-          slot,
-          table.tombstone(slot).withFlush(databases, state.revision(slot), state.clockMillis()));
-    }
-  }
-
-  private void setTombstone(int slot, Tombstone after) {
-    Tombstone before = table.tombstone(slot);
-    records.replace(
-        KeyCodec.tombstone(slot),
-        before.databases() == 0 ? null : before,
-        after.databases() == 0 ? null : after);
+    return slots;
   }
 
   // ---- the sweep ----
@@ -265,12 +250,15 @@ final class FlushSteps {
   }
 
   private boolean hasWork() {
-    return table.hasTombstones() && table.slotsByAge().anyMatch(this::mayBeSwept);
+    return table.hasTombstones() && !sweepableSlots().isEmpty();
   }
 
-  /** Nothing may change the records that a move controls. */
-  private boolean mayBeSwept(int slot) {
-    return !state.slotMigrations().isMoving(slot);
+  /** Returns the slots with a tombstone, except those whose records a move controls. */
+  private BitSet sweepableSlots() {
+    BitSet slots = table.unsweptSlots();
+    slots.andNot(state.slotMigrations().outgoing().slots());
+    slots.andNot(state.slotMigrations().incoming().slots());
+    return slots;
   }
 
   /** Removes a limited number of flushed records, and returns whether any may remain. */
@@ -279,12 +267,16 @@ final class FlushSteps {
     bytesLeft = SWEEP_BYTES;
     List<SweptRange> ranges = new ArrayList<>();
     // A slot has few keys, so an iterator for each would cost more than their removal.
-    state.stagedWrites().scanSeries(() -> scanOldest(ranges));
+    state.stagedWrites().scanSeries(() -> scanNextSlots(ranges));
     long now = state.clockMillis();
     long messages = 0;
     for (SweptRange range : ranges) {
+      state.storePendingTombstone(range.slot());
       range.flushed().forEach(found -> records.removeFlushed(found.getKey(), found.getValue()));
-      setTombstone(range.slot(), range.remaining());
+      Tombstone stored = table.tombstone(range.slot());
+      if (stored.databases() != 0) {
+        records.setTombstone(range.slot(), stored.sweptUntil(range.next()));
+      }
       messages +=
           (long) range.flushed().size() * state.watches().watchMessagesPerDelete(range.keys(), now);
     }
@@ -295,23 +287,26 @@ final class FlushSteps {
     return hasWork();
   }
 
-  /** The flushed records that a step has found in one slot, and the tombstone without them. */
+  /** The flushed records that a step has found in one slot, and the key at which it stopped. */
   private record SweptRange(
       int slot,
       KeyInterval keys,
       List<Map.Entry<byte[], DataRecord>> flushed,
-      Tombstone remaining) {}
+      @Nullable ByteString next) {}
 
-  private void scanOldest(List<SweptRange> ranges) {
-    int maxSlots = SWEEP_RECORDS / RECORDS_PER_SEEK;
-    for (int slot : table.slotsByAge().filter(this::mayBeSwept).limit(maxSlots).toArray()) {
+  private void scanNextSlots(List<SweptRange> ranges) {
+    BitSet slots = sweepableSlots();
+    while (!slots.isEmpty()) {
+      int slot = slots.nextSetBit(table.sweepSlot() < slots.length() ? table.sweepSlot() : 0);
+      slots.clear(slot);
+      table.setSweepSlot(slot);
       Tombstone tombstone = table.tombstone(slot);
       while (tombstone.databases() != 0) {
         if (recordsLeft <= 0 || bytesLeft <= 0) {
           return;
         }
         ranges.add(scan(slot, tombstone));
-        tombstone = ranges.getLast().remaining();
+        tombstone = tombstone.sweptUntil(ranges.getLast().next());
         recordsLeft -= RECORDS_PER_SEEK;
       }
     }
@@ -338,6 +333,6 @@ final class FlushSteps {
           }
           return true;
         });
-    return new SweptRange(slot, keys, flushed, tombstone.sweptUntil(next[0]));
+    return new SweptRange(slot, keys, flushed, next[0]);
   }
 }

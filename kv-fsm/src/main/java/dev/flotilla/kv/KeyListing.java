@@ -289,6 +289,9 @@ final class KeyListing {
       return true;
     }
     byte[] recordKey = KeyCodec.dataKey(slot, name);
+    if (records.flushes().pending().covers(recordKey)) {
+      return true;
+    }
     if (isKnownToBeLive(slot, name, recordKey)) {
       // collect() has already bounded the total size of the names.
       result.addKeys(KeyInfo.newBuilder().setKey(name));

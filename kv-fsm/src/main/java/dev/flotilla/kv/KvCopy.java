@@ -11,6 +11,7 @@ import dev.flotilla.kv.record.FlushLock;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.LockTable;
 import dev.flotilla.kv.record.PartRecord;
+import dev.flotilla.kv.record.PendingTombstones;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.record.Tombstone;
@@ -20,6 +21,7 @@ import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.Slots;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.stream.LongStream;
 
@@ -32,10 +34,12 @@ public final class KvCopy {
 
   private final KvEngine engine;
   private final KvState state;
+  private final PendingTombstones pending;
 
   public KvCopy(KvEngine engine) {
     this.engine = engine;
     this.state = new KvState(engine, 0);
+    this.pending = state.locks().flushes().pending();
   }
 
   /** Returns whether an internal command gives up frozen slots, whose records are then deleted. */
@@ -91,7 +95,7 @@ public final class KvCopy {
   /** Returns the slot's revision, which increases with every write to it, even across moves. */
   public long revisionOf(int slot) {
     byte[] record = engine.get(KeyCodec.slotRevisionKey(slot));
-    return record == null ? 0 : RecordFormat.slotRevision(record);
+    return record == null ? 0 : pending.revision(slot, RecordFormat.slotRevision(record));
   }
 
   /** Returns the maximum of the applied index, the epoch and the complete slots' revisions. */
@@ -164,8 +168,7 @@ public final class KvCopy {
   /** Visits a slot's stored keys in a range, even expired ones, until the visitor returns false. */
   public void scanKeys(int slot, KeyInterval range, BiPredicate<ByteString, DataRecord> visitor) {
     ByteString end = range.end();
-    byte[] stored = engine.get(KeyCodec.tombstone(slot));
-    Tombstone tombstone = stored == null ? Tombstone.NONE : Tombstone.parse(stored);
+    Tombstone tombstone = tombstoneOf(slot, Long.MAX_VALUE);
     engine.scan(
         KeyCodec.dataKey(slot, range.start()),
         end == null ? KeyCodec.afterData(slot) : KeyCodec.dataKey(slot, end),
@@ -173,6 +176,12 @@ public final class KvCopy {
           DataRecord record = DataRecord.parse(value);
           return tombstone.covers(key, record) || visitor.test(KeyCodec.userKey(key), record);
         });
+  }
+
+  private Tombstone tombstoneOf(int slot, long pendingRevision) {
+    byte[] stored = engine.get(KeyCodec.tombstone(slot));
+    return pending.addTo(
+        stored == null ? Tombstone.NONE : Tombstone.parse(stored), slot, pendingRevision);
   }
 
   /** Returns one part of a collection, or empty bytes if there is no such part. */
@@ -209,13 +218,7 @@ public final class KvCopy {
         .forEach(slot -> {
           writer.clear(
               RecordKeys.allocateWithPrefix(slot, 0), RecordKeys.allocateWithPrefix(slot + 1, 0));
-          scan(
-              slot,
-              slot + 1,
-              (key, value) -> {
-                writer.put(key, value);
-                return true;
-              });
+          scanSlot(slot, writer::put);
         });
     writer.finish();
   }
@@ -247,8 +250,26 @@ public final class KvCopy {
     return state.owns(slot);
   }
 
+  /** Visits all records of a slot, as they would be if its pending tombstone were stored. */
+  void scanSlot(int slot, BiConsumer<byte[], byte[]> visitor) {
+    long revision = pending.databases(slot) == 0 ? 0 : revisionOf(slot);
+    if (revision != 0) {
+      visitor.accept(KeyCodec.slotRevisionKey(slot), RecordFormat.slotRecord(revision));
+      visitor.accept(KeyCodec.tombstone(slot), tombstoneOf(slot, revision).bytes());
+    }
+    scan(
+        slot,
+        slot + 1,
+        (key, value) -> {
+          if (revision == 0 || Arrays.compareUnsigned(key, KeyCodec.tombstone(slot)) > 0) {
+            visitor.accept(key, value);
+          }
+          return true;
+        });
+  }
+
   /** Visits the records of the slots in {@code [fromSlot, toSlot)}. */
-  void scan(int fromSlot, int toSlot, KvEngine.Visitor visitor) {
+  private void scan(int fromSlot, int toSlot, KvEngine.Visitor visitor) {
     engine.scan(
         RecordKeys.allocateWithPrefix(fromSlot, 0),
         RecordKeys.allocateWithPrefix(toSlot, 0),

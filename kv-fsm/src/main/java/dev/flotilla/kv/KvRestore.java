@@ -5,6 +5,7 @@ import dev.flotilla.kv.intent.IntentResolution;
 import dev.flotilla.kv.move.MoveState;
 import dev.flotilla.kv.move.MoveStates;
 import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.record.FenceRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.LockRecord;
@@ -62,7 +63,9 @@ public record KvRestore(
 
   /** Converts the state of an old group in place. Requires {@link #canReuse}. */
   public void reuse(KvEngine engine) {
-    finish(new KvState(engine, 0));
+    KvState state = new KvState(engine, 0);
+    var _ = state.openRecords(new ExpiryIndex(state.stagedWrites())); // for pending tombstones
+    finish(state);
   }
 
   /**
@@ -85,13 +88,7 @@ public record KvRestore(
         // The clock must not be behind the old group's, or a key read as expired would reappear.
         state.advanceClock(old.clockMillis());
         long bytesBefore = state.keyAndValueBytes();
-        old.scan(
-            slot,
-            slot + 1,
-            (key, value) -> {
-              copy(key, value, old.clockMillis(), state, writer);
-              return true;
-            });
+        old.scanSlot(slot, (key, value) -> copy(key, value, old.clockMillis(), state, writer));
         progress.accept(state.keyAndValueBytes() - bytesBefore);
       }
     }
@@ -144,7 +141,14 @@ public record KvRestore(
     for (byte[] key : List.copyOf(state.locks().locks().keySet())) {
       var _ = flushes.unlock(key);
     }
-    state.slotTable().forEachOwned(slot -> flushes.addTombstone(slot, cut.flushedDatabases(slot)));
+    for (int database : Databases.inMask(Databases.ALL)) {
+      BitSet flushed = new BitSet();
+      state
+          .slotTable()
+          .forEachOwned(slot ->
+              flushed.set(slot, (cut.flushedDatabases(slot) & Databases.bit(database)) != 0));
+      records.flushes().addPending(database, flushed);
+    }
     if (records.flushes().hasTombstones()) {
       state.databaseCounters().recount();
     }

@@ -12,6 +12,7 @@ import dev.flotilla.kv.record.LockTable;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.record.RecordSummaries;
+import dev.flotilla.kv.record.Tombstone;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
@@ -24,6 +25,7 @@ import dev.flotilla.slot.Slots;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +53,7 @@ final class KvState extends MovableState implements QuotaGroup {
   private final QuotaLedger quotas;
   private OwnedSlots slotTable = OwnedSlots.NONE;
   private byte[] slotTableRecord = OwnedSlots.NONE.encode();
+  private @Nullable RecordStore records;
   private long requests;
   private final SlotSampler slotSampler = new SlotSampler();
 
@@ -101,6 +104,7 @@ final class KvState extends MovableState implements QuotaGroup {
   @Override
   protected void onCommit() {
     summaries.saveDigest();
+    locks.flushes().save();
   }
 
   @Override
@@ -127,6 +131,10 @@ final class KvState extends MovableState implements QuotaGroup {
   /** Returns the counter from which the slot's writes take their revisions, initially 0. */
   @Override
   public long revision(int slot) {
+    return locks.flushes().pending().revision(slot, storedRevision(slot));
+  }
+
+  private long storedRevision(int slot) {
     if (slotRevisions[slot] == NOT_LOADED) {
       byte[] record = get(KeyCodec.slotRevisionKey(slot));
       slotRevisions[slot] = record == null ? 0 : RecordFormat.slotRevision(record);
@@ -140,8 +148,26 @@ final class KvState extends MovableState implements QuotaGroup {
 
   /** Increments the slot's revision to at least {@code min}. */
   void raiseRevision(int slot, long min) {
-    long current = revision(slot);
-    long next = Math.max(current + 1, min);
+    storePendingTombstone(slot);
+    setRevision(slot, Math.max(storedRevision(slot) + 1, min));
+  }
+
+  @Override
+  protected void storePendingTombstone(int slot) {
+    if (locks.flushes().pending().databases(slot) == 0) {
+      return;
+    }
+    long revision = revision(slot);
+    Tombstone tombstone = locks.flushes().takePending(slot, Math.max(1, revision));
+    // A slot that was never written has nothing to hide.
+    if (revision != 0) {
+      setRevision(slot, revision);
+      Objects.requireNonNull(records).setTombstone(slot, tombstone);
+    }
+  }
+
+  private void setRevision(int slot, long next) {
+    long current = storedRevision(slot);
     replace(
         KeyCodec.slotRevisionKey(slot),
         current == 0 ? null : RecordFormat.slotRecord(current),
@@ -182,20 +208,23 @@ final class KvState extends MovableState implements QuotaGroup {
   RecordStore openRecords(ExpiryIndex expiry) {
     expiry.setListener(databaseCounters.dueKeyCounter());
     SessionTable table = new SessionTable(this, expiry, () -> slotTable.settings());
-    return new RecordStore(
-        this,
-        expiry,
-        table,
-        locks,
-        summaries,
-        quotas.andThen(databaseCounters).andThen(fieldExpiryIndex),
-        watchHistory::expire,
-        (key, record) ->
-            watchHistory.removeFlushed(
-                key,
-                locks.flushes().tombstone(KeyCodec.slotOf(key)).revision(Databases.of(key)),
-                record.type()),
-        invalidationLog);
+    records =
+        new RecordStore(
+            this,
+            expiry,
+            table,
+            locks,
+            summaries,
+            quotas.andThen(databaseCounters).andThen(fieldExpiryIndex),
+            watchHistory::expire,
+            (key, record) ->
+                watchHistory.removeFlushed(
+                    key,
+                    locks.flushes().tombstone(KeyCodec.slotOf(key)).revision(Databases.of(key)),
+                    record.type()),
+            invalidationLog,
+            this::storePendingTombstone);
+    return records;
   }
 
   ResolveThrottle resolveThrottle() {
@@ -228,6 +257,9 @@ final class KvState extends MovableState implements QuotaGroup {
   }
 
   void assign(OwnedSlots table) {
+    locks.flushes().pending().slots().stream()
+        .filter(slot -> !table.owns(slot))
+        .forEach(this::storePendingTombstone);
     quotas.onOwnedSlotsChanged(slotTable::owns, table::owns);
     servedSlotsChanged();
     store(table);
@@ -315,13 +347,16 @@ final class KvState extends MovableState implements QuotaGroup {
   /** Encodes the state that belongs to no key, for the state hash. */
   @Override
   protected byte[] groupMetadataRecord() {
-    // Empty sections are omitted, so that a group that has never had a move or a quota has the same
-    // state hash in every release.
+    // Empty sections are omitted, so that a group that has never had a move, quota or flush has the
+    // same state hash in every release.
     RecordWriter writer = new RecordWriter(0).writeBytes(slotTableRecord);
     if (slotMigrations().hasEverMoved()) {
       writer.writeBytes(slotMigrations().encode());
     }
-    return writer.writeBytes(quotas.rulesRecord()).toArray();
+    return writer
+        .writeBytes(quotas.rulesRecord())
+        .writeBytes(locks.flushes().groupRecord())
+        .toArray();
   }
 
   KvStats stats() {

@@ -30,9 +30,6 @@ final class LikelyReads {
           add(command, keys);
           CommandOperation.of(command).nestedCommands(command).forEach(inner -> add(inner, keys));
           addSession(command, others);
-          if (command.hasPrepareFlush()) {
-            state.slotTable().forEachOwned(slots::set); // its Resolve may raise every revision
-          }
         }
       }
     }

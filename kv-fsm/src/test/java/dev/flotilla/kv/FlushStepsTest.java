@@ -19,6 +19,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
@@ -45,6 +46,7 @@ import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.SlotRange;
+import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -257,12 +259,80 @@ final class FlushStepsTest {
     assertThat(group.get("redis/0/~").getStatus()).isEqualTo(STATUS_NOT_FOUND);
   }
 
+  private static String prefixInSlot(int slot) {
+    return IntStream.iterate(0, i -> i + 1)
+        .mapToObj(i -> "redis/0/{" + i + "}")
+        .filter(prefix -> Slots.of(utf8(prefix)) == slot)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /**
+   * Flushes while the sweep has other work, so that the tombstone of the test's keys stays pending.
+   */
+  private void flushWithPendingTombstone() {
+    group.applyEntry(
+        IntStream.range(0, 300).mapToObj(i -> put("redis/0/" + i, "")).toArray(Command[]::new));
+    flush();
+    assertThat(group.engine.get(KeyCodec.tombstone(MoveSteps.SLOT))).isNull();
+  }
+
+  @Test
+  void aPendingTombstoneHidesOnlyEarlierWritesAndSurvivesARestart() {
+    flushWithPendingTombstone();
+    assertKeys(group);
+    KvReplica restarted = new KvReplica(group.engine, KvOptions.unassigned());
+    assertThat(restarted.machine.stateHash()).isEqualTo(group.machine.stateHash());
+    assertKeys(restarted);
+    restarted.apply(put(key(500), "new"));
+    assertKeys(restarted, key(500));
+    sweep(restarted);
+    assertKeys(restarted, key(500));
+    assertThat(restarted.machine.stats().keys()).isEqualTo(2);
+  }
+
+  @Test
+  void eachFlushedDatabaseRaisesTheRevisionOfAPendingSlot() {
+    long before = new KvCopy(group.engine).revisionOf(MoveSteps.SLOT);
+    flushWithPendingTombstone();
+    assertThat(new KvCopy(group.engine).revisionOf(MoveSteps.SLOT)).isEqualTo(before + 1);
+    group.apply(resolve(FLUSH, group.apply(prepareFlush(0, 2))));
+    assertThat(group.apply(put(LAST, "new")).getRevision()).isEqualTo(before + 3);
+  }
+
+  @Test
+  void aPendingTombstoneGoesWithARestoreAndAMove() {
+    flushWithPendingTombstone();
+    assertKeys(restore());
+    move.run();
+    assertKeys(target);
+  }
+
+  @Test
+  void aRestoreInPlaceRemovesTheKeysUnderPendingTombstones() {
+    flushWithPendingTombstone();
+    KvRestore restore =
+        new KvRestore(
+            new AppliedPosition(9_000, 1),
+            5,
+            KvSettings.DEFAULT,
+            List.of(KvReplica.ALL_SLOTS),
+            0,
+            0);
+    Optional<KvCopy> old = Optional.of(new KvCopy(group.engine));
+    CutDecisions cut = CutDecisions.of(_ -> old);
+    restore.reuse(group.engine);
+    restore.endTransactions(group.engine, cut);
+    assertThat(new KvCopy(group.engine).keys()).isEqualTo(1);
+  }
+
   @Test
   void repeatedFlushesDoNotKeepTheSweepInEmptySlots() {
     group.applyEntry(
         IntStream.range(0, 100).mapToObj(i -> put("redis/1/" + i, "")).toArray(Command[]::new));
+    String prefix = prefixInSlot(100);
     group.applyEntry(
-        IntStream.range(KEYS, 4_500).mapToObj(i -> put(key(i), "")).toArray(Command[]::new));
+        IntStream.range(KEYS, 4_500).mapToObj(i -> put(prefix + i, "")).toArray(Command[]::new));
     long before = group.machine.stats().keys();
 
     for (int i = 0; i < 5; i++) {

@@ -50,6 +50,12 @@ public abstract class MovableState extends ReplicatedState {
   /** Called when a move has replaced a {@linkplain RecordKind#isCached cached} kind of record. */
   protected abstract void invalidateCaches(int slot);
 
+  /**
+   * Stores the slot's {@linkplain dev.flotilla.kv.record.PendingTombstones pending tombstone}, if
+   * it has one. That must happen before the slot changes or leaves the group.
+   */
+  protected abstract void storePendingTombstone(int slot);
+
   /** Called when a move has replaced a tombstone, which changes which stored keys count. */
   protected abstract void invalidateKeyCounts();
 

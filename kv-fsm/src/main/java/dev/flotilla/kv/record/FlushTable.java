@@ -1,6 +1,9 @@
 package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.kv.state.RecordReader;
+import dev.flotilla.kv.state.RecordWriter;
+import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.range.KeyInterval;
 import java.util.Arrays;
@@ -9,10 +12,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,17 +25,72 @@ public final class FlushTable {
   private final NavigableMap<byte[], FlushLock> locks = new TreeMap<>(Arrays::compareUnsigned);
   private final Map<Integer, Tombstone> tombstones = new HashMap<>();
 
-  /** The slots by their tombstone's creation time. One flush adds thousands in one log entry. */
-  private final NavigableMap<Long, BitSet> slotsByAge = new TreeMap<>();
+  private final BitSet slotsWithTombstone = new BitSet();
+  private final PendingTombstones pending = new PendingTombstones();
+  private final ReplicatedState state;
 
-  FlushTable(IntPredicate owned) {
+  /**
+   * The slot at which the sweep goes on. If it began at the lowest one, each new flush would send
+   * it back to the slots that it has already emptied.
+   */
+  private int sweepSlot;
+
+  private boolean hasUnsavedChanges;
+
+  FlushTable(ReplicatedState state, IntPredicate owned) {
+    this.state = state;
     this.owned = owned;
   }
 
-  void clear() {
+  /** Reads the group's record, and empties the rest of the table for the caller to fill. */
+  void load() {
     locks.clear();
     tombstones.clear();
-    slotsByAge.clear();
+    slotsWithTombstone.clear();
+    pending.clear();
+    sweepSlot = 0;
+    hasUnsavedChanges = false;
+    byte[] stored = state.get(KeyCodec.FLUSHES);
+    if (stored != null && stored.length > 0) {
+      RecordReader reader = new RecordReader(stored, RecordFormat.VERSION);
+      sweepSlot = reader.readInt();
+      pending.readFrom(reader);
+    }
+  }
+
+  /** Encodes what belongs to no slot. The result is empty in a group that has had no flush. */
+  public byte[] groupRecord() {
+    RecordWriter writer = new RecordWriter(0);
+    if (sweepSlot != 0 || !pending.isEmpty()) {
+      pending.writeTo(writer.writeByte(RecordFormat.VERSION).writeNumber(sweepSlot));
+    }
+    return writer.toArray();
+  }
+
+  /** Stages the group's record if it has changed. Each commit calls this. */
+  public void save() {
+    if (hasUnsavedChanges) {
+      hasUnsavedChanges = false;
+      state.stagedWrites().put(KeyCodec.FLUSHES, groupRecord());
+    }
+  }
+
+  public PendingTombstones pending() {
+    return pending;
+  }
+
+  /** Hides the database's keys in these slots. The caller must update the key counters. */
+  public void addPending(int database, BitSet slots) {
+    pending.add(database, slots);
+    hasUnsavedChanges |= !slots.isEmpty();
+  }
+
+  /** Returns the tombstone that the caller must store in place of the slot's pending one. */
+  public Tombstone takePending(int slot, long revision) {
+    Tombstone merged = pending.addTo(storedTombstone(slot), slot, revision);
+    pending.remove(slot);
+    hasUnsavedChanges = true;
+    return merged;
   }
 
   void replaceLock(byte[] recordKey, @Nullable FlushLock after) {
@@ -42,18 +98,8 @@ public final class FlushTable {
   }
 
   void replaceTombstone(int slot, @Nullable Tombstone after) {
-    Tombstone before = tombstones.remove(slot);
-    if (before != null) {
-      BitSet sameAge = Objects.requireNonNull(slotsByAge.get(before.createdAtMillis()));
-      sameAge.clear(slot);
-      if (sameAge.isEmpty()) {
-        slotsByAge.remove(before.createdAtMillis());
-      }
-    }
-    if (after != null) {
-      tombstones.put(slot, after);
-      slotsByAge.computeIfAbsent(after.createdAtMillis(), _ -> new BitSet()).set(slot);
-    }
+    tombstones.compute(slot, (_, _) -> after);
+    slotsWithTombstone.set(slot, after != null);
   }
 
   public @Nullable FlushLock lock(byte[] recordKey) {
@@ -106,19 +152,34 @@ public final class FlushTable {
   }
 
   public boolean hasTombstones() {
-    return !tombstones.isEmpty();
+    return !tombstones.isEmpty() || !pending.isEmpty();
   }
 
+  /** Returns the slot's tombstone, in which a pending flush covers every revision. */
   public Tombstone tombstone(int slot) {
-    return tombstones.isEmpty() ? Tombstone.NONE : tombstones.getOrDefault(slot, Tombstone.NONE);
+    return hasTombstones()
+        ? pending.addTo(storedTombstone(slot), slot, Long.MAX_VALUE)
+        : Tombstone.NONE;
   }
 
-  /**
-   * Returns the slots that have a tombstone, the oldest first. In plain slot order, each new flush
-   * would send the sweep back to the slots that it has already emptied.
-   */
-  public IntStream slotsByAge() {
-    return slotsByAge.values().stream().flatMapToInt(BitSet::stream);
+  Tombstone storedTombstone(int slot) {
+    return tombstones.getOrDefault(slot, Tombstone.NONE);
+  }
+
+  /** Returns a new set of the slots that have a stored or pending tombstone. */
+  public BitSet unsweptSlots() {
+    BitSet slots = pending.slots();
+    slots.or(slotsWithTombstone);
+    return slots;
+  }
+
+  public int sweepSlot() {
+    return sweepSlot;
+  }
+
+  public void setSweepSlot(int slot) {
+    sweepSlot = slot;
+    hasUnsavedChanges = true;
   }
 
   /** Returns whether the key's slot may store flushed records of the key's database. */

@@ -70,6 +70,9 @@ public final class KeyCodec {
   /** Key prefix of the index of Redis hashes by the time at which they have expired fields. */
   static final byte[] DUE_KEYS = RecordKeys.group(0x20);
 
+  /** The key of the {@link PendingTombstones} and the position of their sweep. */
+  static final byte[] FLUSHES = RecordKeys.group(0x21);
+
   private KeyCodec() {}
 
   public static byte[] slotRevisionKey(int slot) {

@@ -82,7 +82,7 @@ public final class LockTable {
   private long keyBytes;
 
   public LockTable(ReplicatedState state, IntPredicate ownedSlots) {
-    this.flushes = new FlushTable(ownedSlots);
+    this.flushes = new FlushTable(state, ownedSlots);
     this.state = state;
     this.intents = new IntentTable(state);
   }
@@ -98,7 +98,7 @@ public final class LockTable {
   /** Rebuilds the table from the stored index of locks and decisions. */
   public void load() {
     intents.clear();
-    flushes.clear();
+    flushes.load();
     lockedSlots.clear();
     keys.clear();
     ordered = null;

@@ -12,7 +12,7 @@ import dev.flotilla.kv.state.StateDigest;
  * <pre>
  * key                                            value (first byte: format version 2)
  * slot(2) 0x00                                   slot record     slotRev
- * slot(2) 0x01                                   tombstone       createdAt databases { revision }* cursor…
+ * slot(2) 0x01                                   tombstone       databases { revision }* cursor…
  * slot(2) 0x10 clientHigh(8) clientLow(8)        session         lastActive indexedAt floor count
  *                                                                { seqDelta  length  response }*
  * slot(2) 0x20 key                               data            revision createRevision changes expiresAt value…
@@ -47,6 +47,7 @@ import dev.flotilla.kv.state.StateDigest;
  * 0xFFFF  0x10  slot(2) id(1)                    quota usage with exact sizes
  * 0xFFFF  0x11  slot(2) id(1)                    quota usage of the keys with a TTL
  * 0xFFFF  0x20  dueAt(8) key of a data record    due key         empty
+ * 0xFFFF  0x21                                   flushes         sweepSlot, for each database: length pendingSlots
  * </pre>
  *
  * <p><b>Terms.</b> A <i>session</i> stores a client's responses to deduplicate retries.

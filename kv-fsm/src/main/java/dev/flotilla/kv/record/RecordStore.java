@@ -8,6 +8,7 @@ import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.kv.v1.Attempt;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +37,7 @@ public final class RecordStore {
   private final BiConsumer<byte[], DataRecord> onExpired;
   private final BiConsumer<byte[], DataRecord> onFlushed;
   private final KeyChanges changes;
+  private final IntConsumer beforeKeyChange;
 
   /**
    * Creates a store.
@@ -46,6 +48,7 @@ public final class RecordStore {
    * @param onFlushed receives the record of each flushed key when it is removed
    * @param changes receives the names of changed keys, and also of keys that are only locked for a
    *     write
+   * @param beforeKeyChange receives the slot of a user key that is about to be replaced
    */
   public RecordStore(
       ReplicatedState state,
@@ -56,7 +59,9 @@ public final class RecordStore {
       KeyListener keyListener,
       BiConsumer<byte[], DataRecord> onExpired,
       BiConsumer<byte[], DataRecord> onFlushed,
-      KeyChanges changes) {
+      KeyChanges changes,
+      IntConsumer beforeKeyChange) {
+    this.beforeKeyChange = beforeKeyChange;
     this.changes = changes;
     this.state = state;
     this.expiry = expiry;
@@ -106,6 +111,15 @@ public final class RecordStore {
     replace(key, before == null ? null : FenceRecord.parse(before), fence);
   }
 
+  /** Stores the slot's tombstone, or deletes it if it has no database left. */
+  public void setTombstone(int slot, Tombstone after) {
+    Tombstone before = flushes().storedTombstone(slot);
+    replace(
+        KeyCodec.tombstone(slot),
+        before.databases() == 0 ? null : before,
+        after.databases() == 0 ? null : after);
+  }
+
   /** Removes the key's record if a flush has deleted it, and returns whether it did. */
   boolean removeIfFlushed(byte[] key) {
     DataRecord record = flushes().mayBeFlushed(key) ? stored(key) : null;
@@ -145,6 +159,7 @@ public final class RecordStore {
   public long replace(byte[] key, @Nullable RecordValue before, @Nullable RecordValue after) {
     RecordKind kind = RecordKind.of(key);
     if (kind == RecordKind.DATA) {
+      beforeKeyChange.accept(KeyCodec.slotOf(key));
       keyListener.beforeReplace(key, (DataRecord) before, (DataRecord) after);
     }
     if (before != null) {

@@ -12,9 +12,7 @@ import org.jspecify.annotations.Nullable;
  * revision is at most its database's revision here.
  */
 public final class Tombstone implements RecordValue {
-  public static final Tombstone NONE = new Tombstone(0, new long[0], 0, ByteString.EMPTY);
-
-  private final long createdAtMillis;
+  public static final Tombstone NONE = new Tombstone(new long[0], 0, ByteString.EMPTY);
 
   /** One revision for each database in {@link #databases}, in ascending order of database. */
   private final long[] revisions;
@@ -22,8 +20,7 @@ public final class Tombstone implements RecordValue {
   private final int databases;
   private final ByteString cursor;
 
-  private Tombstone(long createdAtMillis, long[] revisions, int databases, ByteString cursor) {
-    this.createdAtMillis = createdAtMillis;
+  private Tombstone(long[] revisions, int databases, ByteString cursor) {
     this.revisions = revisions;
     this.databases = databases;
     this.cursor = cursor;
@@ -31,27 +28,20 @@ public final class Tombstone implements RecordValue {
 
   public static Tombstone parse(byte[] bytes) {
     RecordReader reader = new RecordReader(bytes, RecordFormat.VERSION);
-    long createdAtMillis = reader.readNumber();
     int databases = reader.readInt();
     long[] revisions = new long[Integer.bitCount(databases)];
     Arrays.setAll(revisions, _ -> reader.readNumber());
-    return new Tombstone(
-        createdAtMillis, revisions, databases, ByteString.copyFrom(reader.readRest()));
+    return new Tombstone(revisions, databases, ByteString.copyFrom(reader.readRest()));
   }
 
   @Override
   public byte[] bytes() {
     RecordWriter writer = new RecordWriter(24).writeByte(RecordFormat.VERSION);
-    writer.writeNumber(createdAtMillis).writeNumber(databases);
+    writer.writeNumber(databases);
     for (long revision : revisions) {
       writer.writeNumber(revision);
     }
     return writer.writeBytes(cursor).toArray();
-  }
-
-  /** Returns the time of the first flush since the slot was last swept to its end. */
-  long createdAtMillis() {
-    return createdAtMillis;
   }
 
   /** Returns the {@linkplain Databases#bit mask} of the databases that have not been swept. */
@@ -78,7 +68,7 @@ public final class Tombstone implements RecordValue {
   }
 
   /** Adds a flush, which restarts the slot's sweep. */
-  public Tombstone withFlush(int flushed, long revision, long nowMillis) {
+  Tombstone withFlush(int flushed, long revision) {
     long[] merged = new long[Integer.bitCount(databases | flushed)];
     for (int database = 0, next = 0; next < merged.length; database++) {
       long newest = (flushed & Databases.bit(database)) != 0 ? revision : revision(database);
@@ -86,11 +76,7 @@ public final class Tombstone implements RecordValue {
         merged[next++] = newest;
       }
     }
-    return new Tombstone(
-        databases == 0 ? nowMillis : createdAtMillis,
-        merged,
-        databases | flushed,
-        ByteString.EMPTY);
+    return new Tombstone(merged, databases | flushed, ByteString.EMPTY);
   }
 
   /**
@@ -100,9 +86,8 @@ public final class Tombstone implements RecordValue {
    */
   public Tombstone sweptUntil(@Nullable ByteString next) {
     return next != null
-        ? new Tombstone(createdAtMillis, revisions, databases, next)
+        ? new Tombstone(revisions, databases, next)
         : new Tombstone(
-            createdAtMillis,
             Arrays.copyOfRange(revisions, 1, revisions.length),
             databases & (databases - 1),
             ByteString.EMPTY);
