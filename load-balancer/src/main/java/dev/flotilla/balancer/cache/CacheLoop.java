@@ -21,10 +21,8 @@ public record CacheLoop(EventLoop loop, RollCalls cache) {
     @Override
     public RouterEnvironment.Cancellable after(long delayNanos, Runnable task) {
       try {
-        if (delayNanos <= 0) {
-          loop.execute(task);
-          return NOT_CANCELLABLE;
-        }
+        // Unlike execute(), this lets the loop poll its sockets between a task and the one that it
+        // schedules. Reads that arrive as a roll call ends then join the next one.
         Future<?> scheduled = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
         return () -> scheduled.cancel(false);
       } catch (RejectedExecutionException shutDown) {
