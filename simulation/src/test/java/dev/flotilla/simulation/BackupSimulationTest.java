@@ -1,7 +1,7 @@
 package dev.flotilla.simulation;
 
+import static dev.flotilla.simulation.FaultBuilder.fault;
 import static dev.flotilla.simulation.ScriptedRuns.cluster;
-import static dev.flotilla.simulation.ScriptedRuns.fault;
 import static dev.flotilla.simulation.ScriptedRuns.withKeyspace;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -64,12 +64,12 @@ class BackupSimulationTest {
     List<Fault> faults =
         new ArrayList<>(
             List.of(
-                fault(Kind.ADD_GROUP, 2_000, 0, 0, 0),
-                fault(Kind.KILL_AT_STEP, 2_000, 300, 0, importing)));
+                fault(Kind.ADD_GROUP).at(2_000),
+                fault(Kind.KILL_AT_STEP).amount(importing).lasting(300).at(2_000)));
     for (MoveStep step :
         List.of(
             MoveStep.IMPORT, MoveStep.DECIDE, MoveStep.ACTIVATE, MoveStep.RELEASE, MoveStep.TRIM)) {
-      faults.add(fault(Kind.CUT_AT_STEP, 2_000, 0, 0, step.ordinal()));
+      faults.add(fault(Kind.CUT_AT_STEP).amount(step.ordinal()).at(2_000));
     }
     Topology cluster = withKeyspace(cluster(3, 3, 0, "123", "123"), "123");
     CoverageMarks marks = new CoverageMarks();
@@ -94,14 +94,14 @@ class BackupSimulationTest {
     List<Fault> faults =
         new ArrayList<>(
             List.of(
-                new Fault(Kind.CLOCKS_AHEAD, 100, 0, 0, Topology.METADATA_GROUP, 1),
-                fault(Kind.WEIGH_GROUP, 2_000, 0, 0, 2),
-                fault(Kind.MAJORITY_LOST, 4_000, 100, 0, 0),
-                fault(Kind.AGENT_KILLED, 4_500, 0, 0, 2)));
+                fault(Kind.CLOCKS_AHEAD).group(Topology.METADATA_GROUP).amount(1).at(100),
+                fault(Kind.WEIGH_GROUP).amount(2).at(2_000),
+                fault(Kind.MAJORITY_LOST).lasting(100).at(4_000),
+                fault(Kind.AGENT_KILLED).amount(2).at(4_500)));
     for (MoveStep step :
         List.of(
             MoveStep.IMPORT, MoveStep.DECIDE, MoveStep.ACTIVATE, MoveStep.RELEASE, MoveStep.TRIM)) {
-      faults.add(fault(Kind.CUT_AT_STEP, 2_000, 0, 0, step.ordinal()));
+      faults.add(fault(Kind.CUT_AT_STEP).amount(step.ordinal()).at(2_000));
     }
     Topology cluster = withKeyspace(cluster(5, 5, 0, "123", "345", "345"), "124");
     RunResult result = Simulation.run(BackupScenarios.of(1, cluster, faults, 6_000));

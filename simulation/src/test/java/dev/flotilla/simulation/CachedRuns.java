@@ -1,7 +1,7 @@
 package dev.flotilla.simulation;
 
+import static dev.flotilla.simulation.FaultBuilder.fault;
 import static dev.flotilla.simulation.ScriptedRuns.cluster;
-import static dev.flotilla.simulation.ScriptedRuns.fault;
 
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.simulation.faults.Fault;
@@ -39,7 +39,7 @@ public final class CachedRuns {
   public static Scenario lagging(long seed) {
     List<Fault> faults = new ArrayList<>();
     for (int at = START; at < CHAOS_MILLIS; at += 400) {
-      faults.add(fault(Kind.BALANCER_PAUSE, at, 300, 0, 0));
+      faults.add(fault(Kind.BALANCER_PAUSE).lasting(300).at(at));
     }
     return withoutMeta(seed, 3, 1, LINKS, workload(8, 24, 30), faults);
   }
@@ -56,10 +56,10 @@ public final class CachedRuns {
     for (int at = START; at < CHAOS_MILLIS; at += 500 + random.nextInt(400)) {
       faults.add(
           switch (random.nextInt(4)) {
-            case 0 -> fault(Kind.SLOW_DISK, at, 100, 0, 900);
-            case 1 -> fault(Kind.PAUSE, at, 400 + random.nextInt(400), 0, 0);
-            case 2 -> fault(Kind.KILL, at, 100, 0, 0);
-            default -> fault(Kind.TRANSFER, at, 400, 0, 0);
+            case 0 -> fault(Kind.SLOW_DISK).amount(900).lasting(100).at(at);
+            case 1 -> fault(Kind.PAUSE).lasting(400 + random.nextInt(400)).at(at);
+            case 2 -> fault(Kind.KILL).lasting(100).at(at);
+            default -> fault(Kind.TRANSFER).lasting(400).at(at);
           });
     }
     LinkConditions links =
@@ -74,8 +74,8 @@ public final class CachedRuns {
     for (int at = START; at < CHAOS_MILLIS; at += 400) {
       faults.add(
           at < 2_500
-              ? fault(Kind.WIPE, at, 1, 1 + random.nextInt(3), 0)
-              : fault(Kind.MEMBERS, at, 0, 0, 1 + 3 * random.nextInt(100)));
+              ? fault(Kind.WIPE).node(1 + random.nextInt(3)).lasting(1).at(at)
+              : fault(Kind.MEMBERS).amount(1 + 3 * random.nextInt(100)).at(at));
     }
     return withoutMeta(seed, 5, 1, LINKS, workload(3, 3, 30), faults);
   }
@@ -85,7 +85,7 @@ public final class CachedRuns {
     return withMeta(
         seed,
         workload(3, 4, 15),
-        List.of(fault(Kind.TXN_TROUBLE, START, 9_000, 0, 15)),
+        List.of(fault(Kind.TXN_TROUBLE).amount(15).lasting(9_000).at(START)),
         2_500,
         Scenario.Feature.TRANSACTIONS);
   }
@@ -94,9 +94,9 @@ public final class CachedRuns {
   public static Scenario moves(long seed) {
     List<Fault> faults =
         List.of(
-            fault(Kind.BALANCER_RESTART, START, 1_200, 1, 1),
-            fault(Kind.WEIGH_GROUP, START + 200, 0, 0, 2),
-            fault(Kind.WEIGH_GROUP, 2_400, 0, 0, 5));
+            fault(Kind.BALANCER_RESTART).node(1).amount(1).lasting(1_200).at(START),
+            fault(Kind.WEIGH_GROUP).amount(2).at(START + 200),
+            fault(Kind.WEIGH_GROUP).amount(5).at(2_400));
     return withMeta(seed, workload(4, 12, 10), faults, 3_200, Scenario.Feature.CACHES);
   }
 
@@ -111,7 +111,8 @@ public final class CachedRuns {
   public static Scenario redis(long seed) {
     List<Fault> faults =
         List.of(
-            fault(Kind.TXN_TROUBLE, START, 9_000, 0, 5), fault(Kind.PARTITION, 3_000, 250, 0, 8));
+            fault(Kind.TXN_TROUBLE).amount(5).lasting(9_000).at(START),
+            fault(Kind.PARTITION).amount(8).lasting(250).at(3_000));
     return withMeta(seed, workload(1, 4, 400), faults, 4_000, Scenario.Feature.REDIS);
   }
 

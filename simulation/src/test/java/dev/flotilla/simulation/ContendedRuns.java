@@ -1,7 +1,7 @@
 package dev.flotilla.simulation;
 
+import static dev.flotilla.simulation.FaultBuilder.fault;
 import static dev.flotilla.simulation.ScriptedRuns.cluster;
-import static dev.flotilla.simulation.ScriptedRuns.fault;
 import static dev.flotilla.simulation.ScriptedRuns.withKeyspace;
 
 import dev.flotilla.simulation.faults.Fault;
@@ -29,7 +29,8 @@ public final class ContendedRuns {
 
   /** Clients hardly pause, and the reads of a snapshot are far apart. */
   public static Scenario busy(long seed) {
-    return scenario(seed, 4, 4, List.of(fault(Kind.TXN_TROUBLE, START, 9_000, 0, 1)), 2_000);
+    return scenario(
+        seed, 4, 4, List.of(fault(Kind.TXN_TROUBLE).amount(1).lasting(9_000).at(START)), 2_000);
   }
 
   /** Steps come late and twice, and the disks fill up at the end. */
@@ -39,30 +40,37 @@ public final class ContendedRuns {
         8,
         10,
         List.of(
-            fault(Kind.TXN_TROUBLE, START, 9_000, 0, 18),
-            fault(Kind.HASTY_RESOLVERS, START, 9_000, 0, 40),
-            fault(Kind.COORDINATOR_STALLS, 1_500, 200, 0, TxnStep.COMMIT.encode(false)),
-            fault(Kind.DISKS_IN_RESERVE, 2_900, 9_000, 0, 0)),
+            fault(Kind.TXN_TROUBLE).amount(18).lasting(9_000).at(START),
+            fault(Kind.HASTY_RESOLVERS).amount(40).lasting(9_000).at(START),
+            fault(Kind.COORDINATOR_STALLS)
+                .amount(TxnStep.COMMIT.encode(false))
+                .lasting(200)
+                .at(1_500),
+            fault(Kind.DISKS_IN_RESERVE).lasting(9_000).at(2_900)),
         4_000);
   }
 
   /** Coordinators die at each step, while half of the slots move there and back. */
   public static Scenario moves(long seed) {
     List<Fault> faults = new ArrayList<>();
-    faults.add(fault(Kind.TXN_TROUBLE, START, 9_000, 0, 8));
-    faults.addAll(Collections.nCopies(6, fault(Kind.RESOLVES_HELD_IN_MOVE, START, 120, 0, 0)));
+    faults.add(fault(Kind.TXN_TROUBLE).amount(8).lasting(9_000).at(START));
+    faults.addAll(Collections.nCopies(6, fault(Kind.RESOLVES_HELD_IN_MOVE).lasting(120).at(START)));
     // Eager resolvers first raise the ballot fences. They then stop, so that they do not mask the
     // coordinators' bugs.
-    faults.add(fault(Kind.HASTY_RESOLVERS, 600, 1_200, 0, 5));
-    faults.add(fault(Kind.TXN_TROUBLE, 600, 900, 0, 20));
+    faults.add(fault(Kind.HASTY_RESOLVERS).amount(5).lasting(1_200).at(600));
+    faults.add(fault(Kind.TXN_TROUBLE).amount(20).lasting(900).at(600));
     for (TxnStep step : TxnStep.ORDINARY) {
       int atMillis = START + 600 * step.ordinal();
-      faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 100, 0, step.encode(seed % 2 == 0)));
+      faults.add(
+          fault(Kind.COORDINATOR_DIES)
+              .amount(step.encode(seed % 2 == 0))
+              .lasting(100)
+              .at(atMillis));
     }
     // The amounts give the second group the weight 3, then 1, and then the first the weight 3.
-    faults.add(fault(Kind.WEIGH_GROUP, 1_700, 0, 0, 2));
-    faults.add(fault(Kind.WEIGH_GROUP, 2_900, 0, 0, 0));
-    faults.add(fault(Kind.WEIGH_GROUP, 3_200, 0, 0, 5));
+    faults.add(fault(Kind.WEIGH_GROUP).amount(2).at(1_700));
+    faults.add(fault(Kind.WEIGH_GROUP).at(2_900));
+    faults.add(fault(Kind.WEIGH_GROUP).amount(5).at(3_200));
     return scenario(seed, 24, 15, faults, 4_500);
   }
 
@@ -70,19 +78,19 @@ public final class ContendedRuns {
   public static Scenario movesOfLocks(long seed) {
     List<Fault> faults =
         new ArrayList<>(
-            Collections.nCopies(6, fault(Kind.RESOLVES_HELD_IN_MOVE, START, 120, 0, 0)));
-    faults.add(fault(Kind.WEIGH_GROUP, 1_100, 0, 0, 2));
-    faults.add(fault(Kind.WEIGH_GROUP, 2_000, 0, 0, 0));
+            Collections.nCopies(6, fault(Kind.RESOLVES_HELD_IN_MOVE).lasting(120).at(START)));
+    faults.add(fault(Kind.WEIGH_GROUP).amount(2).at(1_100));
+    faults.add(fault(Kind.WEIGH_GROUP).at(2_000));
     return scenario(seed, 48, 15, faults, 3_000);
   }
 
   /** A group goes down with the locks of commits, for longer than a resolver waits for it. */
   public static Scenario absentParticipant(long seed) {
     List<Fault> faults = new ArrayList<>();
-    faults.add(fault(Kind.KILL, 1_000, 6_000, 2, 0));
-    faults.add(fault(Kind.HASTY_RESOLVERS, 1_000, 9_000, 0, 5));
+    faults.add(fault(Kind.KILL).node(2).lasting(6_000).at(1_000));
+    faults.add(fault(Kind.HASTY_RESOLVERS).amount(5).lasting(9_000).at(1_000));
     for (int atMillis = 800; atMillis < 1_000; atMillis += 50) {
-      faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 0, 0, TxnStep.RESOLVE.encode(false)));
+      faults.add(fault(Kind.COORDINATOR_DIES).amount(TxnStep.RESOLVE.encode(false)).at(atMillis));
     }
     return scenario(seed, 24, 15, faults, 7_200);
   }
@@ -91,7 +99,7 @@ public final class ContendedRuns {
   public static Scenario cuts(long seed) {
     List<Fault> faults = new ArrayList<>();
     for (int atMillis = START; atMillis < 2_000; atMillis += 100) {
-      faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 0, 0, TxnStep.RESOLVE.encode(false)));
+      faults.add(fault(Kind.COORDINATOR_DIES).amount(TxnStep.RESOLVE.encode(false)).at(atMillis));
     }
     return TxnScenarios.withClients(
         Scenario.Feature.TRANSACTIONS,
@@ -127,8 +135,8 @@ public final class ContendedRuns {
     Scenario run = cuts(seed);
     List<Fault> faults = new ArrayList<>(run.faults());
     faults.removeIf(fault -> fault.kind() == Kind.COORDINATOR_DIES);
-    faults.add(fault(Kind.TXN_TROUBLE, START, 9_000, 0, 20));
-    faults.add(fault(Kind.HASTY_RESOLVERS, START, 9_000, 0, 60));
+    faults.add(fault(Kind.TXN_TROUBLE).amount(20).lasting(9_000).at(START));
+    faults.add(fault(Kind.HASTY_RESOLVERS).amount(60).lasting(9_000).at(START));
     return ofFlushes(run.withFaults(faults));
   }
 
@@ -136,7 +144,11 @@ public final class ContendedRuns {
   public static Scenario ofExpiringFields(Scenario run) {
     List<Fault> faults = new ArrayList<>(run.faults());
     faults.add(
-        new Fault(Kind.CLOCK_SKEW, 500, run.faultsEndMillis(), 0, 1 + (int) (run.seed() & 1), 120));
+        fault(Kind.CLOCK_SKEW)
+            .group(1 + (int) (run.seed() & 1))
+            .amount(120)
+            .lasting(run.faultsEndMillis())
+            .at(500));
     return ofRedis(run)
         .withWorkload(workload(4, 400))
         .withFaults(faults)
@@ -147,10 +159,10 @@ public final class ContendedRuns {
   public static Scenario sharedCommits(long seed) {
     List<Fault> faults =
         List.of(
-            fault(Kind.TXN_TROUBLE, START, 9_000, 0, 3),
+            fault(Kind.TXN_TROUBLE).amount(3).lasting(9_000).at(START),
             // Abandoned locks would otherwise stop their clients for most of the run.
-            fault(Kind.HASTY_RESOLVERS, START, 9_000, 0, 40),
-            fault(Kind.KILL, 2_200, 50, 2, 0));
+            fault(Kind.HASTY_RESOLVERS).amount(40).lasting(9_000).at(START),
+            fault(Kind.KILL).node(2).lasting(50).at(2_200));
     return ofRedis(scenario(seed, 4, 100, faults, 2_500)).with(Scenario.Feature.REDIS_BURSTS);
   }
 

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation;
 
+import static dev.flotilla.simulation.FaultBuilder.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -96,10 +97,7 @@ class ElasticSimulationTest {
 
   private static RunResult addAndRemove(Kind add) {
     RunResult result =
-        run(
-            1,
-            new Fault(add, CHANGE_MILLIS, 0, 0, 0, 0),
-            new Fault(Kind.REMOVE_GROUP, 3_500, 0, 0, 0, 0));
+        run(1, fault(add).group(0).at(CHANGE_MILLIS), fault(Kind.REMOVE_GROUP).group(0).at(3_500));
     assertThat(result.operations()).isGreaterThan(100);
     assertThat(result.marks().hits())
         .containsEntry(CoverageMark.GROUP_ADDED, 1L)
@@ -118,20 +116,28 @@ class ElasticSimulationTest {
   @EnumSource(MoveStep.class)
   void aMoveEndsWhenItsLeadersAreLostAtAStep(MoveStep step) {
     List<Fault> faults = new ArrayList<>();
-    faults.add(new Fault(Kind.ADD_GROUP, CHANGE_MILLIS, 0, 0, 0, 0));
-    faults.add(new Fault(Kind.WEIGH_GROUP, 4_000, 0, 0, 0, 2));
+    faults.add(fault(Kind.ADD_GROUP).group(0).at(CHANGE_MILLIS));
+    faults.add(fault(Kind.WEIGH_GROUP).group(0).amount(2).at(4_000));
     if (step == MoveStep.ABORT) {
       StepTarget copying = new StepTarget(MoveStep.IMPORT, true, Side.SOURCE);
       faults.addAll(
           Collections.nCopies(
-              3, new Fault(Kind.POWER_LOSS_AT_STEP, CHANGE_MILLIS, 100, 0, 0, copying.encode())));
+              3,
+              fault(Kind.POWER_LOSS_AT_STEP)
+                  .group(0)
+                  .amount(copying.encode())
+                  .lasting(100)
+                  .at(CHANGE_MILLIS)));
     }
     for (Side side : Side.values()) {
       int turn = step.ordinal() + side.ordinal();
       Kind kind = turn % 2 == 0 ? Kind.KILL_AT_STEP : Kind.ISOLATE_AT_STEP;
       faults.add(
-          new Fault(
-              kind, CHANGE_MILLIS, 900, 0, 0, new StepTarget(step, turn % 4 < 2, side).encode()));
+          fault(kind)
+              .group(0)
+              .amount(new StepTarget(step, turn % 4 < 2, side).encode())
+              .lasting(900)
+              .at(CHANGE_MILLIS));
     }
 
     assertThat(run(1 + step.ordinal(), faults.toArray(Fault[]::new)).marks().hits())
@@ -150,9 +156,9 @@ class ElasticSimulationTest {
     RunResult result =
         run(
             1,
-            new Fault(Kind.ADD_GROUP, CHANGE_MILLIS, 0, 0, 0, 0),
-            new Fault(Kind.POWER_LOSS_AT_STEP, CHANGE_MILLIS, 200, 0, 0, inTrim),
-            new Fault(Kind.REMOVE_GROUP, 5_500, 0, 0, 0, 0));
+            fault(Kind.ADD_GROUP).group(0).at(CHANGE_MILLIS),
+            fault(Kind.POWER_LOSS_AT_STEP).group(0).amount(inTrim).lasting(200).at(CHANGE_MILLIS),
+            fault(Kind.REMOVE_GROUP).group(0).at(5_500));
 
     assertThat(result.marks().hits())
         .containsKeys(CoverageMark.POWER_LOST_IN_TRIM, CoverageMark.SLOT_MOVED_BACK);

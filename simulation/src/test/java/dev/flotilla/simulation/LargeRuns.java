@@ -1,6 +1,6 @@
 package dev.flotilla.simulation;
 
-import static dev.flotilla.simulation.ScriptedRuns.fault;
+import static dev.flotilla.simulation.FaultBuilder.fault;
 
 import dev.flotilla.simulation.Scenario.Feature;
 import dev.flotilla.simulation.faults.Fault;
@@ -48,11 +48,11 @@ public final class LargeRuns {
     return of(
         ContendedRuns.lateSteps(seed),
         List.of(
-            fault(Kind.TXN_TROUBLE, 600, 9_000, 0, 1),
-            fault(Kind.HASTY_RESOLVERS, 600, 9_000, 0, 5),
-            fault(Kind.COORDINATOR_DIES, 900, 0, 0, TxnStep.LARGE_COMMIT.encode(true)),
-            fault(Kind.COORDINATOR_DIES, 2_000, 0, 0, TxnStep.LARGE_COMMIT.encode(true)),
-            fault(Kind.DISKS_IN_RESERVE, 3_600, 9_000, 0, 0)));
+            fault(Kind.TXN_TROUBLE).amount(1).lasting(9_000).at(600),
+            fault(Kind.HASTY_RESOLVERS).amount(5).lasting(9_000).at(600),
+            fault(Kind.COORDINATOR_DIES).amount(TxnStep.LARGE_COMMIT.encode(true)).at(900),
+            fault(Kind.COORDINATOR_DIES).amount(TxnStep.LARGE_COMMIT.encode(true)).at(2_000),
+            fault(Kind.DISKS_IN_RESERVE).lasting(9_000).at(3_600)));
   }
 
   /**
@@ -63,10 +63,10 @@ public final class LargeRuns {
     return of(
             ContendedRuns.lateSteps(seed),
             List.of(
-                fault(Kind.TXN_TROUBLE, 600, 9_000, 0, 1),
-                fault(Kind.HASTY_RESOLVERS, 600, 9_000, 0, 40),
-                fault(Kind.COORDINATOR_DIES, START, 0, 0, TxnStep.LARGE_COMMIT.encode(true)),
-                fault(Kind.COORDINATOR_DIES, 3_500, 0, 0, TxnStep.LEASE.encode(true))))
+                fault(Kind.TXN_TROUBLE).amount(1).lasting(9_000).at(600),
+                fault(Kind.HASTY_RESOLVERS).amount(40).lasting(9_000).at(600),
+                fault(Kind.COORDINATOR_DIES).amount(TxnStep.LARGE_COMMIT.encode(true)).at(START),
+                fault(Kind.COORDINATOR_DIES).amount(TxnStep.LEASE.encode(true)).at(3_500)))
         .withWorkload(IDLE_CLIENTS);
   }
 
@@ -75,12 +75,9 @@ public final class LargeRuns {
     List<Fault> faults = new ArrayList<>();
     for (TxnStep step : TxnStep.LARGE) {
       faults.add(
-          fault(
-              Kind.COORDINATOR_DIES,
-              START + 300 * faults.size(),
-              0,
-              0,
-              step.encode(seed % 2 == 0)));
+          fault(Kind.COORDINATOR_DIES)
+              .amount(step.encode(seed % 2 == 0))
+              .at(START + 300 * faults.size()));
     }
     return of(ContendedRuns.lateSteps(seed), faults);
   }
@@ -96,12 +93,9 @@ public final class LargeRuns {
     List<Fault> faults = new ArrayList<>();
     for (int atMillis = START; atMillis < 2_000; atMillis += 200) {
       faults.add(
-          fault(
-              Kind.COORDINATOR_DIES,
-              atMillis,
-              0,
-              0,
-              TxnStep.LARGE_COMMIT.encode(faults.size() % 2 == 0)));
+          fault(Kind.COORDINATOR_DIES)
+              .amount(TxnStep.LARGE_COMMIT.encode(faults.size() % 2 == 0))
+              .at(atMillis));
     }
     return of(ContendedRuns.cuts(seed), faults)
         .withWorkload(seed % 2 == 0 ? IDLE_CLIENTS : CLIENTS);

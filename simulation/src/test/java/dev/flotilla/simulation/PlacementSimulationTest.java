@@ -1,7 +1,7 @@
 package dev.flotilla.simulation;
 
+import static dev.flotilla.simulation.FaultBuilder.fault;
 import static dev.flotilla.simulation.ScriptedRuns.cluster;
-import static dev.flotilla.simulation.ScriptedRuns.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -39,11 +39,11 @@ class PlacementSimulationTest {
 
   @Test
   void aZoneDiesAndNewNodesTakeItsPlace() {
-    Fault join = fault(Kind.JOIN, 6_000, 0, 0, 0);
+    Fault join = fault(Kind.JOIN).at(6_000);
     CoverageMarks marks =
         run(
             cluster(9, 6, 3, "123", "456", "126", "345"),
-            fault(Kind.ZONE_DEATH, 1_500, 0, 1, 0),
+            fault(Kind.ZONE_DEATH).node(1).at(1_500),
             join,
             join,
             join);
@@ -57,7 +57,7 @@ class PlacementSimulationTest {
   @Tag("slow")
   @Test
   void threeNodesJoinAndAllEndWithinOneOfEven() {
-    Fault join = fault(Kind.JOIN, 1_500, 0, 0, 0);
+    Fault join = fault(Kind.JOIN).at(1_500);
     CoverageMarks marks = run(cluster(6, 3, 3, "123", "123", "123", "123"), join, join, join);
     assertThat(marks.hits())
         .containsEntry(CoverageMark.REPLICA_BALANCED, 6L)
@@ -78,7 +78,7 @@ class PlacementSimulationTest {
     CoverageMarks marks =
         run(
             cluster(3, 3, 0, "123", "123"),
-            new Fault(sickness, 2_000, 9_000, 0, Topology.METADATA_GROUP, amount));
+            fault(sickness).group(Topology.METADATA_GROUP).amount(amount).lasting(9_000).at(2_000));
     assertThat(marks.hits())
         .containsKeys(cause, CoverageMark.LEADER_EVACUATED)
         .doesNotContainKey(CoverageMark.NODE_DECLARED_DEAD);

@@ -1,5 +1,7 @@
 package dev.flotilla.simulation;
 
+import static dev.flotilla.simulation.FaultBuilder.fault;
+
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.world.Topology;
@@ -29,7 +31,7 @@ public final class ScriptedRuns {
    * rebalance.
    */
   public static Scenario growth(long seed) {
-    Fault join = fault(Kind.JOIN, 2_000, 0, 0, 0);
+    Fault join = fault(Kind.JOIN).at(2_000);
     return PlacementScenarios.of(
         seed,
         cluster(6, 3, 0, "123", "123", "123", "123", "123"),
@@ -43,8 +45,8 @@ public final class ScriptedRuns {
         seed,
         cluster(4, 4, 0, "123", "123", "123", "123"),
         List.of(
-            fault(Kind.CROWDED_DISK, 0, 2_700, 4, 90),
-            fault(Kind.REPLICA_LIMIT, START, 9_000, 0, 1)),
+            fault(Kind.CROWDED_DISK).node(4).amount(90).lasting(2_700).at(0),
+            fault(Kind.REPLICA_LIMIT).amount(1).lasting(9_000).at(START)),
         4_800);
   }
 
@@ -53,10 +55,10 @@ public final class ScriptedRuns {
     List<Fault> faults = new ArrayList<>();
     for (int at = START; at < 3_500; at += 600) {
       for (int group : List.of(1, 2, Topology.METADATA_GROUP)) {
-        faults.add(new Fault(Kind.TRANSFER, at, 500, 0, group, 1));
+        faults.add(fault(Kind.TRANSFER).group(group).amount(1).lasting(500).at(at));
       }
     }
-    faults.add(fault(Kind.PLACEMENT_PAUSED, 3_600, 9_000, 0, 0));
+    faults.add(fault(Kind.PLACEMENT_PAUSED).lasting(9_000).at(3_600));
     return PlacementScenarios.of(seed, cluster(3, 3, 0, "123", "123", "123"), faults, 6_500);
   }
 
@@ -66,9 +68,9 @@ public final class ScriptedRuns {
         seed,
         cluster(6, 5, 0, "345", "124", "125"),
         List.of(
-            fault(Kind.KILL, START, 1_500, 5, 0),
-            fault(Kind.MAINTENANCE, 3_200, 9_000, 4, 1),
-            fault(Kind.JOIN, 3_500, 0, 0, 0)),
+            fault(Kind.KILL).node(5).lasting(1_500).at(START),
+            fault(Kind.MAINTENANCE).node(4).amount(1).lasting(9_000).at(3_200),
+            fault(Kind.JOIN).at(3_500)),
         7_000);
   }
 
@@ -78,8 +80,8 @@ public final class ScriptedRuns {
         seed,
         cluster(5, 5, 0, "123", "145"),
         List.of(
-            fault(Kind.LATE_REPORTS, START, 3_500, 5, 1_500),
-            fault(Kind.STALLED_DRIVER, 5_200, 2_500, 0, 0)),
+            fault(Kind.LATE_REPORTS).node(5).amount(1_500).lasting(3_500).at(START),
+            fault(Kind.STALLED_DRIVER).lasting(2_500).at(5_200)),
         8_200);
   }
 
@@ -88,7 +90,9 @@ public final class ScriptedRuns {
     return PlacementScenarios.of(
         seed,
         cluster(6, 6, 0, "123", "124", "235", "136"),
-        IntStream.of(4, 5, 6).mapToObj(node -> fault(Kind.KILL, START, 9_000, node, 0)).toList(),
+        IntStream.of(4, 5, 6)
+            .mapToObj(node -> fault(Kind.KILL).node(node).lasting(9_000).at(START))
+            .toList(),
         5_000);
   }
 
@@ -98,9 +102,9 @@ public final class ScriptedRuns {
         seed,
         cluster(7, 7, 0, "123", "456"),
         List.of(
-            fault(Kind.KILL, START, 9_000, 4, 0),
-            fault(Kind.KILL, 3_800, 9_000, 7, 0),
-            fault(Kind.DRAIN_NODE, 3_820, 0, 5, 0)),
+            fault(Kind.KILL).node(4).lasting(9_000).at(START),
+            fault(Kind.KILL).node(7).lasting(9_000).at(3_800),
+            fault(Kind.DRAIN_NODE).node(5).at(3_820)),
         7_500);
   }
 
@@ -110,9 +114,9 @@ public final class ScriptedRuns {
         seed,
         cluster(5, 5, 0, "123", "145", "245"),
         List.of(
-            fault(Kind.ALL_DISKS_SLOW, START, 4_500, 0, 130),
-            fault(Kind.STUTTER, 6_000, 4_000, 4, 0),
-            fault(Kind.STUTTER, 6_000, 4_000, 5, 0)),
+            fault(Kind.ALL_DISKS_SLOW).amount(130).lasting(4_500).at(START),
+            fault(Kind.STUTTER).node(4).lasting(4_000).at(6_000),
+            fault(Kind.STUTTER).node(5).lasting(4_000).at(6_000)),
         10_000);
   }
 
@@ -122,7 +126,8 @@ public final class ScriptedRuns {
         seed,
         cluster(3, 3, 0, "123", "123", "123", "123"),
         List.of(
-            fault(Kind.BALANCE_BYTES, START, 9_000, 0, 0), fault(Kind.KILL, 2_000, 5_500, 3, 0)),
+            fault(Kind.BALANCE_BYTES).lasting(9_000).at(START),
+            fault(Kind.KILL).node(3).lasting(5_500).at(2_000)),
         8_300);
   }
 
@@ -131,13 +136,13 @@ public final class ScriptedRuns {
     return BackupScenarios.of(
         seed,
         withKeyspace(cluster(5, 5, 0, "123", "234", "345"), "145"),
-        List.of(fault(Kind.MAJORITY_LOST, START, 50, 0, 0)),
+        List.of(fault(Kind.MAJORITY_LOST).lasting(50).at(START)),
         6_000);
   }
 
   /** The first backup is intact, and the later ones are damaged. */
   public static Scenario damagedBackups(long seed) {
-    return backedUp(seed, fault(Kind.BACKUPS_DAMAGED, 2_000, 7_000, 0, 0));
+    return backedUp(seed, fault(Kind.BACKUPS_DAMAGED).lasting(7_000).at(2_000));
   }
 
   /** The clock of either the metadata group or the backup agent jumps a month ahead. */
@@ -145,8 +150,8 @@ public final class ScriptedRuns {
     return backedUp(
         seed,
         seed % 2 == 0
-            ? new Fault(Kind.CLOCKS_AHEAD, 5_700, 0, 0, Topology.METADATA_GROUP, 30 * 24)
-            : fault(Kind.AGENT_CLOCK_WRONG, 4_000, 4_000, 0, 30));
+            ? fault(Kind.CLOCKS_AHEAD).group(Topology.METADATA_GROUP).amount(30 * 24).at(5_700)
+            : fault(Kind.AGENT_CLOCK_WRONG).amount(30).lasting(4_000).at(4_000));
   }
 
   /**
@@ -167,13 +172,9 @@ public final class ScriptedRuns {
         seed,
         withKeyspace(cluster(6, 6, 0, "123", "456"), "123"),
         IntStream.of(START, 2_700, 3_900)
-            .mapToObj(at -> new Fault(Kind.LEADER_DESERTED, at, 900, 0, 1, 0))
+            .mapToObj(at -> fault(Kind.LEADER_DESERTED).lasting(900).at(at))
             .toList(),
         5_000);
-  }
-
-  public static Fault fault(Kind kind, int atMillis, int forMillis, int node, int amount) {
-    return new Fault(kind, atMillis, forMillis, node, 1, amount);
   }
 
   /**

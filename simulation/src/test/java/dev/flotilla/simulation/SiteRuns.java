@@ -1,6 +1,6 @@
 package dev.flotilla.simulation;
 
-import static dev.flotilla.simulation.ScriptedRuns.fault;
+import static dev.flotilla.simulation.FaultBuilder.fault;
 
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.Fault.Kind;
@@ -23,8 +23,8 @@ public final class SiteRuns {
         3,
         6,
         List.of("123", "456"),
-        fault(Kind.SITE_CUT, 6_000, 9_000, 3, 0),
-        fault(Kind.ADD_EMPTY_GROUP, 9_000, 0, 0, 0));
+        fault(Kind.SITE_CUT).node(3).lasting(9_000).at(6_000),
+        fault(Kind.ADD_EMPTY_GROUP).at(9_000));
   }
 
   /** The first site has half of the nodes. It is cut off while cooldowns hold, and comes back. */
@@ -34,8 +34,8 @@ public final class SiteRuns {
         3,
         4,
         List.of("123", "234", "123", "234"),
-        fault(Kind.LONG_COOLDOWN, 5_000, 16_000, 0, 0),
-        fault(Kind.SITE_CUT, 7_000, 12_000, 1, 0));
+        fault(Kind.LONG_COOLDOWN).lasting(16_000).at(5_000),
+        fault(Kind.SITE_CUT).node(1).lasting(12_000).at(7_000));
   }
 
   /** The first site is destroyed while slots move and transactions run, and is built again. */
@@ -45,15 +45,19 @@ public final class SiteRuns {
             3,
             3,
             List.of("123", "123", "123"),
-            fault(Kind.REMOVE_GROUP, 5_000, 0, 0, 0),
-            fault(Kind.SITE_DEATH, 7_000, 4_000, 1, 0))
+            fault(Kind.REMOVE_GROUP).at(5_000),
+            fault(Kind.SITE_DEATH).node(1).lasting(4_000).at(7_000))
         .with(Scenario.Feature.TRANSACTIONS);
   }
 
   /** The only node of the first site is paused. */
   public static Scenario firstSitePaused(long seed) {
     return run(
-        seed, 3, 3, List.of("123", "123", "123"), fault(Kind.MAINTENANCE, 10_000, 2_000, 1, 0));
+        seed,
+        3,
+        3,
+        List.of("123", "123", "123"),
+        fault(Kind.MAINTENANCE).node(1).lasting(2_000).at(10_000));
   }
 
   /** g1 has three voters in the first of two sites, and one in the other. */
@@ -68,7 +72,7 @@ public final class SiteRuns {
 
   /** Nothing fails while slots move. */
   public static Scenario onlyDistance(long seed) {
-    return run(seed, 3, 3, List.of("123", "123", "123"), fault(Kind.REMOVE_GROUP, 8_000, 0, 0, 0));
+    return run(seed, 3, 3, List.of("123", "123", "123"), fault(Kind.REMOVE_GROUP).at(8_000));
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation;
 
+import static dev.flotilla.simulation.FaultBuilder.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -72,8 +73,12 @@ class SiteSimulationTest {
             SiteRuns.firstSitePaused(2)
                 .withFaults(
                     List.of(
-                        ScriptedRuns.fault(Fault.Kind.SITE_SLOW, 4_000, 4_000, 1, 300),
-                        ScriptedRuns.fault(Fault.Kind.SITE_LINK_CUT, 8_000, 4_000, 1, 2))));
+                        fault(Fault.Kind.SITE_SLOW).node(1).amount(300).lasting(4_000).at(4_000),
+                        fault(Fault.Kind.SITE_LINK_CUT)
+                            .node(1)
+                            .amount(2)
+                            .lasting(4_000)
+                            .at(8_000))));
 
     assertThat(marks.hits().keySet())
         .containsAll(Stream.of(CoverageMark.values()).filter(CoverageMark::needsSites).toList());

@@ -1,5 +1,7 @@
 package dev.flotilla.simulation.mutants;
 
+import static dev.flotilla.simulation.mutants.Sketch.Recurrence.every;
+
 import dev.flotilla.simulation.BackpressureRuns;
 import dev.flotilla.simulation.CachedRuns;
 import dev.flotilla.simulation.ContendedRuns;
@@ -34,11 +36,11 @@ enum Focus {
       sketch
           .nodes(3, 5)
           .links(120)
-          .fault(Kind.ISOLATE, 700, 100, 1_000)
-          .fault(Kind.PARTITION, 1_000, 100, 1_000)
-          .fault(Kind.KILL, 800, 20, 400)
-          .fault(Kind.TRANSFER, 700, 300, 600)
-          .fault(Kind.ONE_WAY, 2_500, 300, 1_500)),
+          .fault(Kind.ISOLATE, every(700).lasting(100, 1_000))
+          .fault(Kind.PARTITION, every(1_000).lasting(100, 1_000))
+          .fault(Kind.KILL, every(800).lasting(20, 400))
+          .fault(Kind.TRANSFER, every(700).lasting(300, 600))
+          .fault(Kind.ONE_WAY, every(2_500).lasting(300, 1_500))),
 
   /** Lease reads from leaders that are paused, partitioned, or transferring leadership. */
   LEASES(sketch ->
@@ -47,11 +49,11 @@ enum Focus {
           .balancers(2)
           .links(30)
           .work(5, 3, 20, 60, 90)
-          .fault(Kind.PAUSE, 1_300, 100, 1_200)
-          .fault(Kind.PARTITION, 600, 200, 1_000)
-          .fault(Kind.TRANSFER, 600, 300, 600)
-          .fault(Kind.WALL_JUMP, 1_000, 0, 0)
-          .fault(Kind.CONNECTION_BREAK, 300, 0, 0)),
+          .fault(Kind.PAUSE, every(1_300).lasting(100, 1_200))
+          .fault(Kind.PARTITION, every(600).lasting(200, 1_000))
+          .fault(Kind.TRANSFER, every(600).lasting(300, 600))
+          .fault(Kind.WALL_JUMP, every(1_000))
+          .fault(Kind.CONNECTION_BREAK, every(300))),
 
   /** ReadIndex reads from leaders that are paused or partitioned from their group. */
   READS(sketch ->
@@ -60,10 +62,10 @@ enum Focus {
           .balancers(2)
           .slowLinks()
           .work(6, 3, 10, 60, 0)
-          .fault(Kind.PAUSE, 1_500, 300, 2_500)
-          .fault(Kind.PARTITION, 900, 400, 2_500)
-          .fault(Kind.TRANSFER, 1_500, 500, 1_000)
-          .fault(Kind.KILL, 2_500, 50, 600)),
+          .fault(Kind.PAUSE, every(1_500).lasting(300, 2_500))
+          .fault(Kind.PARTITION, every(900).lasting(400, 2_500))
+          .fault(Kind.TRANSFER, every(1_500).lasting(500, 1_000))
+          .fault(Kind.KILL, every(2_500).lasting(50, 600))),
 
   /** Leaders with uncommitted entries are partitioned, and connections break. */
   TAILS(sketch ->
@@ -75,20 +77,20 @@ enum Focus {
           .append(256)
           .compaction(4_000, 1 << 20)
           .work(6, 4, 10, 10, 0)
-          .fault(Kind.PARTITION, 800, 300, 2_000)
-          .fault(Kind.ISOLATE, 1_200, 300, 1_600)
-          .fault(Kind.CONNECTION_BREAK, 250, 0, 0)
-          .fault(Kind.KILL, 1_500, 20, 300)),
+          .fault(Kind.PARTITION, every(800).lasting(300, 2_000))
+          .fault(Kind.ISOLATE, every(1_200).lasting(300, 1_600))
+          .fault(Kind.CONNECTION_BREAK, every(250))
+          .fault(Kind.KILL, every(1_500).lasting(20, 300))),
 
   /** Power losses, often in the middle of an operation. */
   CRASHES(sketch ->
       sketch
           .work(6, 4, 10, 10, 0)
           .compaction(20, 2 << 10)
-          .fault(Kind.POWER_CUT_INSIDE, 600, 0, 0)
-          .fault(Kind.POWER_LOSS, 1_200, 50, 400)
-          .fault(Kind.POWER_LOSS_OF_ALL, 2_500, 50, 400)
-          .fault(Kind.ISOLATE, 2_500, 300, 1_500)),
+          .fault(Kind.POWER_CUT_INSIDE, every(600))
+          .fault(Kind.POWER_LOSS, every(1_200).lasting(50, 400))
+          .fault(Kind.POWER_LOSS_OF_ALL, every(2_500).lasting(50, 400))
+          .fault(Kind.ISOLATE, every(2_500).lasting(300, 1_500))),
 
   /** Followers fall behind log compaction and need snapshots. */
   SNAPSHOTS(sketch ->
@@ -99,12 +101,12 @@ enum Focus {
           .compaction(5, 512)
           .keep(128)
           .links(8)
-          .fault(Kind.ISOLATE, 500, 200, 900)
-          .fault(Kind.TRANSFER, 1_000, 300, 600)
-          .fault(Kind.KILL, 1_500, 300, 1_500)
-          .fault(Kind.POWER_LOSS, 1_500, 100, 1_000)
-          .fault(Kind.POWER_CUT_INSIDE, 1_500, 0, 0)
-          .fault(Kind.CONNECTION_BREAK, 1_500, 0, 0)),
+          .fault(Kind.ISOLATE, every(500).lasting(200, 900))
+          .fault(Kind.TRANSFER, every(1_000).lasting(300, 600))
+          .fault(Kind.KILL, every(1_500).lasting(300, 1_500))
+          .fault(Kind.POWER_LOSS, every(1_500).lasting(100, 1_000))
+          .fault(Kind.POWER_CUT_INSIDE, every(1_500))
+          .fault(Kind.CONNECTION_BREAK, every(1_500))),
 
   /** Snapshots are sent slowly in small chunks, and their receivers lose power. */
   TRANSFERS(sketch ->
@@ -114,25 +116,25 @@ enum Focus {
           .compaction(5, 512)
           .keep(128)
           .links(5)
-          .fault(Kind.ISOLATE, 1_000, 300, 900)
-          .fault(Kind.POWER_LOSS, 250, 20, 200)),
+          .fault(Kind.ISOLATE, every(1_000).lasting(300, 900))
+          .fault(Kind.POWER_LOSS, every(250).lasting(20, 200))),
 
   /** Bits rot, and the damaged node comes back soon. */
   DAMAGE(sketch ->
       sketch
           .work(6, 4, 10, 10, 0)
           .compaction(1_000, 16 << 10)
-          .fault(Kind.BIT_ROT, 300, 20, 200)
-          .fault(Kind.WIPE, 4_000, 20, 200)),
+          .fault(Kind.BIT_ROT, every(300).lasting(20, 200))
+          .fault(Kind.WIPE, every(4_000).lasting(20, 200))),
 
   /** Disks are lost, and leaders soon after. */
   LOST_DISKS(sketch ->
       sketch
           .work(6, 4, 10, 10, 0)
           .compaction(1_000, 16 << 10)
-          .fault(Kind.WIPE, 400, 20, 200)
-          .fault(Kind.ISOLATE, 900, 100, 900)
-          .fault(Kind.KILL, 900, 20, 300)),
+          .fault(Kind.WIPE, every(400).lasting(20, 200))
+          .fault(Kind.ISOLATE, every(900).lasting(100, 900))
+          .fault(Kind.KILL, every(900).lasting(20, 300))),
 
   /** Clients and balancers get unknown outcomes and retry. */
   RETRIES(sketch ->
@@ -141,11 +143,11 @@ enum Focus {
           .links(10)
           .compaction(10, 1 << 10)
           .work(8, 3, 10, 15, 0)
-          .fault(Kind.KILL, 700, 20, 300)
-          .fault(Kind.ISOLATE, 1_000, 200, 1_500)
-          .fault(Kind.BALANCER_RESTART, 2_000, 0, 0)
-          .fault(Kind.CONNECTION_BREAK, 1_000, 0, 0)
-          .fault(Kind.TRANSFER, 1_500, 500, 1_000)),
+          .fault(Kind.KILL, every(700).lasting(20, 300))
+          .fault(Kind.ISOLATE, every(1_000).lasting(200, 1_500))
+          .fault(Kind.BALANCER_RESTART, every(2_000))
+          .fault(Kind.CONNECTION_BREAK, every(1_000))
+          .fault(Kind.TRANSFER, every(1_500).lasting(500, 1_000))),
 
   /** MVCC stores, with retries, snapshots and leader changes. */
   MVCC(sketch ->
@@ -155,9 +157,9 @@ enum Focus {
           .links(10)
           .compaction(20, 2 << 10)
           .work(6, 4, 10, 25, 0)
-          .fault(Kind.KILL, 900, 20, 300)
-          .fault(Kind.ISOLATE, 1_500, 200, 1_500)
-          .fault(Kind.TRANSFER, 1_500, 500, 1_000)),
+          .fault(Kind.KILL, every(900).lasting(20, 300))
+          .fault(Kind.ISOLATE, every(1_500).lasting(200, 1_500))
+          .fault(Kind.TRANSFER, every(1_500).lasting(500, 1_000))),
 
   /**
    * Balancers are partitioned together with a deposed leader for longer than the request timeout.
@@ -167,8 +169,8 @@ enum Focus {
           .balancers(2)
           .links(30)
           .work(8, 4, 10, 20, 0)
-          .fault(Kind.PARTITION, 1_500, 2_500, 4_000)
-          .fault(Kind.TRANSFER, 2_000, 300, 600)),
+          .fault(Kind.PARTITION, every(1_500).lasting(2_500, 4_000))
+          .fault(Kind.TRANSFER, every(2_000).lasting(300, 600))),
 
   /** Balancers restart with a wrong hash ring. */
   RINGS(sketch ->
@@ -176,7 +178,7 @@ enum Focus {
           .groups(3)
           .balancers(2)
           .work(6, 6, 10, 50, 0)
-          .fault(Kind.BALANCER_RESTART, 1_000, 300, 2_000)),
+          .fault(Kind.BALANCER_RESTART, every(1_000).lasting(300, 2_000))),
 
   /** Membership changes during leader changes. */
   MEMBERS(sketch ->
@@ -185,11 +187,11 @@ enum Focus {
           .links(20)
           .work(4, 4, 15, 20, 0)
           .compaction(10, 1 << 10)
-          .fault(Kind.MEMBERS, 500, 0, 0)
-          .fault(Kind.ISOLATE, 1_200, 100, 900)
-          .fault(Kind.PARTITION, 1_200, 100, 900)
-          .fault(Kind.KILL, 1_500, 20, 300)
-          .fault(Kind.TRANSFER, 1_500, 300, 600)),
+          .fault(Kind.MEMBERS, every(500))
+          .fault(Kind.ISOLATE, every(1_200).lasting(100, 900))
+          .fault(Kind.PARTITION, every(1_200).lasting(100, 900))
+          .fault(Kind.KILL, every(1_500).lasting(20, 300))
+          .fault(Kind.TRANSFER, every(1_500).lasting(300, 600))),
 
   /** Partitioned leaders start membership changes. */
   CUT_OFF(sketch ->
@@ -201,8 +203,8 @@ enum Focus {
           .work(3, 4, 20, 10, 0)
           .compaction(2, 256)
           .keep(128)
-          .fault(Kind.STRAND, 900, 400, 900)
-          .fault(Kind.MEMBERS, 150, 0, 0)),
+          .fault(Kind.STRAND, every(900).lasting(400, 900))
+          .fault(Kind.MEMBERS, every(150))),
 
   /** Slots move there and back under load, while nodes restart and clocks differ. */
   MOVES(new Script(MoveScenarios::thereAndBack)),

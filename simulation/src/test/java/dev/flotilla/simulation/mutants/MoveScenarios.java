@@ -1,5 +1,7 @@
 package dev.flotilla.simulation.mutants;
 
+import static dev.flotilla.simulation.FaultBuilder.fault;
+
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.simulation.Scenario;
@@ -45,9 +47,9 @@ final class MoveScenarios {
         seed,
         40,
         List.of(
-            new Fault(Kind.CLOCK_SKEW, 500, CHAOS_MILLIS, 0, 1, 120),
-            new Fault(Kind.SATURATED_SLOT, ADD_MILLIS, 1_000, 0, 0, 0),
-            new Fault(Kind.KILL, ADD_MILLIS + 200, 1_800, 3, 0, 0)));
+            fault(Kind.CLOCK_SKEW).amount(120).lasting(CHAOS_MILLIS).at(500),
+            fault(Kind.SATURATED_SLOT).group(0).lasting(1_000).at(ADD_MILLIS),
+            fault(Kind.KILL).node(3).group(0).lasting(1_800).at(ADD_MILLIS + 200)));
   }
 
   static Scenario lateSteps(long seed) {
@@ -55,7 +57,11 @@ final class MoveScenarios {
         seed,
         20,
         List.of(
-            new Fault(Kind.STEP_TROUBLE, ADD_MILLIS + 1_000, CHAOS_MILLIS, 0, 0, 30),
+            fault(Kind.STEP_TROUBLE)
+                .group(0)
+                .amount(30)
+                .lasting(CHAOS_MILLIS)
+                .at(ADD_MILLIS + 1_000),
             atStep(Kind.ISOLATE_AT_STEP, 700, new StepTarget(MoveStep.DECIDE, false, Side.META))));
   }
 
@@ -66,13 +72,13 @@ final class MoveScenarios {
   }
 
   private static Fault atStep(Kind kind, int forMillis, StepTarget target) {
-    return new Fault(kind, ADD_MILLIS, forMillis, 0, 0, target.encode());
+    return fault(kind).group(0).amount(target.encode()).lasting(forMillis).at(ADD_MILLIS);
   }
 
   private static Scenario scenario(long seed, int expiringPercent, List<Fault> chosen) {
     List<Fault> faults = new ArrayList<>(chosen);
-    faults.add(new Fault(Kind.ADD_GROUP, ADD_MILLIS, 0, 0, 0, 0));
-    faults.add(new Fault(Kind.REMOVE_GROUP, 4_000, 0, 0, 0, 0));
+    faults.add(fault(Kind.ADD_GROUP).group(0).at(ADD_MILLIS));
+    faults.add(fault(Kind.REMOVE_GROUP).group(0).at(4_000));
     WorkloadPlan workload = new WorkloadPlan(8, 400, 16, 15, 20, 10, 30, 0, expiringPercent, 8);
     ClusterPlan drawn = Scenarios.generate(seed, Scenarios.Profile.ELASTIC).cluster();
     // The new group is placed on the empty nodes, so its clock is independent of the first group's.

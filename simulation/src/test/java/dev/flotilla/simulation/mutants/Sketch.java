@@ -194,17 +194,28 @@ final class Sketch {
   }
 
   /**
-   * Schedules faults that are {@code gapMillis} apart on average and last from {@code leastMillis}
-   * to {@code mostMillis}.
+   * The timing of faults that are {@code gapMillis} apart on average and last from {@code
+   * leastMillis} to {@code mostMillis}.
    */
-  Sketch fault(Kind kind, int gapMillis, int leastMillis, int mostMillis) {
+  record Recurrence(int gapMillis, int leastMillis, int mostMillis) {
+    static Recurrence every(int gapMillis) {
+      return new Recurrence(gapMillis, 0, 0);
+    }
+
+    Recurrence lasting(int least, int most) {
+      return new Recurrence(gapMillis, least, most);
+    }
+  }
+
+  Sketch fault(Kind kind, Recurrence timing) {
     int at = FIRST_MILLIS;
     while (true) {
-      at += 1 + (int) (-Math.log(1 - random.nextDouble()) * gapMillis);
+      at += 1 + (int) (-Math.log(1 - random.nextDouble()) * timing.gapMillis());
       if (at >= CHAOS_MILLIS) {
         return this;
       }
-      int duration = leastMillis + random.nextInt(mostMillis - leastMillis + 1);
+      int duration =
+          timing.leastMillis() + random.nextInt(timing.mostMillis() - timing.leastMillis() + 1);
       boolean leader = kind == Kind.TRANSFER || kind == Kind.STRAND || random.nextInt(3) > 0;
       faults.add(
           new Fault(
