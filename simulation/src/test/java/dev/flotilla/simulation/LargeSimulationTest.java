@@ -37,6 +37,7 @@ class LargeSimulationTest {
             LargeRuns.values(1),
             LargeRuns.values(2),
             LargeRuns.lateSteps(1),
+            LargeRuns.deaths(1),
             LargeRuns.moves(1),
             LargeRuns.cuts(1))
         .map(run -> Simulation.run(run.with(Scenario.Feature.LARGE_VALUES)))

@@ -48,6 +48,10 @@ final class RedisKeySet {
 
   final List<String> strings;
   final String counter;
+
+  /** A large string that is read and written in ranges. */
+  final String ranges;
+
   final List<String> lists;
   final String hash;
   final String set;
@@ -64,6 +68,7 @@ final class RedisKeySet {
     String prefix = number % 4 == 3 ? "{" + number + "}" : number + ":";
     strings = List.of(prefix + "a", prefix + "b", prefix + "c");
     counter = prefix + "counter";
+    ranges = prefix + "ranges";
     lists = List.of(prefix + "list", prefix + "queue");
     hash = prefix + "hash";
     set = prefix + "set";
@@ -77,7 +82,7 @@ final class RedisKeySet {
    * covers.
    */
   List<String> keys() {
-    return Stream.of(strings, lists, List.of(counter, hash, set, sortedSet, stream))
+    return Stream.of(strings, lists, List.of(counter, ranges, hash, set, sortedSet, stream))
         .flatMap(List::stream)
         .toList();
   }

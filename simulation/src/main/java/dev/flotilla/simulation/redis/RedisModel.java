@@ -50,6 +50,18 @@ record RedisModel(TreeMap<String, List<String>> keys) {
     return "OK";
   }
 
+  int setRange(String key, int offset, String text) {
+    StringBuilder value = new StringBuilder(Objects.requireNonNullElse(get(key), ""));
+    value.setLength(Math.max(value.length(), offset));
+    set(key, value.replace(offset, offset + text.length(), text).toString());
+    return value.length();
+  }
+
+  String range(String key, int from, int to) {
+    String value = Objects.requireNonNullElse(get(key), "");
+    return value.substring(Math.min(from, value.length()), Math.min(to, value.length()));
+  }
+
   long increment(String key, long by) {
     long sum = Long.parseLong(Objects.requireNonNullElse(get(key), "0")) + by;
     set(key, String.valueOf(sum));

@@ -109,6 +109,33 @@ final class RedisStepGenerator {
     };
   }
 
+  /** Generates a step that reads or writes ranges of a large string. */
+  RedisStep generateRanges(String key) {
+    return random.nextBoolean()
+        ? rangeCommand(key)
+        : multi(Stream.generate(() -> rangeCommand(key)).limit(4).toList());
+  }
+
+  /** The ranges begin around the boundaries of chunks, so that they overlap and cross them. */
+  private RedisStep rangeCommand(String key) {
+    int chunkBytes = RedisText.LARGE_VALUES.chunkBytes();
+    int offset = chunkBytes * random.nextInt(1, 3) + random.nextInt(-30, 30);
+    int kind = random.nextInt(8);
+    if (kind < 2) {
+      int end = offset + chunkBytes;
+      return read(
+          "GETRANGE " + key + " " + offset + " " + (end - 1),
+          model -> model.range(key, offset, end),
+          List.of(key));
+    }
+    // A leaf buffers the shortest texts, and the longest cover a chunk.
+    String text = ("r" + value()).repeat(kind < 5 ? 1 : kind < 7 ? 6 : chunkBytes / 7);
+    return write(
+        "SETRANGE " + key + " " + offset + " " + text,
+        model -> model.setRange(key, offset, text),
+        key);
+  }
+
   /** Generates a step that touches many keys or pages. */
   RedisStep generateLarge(RedisKeySet keySet) {
     List<String> lists = random.nextBoolean() ? keySet.lists : keySet.lists.reversed();

@@ -239,6 +239,9 @@ public final class RedisWorkload {
   }
 
   private RedisStep generateStep(RedisKeySet keySet) {
+    if (usesLargeValues && random.nextInt(5) == 0) {
+      return generator.generateRanges(keySet.ranges);
+    }
     return jobMode == SimulatedRedisPort.JobMode.LARGE && random.nextInt(5) == 0
         ? generator.generateLarge(keySet)
         : generator.generate(keySet);

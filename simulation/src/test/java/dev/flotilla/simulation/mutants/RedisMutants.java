@@ -64,6 +64,21 @@ final class RedisMutants {
             .edit("Overflow", "chunkBytes, view.newStamp(),", "chunkBytes, 1,"),
         of("overflow-root-unmarked", Focus.LARGE_VALUES, "a root hides that it has overflow pages")
             .edit("Overflow", "store.root.hasOverflow = true;", ""),
+        of("overflow-rewrite-unversioned", Focus.LARGE_VALUES, "a changed chunk keeps its stamp")
+            .edit("Overflow", "long stamp = view.newStamp();", "long stamp = old.stamp;"),
+        of("chunk-page-kept", Focus.LARGE_VALUES, "an overwritten chunk leaves its page")
+            .edit("StringChunks", "path.index() + (path.found ? 1 : 0)", "path.index()"),
+        of("chunk-patches-lost", Focus.LARGE_VALUES, "a rewritten page lacks its patches")
+            .edit("StringChunks", "chunk.patches.applyTo(bytes, 0);", ""),
+        of("chunk-patches-unread", Focus.LARGE_VALUES, "a read ignores the patches of a page")
+            .edit("ChunkPatches", "within.applyTo(bytes, from);", ""),
+        of("chunk-hole-skipped", Focus.LARGE_VALUES, "a hole does not read as zeros")
+            .edit("StringChunks", "addZeros(pieces, offset - end[0]);", ""),
+        of(
+                "string-emptied-by-growth",
+                Focus.LARGE_VALUES,
+                "a string loses its bytes when it gets large")
+            .edit("StoredString", "chunks.write(0, inline);", ""),
         of("large-message-overtaken", Focus.LARGE_VALUES, "messages pass one that is being read")
             .edit(
                 "MessageDelivery",
