@@ -38,7 +38,8 @@ import java.util.TreeSet;
  * @param actualIndexHash the hash of the actual entries of all indexes and of the lock table
  * @param expectedIndexHash the hash of the entries that the records require. This hash also differs
  *     from {@code actualIndexHash} if parts do not have exactly one owner, or if a record's
- *     summary, a quota counter or a Redis database's key count is wrong
+ *     summary, a quota counter, the record of pending tombstones or a Redis database's key count is
+ *     wrong
  */
 public record StateAudit(
     long stateHash, long keys, long keyBytes, long actualIndexHash, long expectedIndexHash) {
@@ -72,6 +73,7 @@ public record StateAudit(
     sums.actualIndexHash += state.fieldExpiryIndex().digest();
     // Each check adds its number of mismatches, which makes the hashes differ.
     sums.expectedIndexHash += state.databaseCounters().audit().size();
+    sums.expectedIndexHash += state.locks().flushes().isSaved() ? 0 : 1;
     sums.expectedIndexHash += state.summaries().countMismatches();
     sums.expectedIndexHash += QuotaAudit.findMismatches(engine, state.quotas(), state).size();
     sums.owners.forEach((parts, owners) -> {

@@ -75,6 +75,12 @@ public final class FlushTable {
     }
   }
 
+  /** Returns whether the stored group's record agrees with this table, as after every commit. */
+  public boolean isSaved() {
+    byte[] stored = state.get(KeyCodec.FLUSHES);
+    return Arrays.equals(stored == null ? new byte[0] : stored, groupRecord());
+  }
+
   public PendingTombstones pending() {
     return pending;
   }
