@@ -132,13 +132,24 @@ final class Reconfiguration implements AutoCloseable {
       case NodeAnswer.Answered(NodeStatus status) -> status;
       case NodeAnswer.Unreachable(String reason) ->
           throw CommandFailure.failed(
-              name + " does not answer at " + address + ".",
-              ConnectFailure.withText(reason)
-                  .filter(cluster.installation()::isNoSignOfAStop)
-                  .map(_ ->
-                      "It " + reason + ". See: flotilla status" + options.cluster().commandSuffix())
-                  .orElseGet(() -> startAdvice(name)));
+              name + " does not answer at " + address + ".", advice(name, reason));
     };
+  }
+
+  private String advice(String name, String reason) {
+    String known = config.node(name).map(ClusterConfig.Node::grpcAddress).orElse(null);
+    if (known != null && !known.equals(address)) {
+      return "The cluster knows " + name + " at " + known + ". Check --address.";
+    }
+    // The status command asks only the nodes that the cluster knows.
+    String next =
+        known == null
+            ? "Check --address, and the node's log."
+            : "See: flotilla status" + options.cluster().commandSuffix();
+    return ConnectFailure.withText(reason)
+        .filter(cluster.installation()::isNoSignOfAStop)
+        .map(_ -> "It " + reason + ". " + next)
+        .orElseGet(() -> startAdvice(name));
   }
 
   private String startAdvice(String name) {

@@ -124,7 +124,7 @@ public final class ScanCommand implements Callable<Integer> {
       }
       if (next.equals(cursor)) {
         throw CommandFailure.failed(
-            "The balancer's list does not move on.",
+            "The balancer returned the same cursor twice.",
             "This is a fault of the balancer; the keys above are right.");
       }
       cursor = next;

@@ -190,6 +190,13 @@ class MembersCommandTest {
   }
 
   @Test
+  void aWrongAddressOfARunningNodeGetsNoAdviceToStartIt() {
+    nodes.stop(3);
+    assertThat(run("add", "g1", "n4", "--address", nodes.address(3))).isEqualTo(ExitCode.FAILED);
+    assertThat(run.err()).contains("knows n4 at " + nodes.address(4)).doesNotContain("Start");
+  }
+
+  @Test
   void aFoundingMemberIsStartedWithoutJoinWhichItWouldReject() {
     nodes.stop(3);
     assertThat(run("add", "g1", "n3")).isEqualTo(ExitCode.FAILED);

@@ -107,7 +107,7 @@ class ScanCommandTest {
     balancer.answerNext("GET", 200, "{\"keys\":[],\"cursor\":\"c\"}");
     balancer.answerNext("GET", 200, "{\"keys\":[],\"cursor\":\"c\"}");
     assertThat(scan()).isEqualTo(ExitCode.FAILED);
-    assertThat(run.err()).contains("does not move on");
+    assertThat(run.err()).contains("returned the same cursor twice");
   }
 
   @Test
