@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.ValueType;
@@ -82,6 +83,9 @@ final class ChangeHistory {
   /** The index of the last entry that flushed a database. */
   private long flushIndex;
 
+  /** The mask of the databases that this entry flushed. */
+  private int flushedDatabases;
+
   /** The flags for the change that is being stored. */
   private int pendingFlags;
 
@@ -128,7 +132,8 @@ final class ChangeHistory {
     add(KeyCodec.userKey(recordKey), revision, null, type.getNumber() | pendingFlags);
   }
 
-  void beginFlush() {
+  void beginFlush(int databases) {
+    flushedDatabases = databases | (index == flushIndex ? flushedDatabases : 0);
     flushIndex = index;
   }
 
@@ -138,7 +143,9 @@ final class ChangeHistory {
 
   /** Records a flushed key's deletion, without the flags of the write that may have caused this. */
   void removeFlushed(byte[] recordKey, long revision, ValueType type) {
-    int flags = index == flushIndex ? 0 : SWEPT;
+    boolean isFlushedNow =
+        index == flushIndex && (flushedDatabases & Databases.bit(Databases.of(recordKey))) != 0;
+    int flags = isFlushedNow ? 0 : SWEPT;
     add(KeyCodec.userKey(recordKey), revision, null, type.getNumber() | flags);
   }
 

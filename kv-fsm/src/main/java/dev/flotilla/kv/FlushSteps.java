@@ -201,7 +201,7 @@ final class FlushSteps {
       table.addPending(database, slots);
     }
     state.databaseCounters().onFlushed(databases);
-    state.watchHistory().beginFlush();
+    state.watchHistory().beginFlush(databases);
     sweep();
     if (table.hasTombstones()) {
       // Clients that cache keys cannot wait for the sweep's events.

@@ -224,6 +224,15 @@ final class FlushStepsTest {
     assertThat(flushEvents(PREFIX)).isNotEmpty().hasSameSizeAs(TxnSteps.events(group));
   }
 
+  @Test
+  void deletionsThatTheFlushOfAnotherDatabaseSweepsAreMarkedAsFlushed() {
+    flush();
+
+    group.apply(resolve(FLUSH, group.apply(prepareFlush(0, 1 << 5))));
+
+    assertThat(flushEvents(PREFIX)).isNotEmpty().hasSameSizeAs(TxnSteps.events(group));
+  }
+
   private List<ByteString> flushEvents(String prefix) {
     Query.Builder query = Query.newBuilder();
     query
@@ -330,6 +339,7 @@ final class FlushStepsTest {
   void repeatedFlushesDoNotKeepTheSweepInEmptySlots() {
     group.applyEntry(
         IntStream.range(0, 100).mapToObj(i -> put("redis/1/" + i, "")).toArray(Command[]::new));
+    // A step passes 32 empty slots, so only a sweep that resumes gets this far.
     String prefix = prefixInSlot(100);
     group.applyEntry(
         IntStream.range(KEYS, 4_500).mapToObj(i -> put(prefix + i, "")).toArray(Command[]::new));

@@ -190,6 +190,10 @@ final class OverflowPagesTest {
 
     assertThat(reply).isInstanceOf(Reply.Array.class);
     assertThat(ReplyText.of(full.run("BITFIELD k GET i64 #2047"))).isEqualTo("[:14000]");
+
+    assertThat(full.run("BITFIELD j" + " INCRBY u32 #4095 1".repeat(40_000)))
+        .isInstanceOf(Reply.Array.class);
+    assertThat(ReplyText.of(full.run("BITFIELD j GET u32 #4095"))).isEqualTo("[:40000]");
   }
 
   @ParameterizedTest
