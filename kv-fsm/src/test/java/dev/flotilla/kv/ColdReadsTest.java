@@ -131,10 +131,22 @@ final class ColdReadsTest {
   }
 
   @Test
-  void aFlushPrefetchesTheRevisionsOfTheSlotsThatWereNotUsedYet() {
-    announced(Command.newBuilder().setPrepareFlush(PrepareFlush.getDefaultInstance()).build());
+  void aFlushDoesNotReadTheRevisionOfEachSlot() {
+    String prefix = "redis/0/";
+    cold.applyEntry(
+        IntStream.range(0, 2 * KEYS).mapToObj(i -> put(prefix + i, "1")).toArray(Command[]::new));
+    resetCounts();
+    PrepareFlush step =
+        PrepareFlush.newBuilder()
+            .setAttempt(TxnSteps.attempt(2, "primary"))
+            .setDatabases(1)
+            .build();
 
-    assertThat(readTogether).isBetween(Slots.COUNT - KEYS, Slots.COUNT - KEYS / 2);
+    CommandResult locked = cold.apply(Command.newBuilder().setPrepareFlush(step).build());
+    cold.apply(TxnSteps.resolve(step.getAttempt(), locked));
+
+    assertThat(readAlone + readTogether).isLessThan(Slots.COUNT / 100);
+    assertThat(cold.query(list(prefix, KEYS)).getKeysList()).isEmpty();
   }
 
   @Test
