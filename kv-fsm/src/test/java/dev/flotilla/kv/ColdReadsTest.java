@@ -98,6 +98,14 @@ final class ColdReadsTest {
     return commands;
   }
 
+  /** Applies a command without the audit of {@link KvReplica}, which reads records too. */
+  private CommandResult applyWithoutAudit(Command command) {
+    long index = cold.machine.applied().index() + 1;
+    CommittedEntry entry =
+        new CommittedEntry(index, 1, cold.nowMillis, List.of(command.toByteArray()));
+    return KvReplica.parseResult(cold.machine.apply(List.of(entry)).getFirst().getFirst());
+  }
+
   private static Command[] additions() {
     return IntStream.range(0, 100).mapToObj(i -> add(key(7 * i), 1)).toArray(Command[]::new);
   }
@@ -142,8 +150,8 @@ final class ColdReadsTest {
             .setDatabases(1)
             .build();
 
-    CommandResult locked = cold.apply(Command.newBuilder().setPrepareFlush(step).build());
-    cold.apply(TxnSteps.resolve(step.getAttempt(), locked));
+    CommandResult locked = applyWithoutAudit(Command.newBuilder().setPrepareFlush(step).build());
+    applyWithoutAudit(TxnSteps.resolve(step.getAttempt(), locked));
 
     assertThat(readAlone + readTogether).isLessThan(Slots.COUNT / 100);
     assertThat(cold.query(list(prefix, KEYS)).getKeysList()).isEmpty();
