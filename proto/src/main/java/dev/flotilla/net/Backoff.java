@@ -32,6 +32,12 @@ public final class Backoff {
     return shift < Long.numberOfLeadingZeros(first) ? Math.min(max, first << shift) : max;
   }
 
+  /** Returns a random value from half of {@link #doubled} to all of it ("equal jitter"). */
+  public static long jittered(long first, long max, int times, RandomGenerator random) {
+    long half = doubled(first, max, times) / 2;
+    return half + random.nextLong(half + 1);
+  }
+
   /** How long to wait before the next attempt, in nanoseconds. */
   public long nextNanos() {
     long nominal = nominalNanos;

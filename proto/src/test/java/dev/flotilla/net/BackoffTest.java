@@ -34,6 +34,18 @@ final class BackoffTest {
     }
   }
 
+  /** The simulator's recorded seeds depend on the number and the bounds of these draws. */
+  @Test
+  void aJitteredPauseIsOneDrawFromTheUpperHalf() {
+    SplittableRandom random = new SplittableRandom(1);
+    SplittableRandom twin = new SplittableRandom(1);
+    long[] halves = {1, 2, 4, 8, 16, 25, 25};
+    for (int times = 0; times < halves.length; times++) {
+      assertThat(Backoff.jittered(/* first= */ 2, /* max= */ 50, times, random))
+          .isEqualTo(halves[times] + twin.nextLong(halves[times] + 1));
+    }
+  }
+
   @Test
   void aSuccessStartsOverWithTheShortestPause() {
     Backoff backoff = new Backoff(1_000, 10_000, new SplittableRandom(1));

@@ -40,8 +40,7 @@ final class Timers {
    * processes from retrying in lockstep.
    */
   long backoffNanos(int failures, long maxNanos) {
-    long nanos = Backoff.doubled(FIRST_BACKOFF_NANOS, maxNanos, failures);
-    return nanos / 2 + environment.random().nextLong(nanos / 2 + 1);
+    return Backoff.jittered(FIRST_BACKOFF_NANOS, maxNanos, failures, environment.random());
   }
 
   /** Repeats the step until it yields true or fails, in constant memory. */

@@ -3,7 +3,7 @@ package dev.flotilla.client.routing.call;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.client.routing.request.RetryReason;
-import io.github.resilience4j.core.IntervalFunction;
+import dev.flotilla.net.Backoff;
 import io.github.resilience4j.retry.Retry;
 import io.github.resilience4j.retry.RetryConfig;
 import java.util.random.RandomGenerator;
@@ -33,25 +33,19 @@ final class RetryBudget {
   private long lastNanos;
 
   RetryBudget(RouterOptions options, RouterEnvironment environment) {
+    RandomGenerator random = environment.random();
     RetryConfig config =
         RetryConfig.<RetryReason>custom()
             .maxAttempts(options.maxAttempts())
             .retryOnResult(reason -> true)
-            .intervalFunction(backoff(environment.random()))
+            .intervalFunction(attempt ->
+                Backoff.jittered(FIRST_BACKOFF_MILLIS, MAX_BACKOFF_MILLIS, attempt - 1, random))
             .build();
     retry = Retry.of("router", config);
     ticker = environment.ticker();
     maxTokens = options.maxRetryTokens();
     tokens = maxTokens;
     lastNanos = ticker.nanoTime();
-  }
-
-  /** Returns a back-off that doubles up to the maximum, with jitter between 50% and 100%. */
-  private static IntervalFunction backoff(RandomGenerator random) {
-    return attempt -> {
-      long full = Math.min(MAX_BACKOFF_MILLIS, FIRST_BACKOFF_MILLIS << Math.min(attempt - 1, 16));
-      return Math.max(1, full / 2 + random.nextLong(full / 2 + 1));
-    };
   }
 
   /** Adds a fraction of a token. Call for each new request. */

@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.GroupView.Leader;
 import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.net.Backoff;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
@@ -119,8 +120,8 @@ public final class LeaderFinder {
 
   /** The pause has jitter, so that balancers that lost one leader do not query in lockstep. */
   private long pauseNanos() {
-    long full = Math.min(MAX_SPACING_NANOS, MIN_SPACING_NANOS << Math.min(failedRounds, 8));
-    return full / 2 + environment.random().nextLong(full / 2 + 1);
+    return Backoff.jittered(
+        MIN_SPACING_NANOS, MAX_SPACING_NANOS, failedRounds, environment.random());
   }
 
   private final class Round {
