@@ -25,6 +25,22 @@ import org.junit.jupiter.api.Test;
 
 /** Uses groups on nodes 1 to 5. By default, a group's first responding member is its leader. */
 final class DiagnosisTest {
+  private static final int N1 = 1;
+  private static final int N2 = 2;
+  private static final int N3 = 3;
+  private static final int N4 = 4;
+  private static final int N5 = 5;
+  private static final int G1 = 1;
+  private static final int G2 = 2;
+  private static final int G3 = 3;
+  private static final int META = 9;
+  private static final int ONE_SLOT = 1;
+  private static final int ALL_SLOTS = 16_384;
+  private static final long MINUTE_MILLIS = 60_000;
+  private static final long DAY_MILLIS = 86_400_000;
+  private static final long STUCK_LOCK_MILLIS = 10_000;
+  private static final long RECENT_CONTACT_MILLIS = 30;
+
   private final List<GroupView> groups = new ArrayList<>();
   private final Map<Integer, NodeStatus.Builder> nodes = new LinkedHashMap<>();
   private boolean leads = true;
@@ -69,6 +85,10 @@ final class DiagnosisTest {
     }
   }
 
+  private ReplicaStatus.Builder firstReplica(int node) {
+    return nodes.get(node).getReplicasBuilder(0);
+  }
+
   private Diagnosis diagnosis() {
     Map<String, NodeAnswer> answers = new LinkedHashMap<>();
     groups.stream()
@@ -91,19 +111,21 @@ final class DiagnosisTest {
 
   @Test
   void aHealthyClusterHasNoFindings() {
-    group(1, 8_192, 1, 2, 3);
-    answer(1, 2, 3);
+    group(G1, ALL_SLOTS / 2, N1, N2, N3);
+    answer(N1, N2, N3);
     assertThat(diagnosis())
-        .isEqualTo(new Diagnosis(List.of(), 0, "Every group takes writes and all members answer."));
+        .isEqualTo(
+            new Diagnosis(
+                List.of(), /* lostShare= */ 0, "Every group takes writes and all members answer."));
   }
 
   @Test
   void aPausedNodeIsNotSaidToHaveASlowDisk() {
-    group(1, 16_384, 1, 2, 3);
-    answer(1, 2, 3);
-    nodes.values().forEach(node -> node.setUptimeMillis(60_000).getHealthBuilder());
-    nodes.get(1).setFsyncP99Micros(200_000).getHealthBuilder().setFsyncP99Micros(200_000);
-    nodes.get(1).getHealthBuilder().setPausedShare(0.6f);
+    group(G1, ALL_SLOTS, N1, N2, N3);
+    answer(N1, N2, N3);
+    nodes.values().forEach(node -> node.setUptimeMillis(MINUTE_MILLIS).getHealthBuilder());
+    nodes.get(N1).setFsyncP99Micros(200_000).getHealthBuilder().setFsyncP99Micros(200_000);
+    nodes.get(N1).getHealthBuilder().setPausedShare(0.6f);
     assertThat(texts())
         .singleElement()
         .asString()
@@ -123,13 +145,13 @@ final class DiagnosisTest {
 
   @Test
   void aLeaderThatOnlyItsFollowersReachIsNoElection() {
-    group(1, 16_384, 1, 2, 3);
+    group(G1, ALL_SLOTS, N1, N2, N3);
     leads = false;
-    answer(2, 3);
+    answer(N2, N3);
     for (NodeStatus.Builder node : nodes.values()) {
-      node.getReplicasBuilder(0).setLeader(1);
-      node.getHealthBuilder().addLinksBuilder().setNode(1).setAnswered(50);
-      node.getHealthBuilder().addBalancersBuilder().addUnreachable(1);
+      node.getReplicasBuilder(0).setLeader(N1);
+      node.getHealthBuilder().addLinksBuilder().setNode(N1).setAnswered(50);
+      node.getHealthBuilder().addBalancersBuilder().addUnreachable(N1);
     }
     assertThat(texts())
         .containsExactly(
@@ -140,12 +162,12 @@ final class DiagnosisTest {
 
   @Test
   void aRecoveryIsSuggestedOnlyWhenAMajorityHasBeenMissingForAMinute() {
-    group(1, 16_384, 1, 2, 3);
+    group(G1, ALL_SLOTS, N1, N2, N3);
     leads = false;
-    answer(1);
+    answer(N1);
     assertThat(texts()).containsExactly("g1: 1 of 3 voters answers; start n2 or n3");
 
-    atMillis += 60_000;
+    atMillis += MINUTE_MILLIS;
     Finding finding = diagnosis().findings().getFirst();
     assertThat(finding.remedy())
         .isEqualTo("start n2 or n3, or if that data is lost for good, see flotilla recover");
@@ -155,20 +177,20 @@ final class DiagnosisTest {
 
   @Test
   void aClusterThatNeverHadDataHasNothingToRecover() {
-    group(1, 16_384, 1, 2, 3);
+    group(G1, ALL_SLOTS, N1, N2, N3);
     leads = false;
-    answer(1);
-    nodes.get(1).getReplicasBuilder(0).setAppliedIndex(0);
+    answer(N1);
+    firstReplica(N1).setAppliedIndex(0);
     diagnosis();
-    atMillis += 60_000;
+    atMillis += MINUTE_MILLIS;
 
     assertThat(texts()).containsExactly("g1: 1 of 3 voters answers; start n2 or n3");
   }
 
   @Test
   void nodesThatAreAllEmptyWaitForInitOrARestore() {
-    group(1, 16_384, 1, 2, 3);
-    answer(1, 2, 3);
+    group(G1, ALL_SLOTS, N1, N2, N3);
+    answer(N1, N2, N3);
     nodes.values().forEach(NodeStatus.Builder::clearReplicas);
 
     assertThat(texts())
@@ -179,14 +201,14 @@ final class DiagnosisTest {
 
   @Test
   void aLostQuorumNamesTheNodesToStartAndTheShareOfKeys() {
-    group(1, 4_096, 1, 2, 4);
-    group(2, 12_288, 1, 3, 5);
+    group(G1, ALL_SLOTS / 4, N1, N2, N4);
+    group(G2, ALL_SLOTS * 3 / 4, N1, N3, N5);
     leads = false;
-    answer(1, 3, 5);
+    answer(N1, N3, N5);
     Diagnosis lost = diagnosis();
     assertThat(lost.conclusion()).isEqualTo("g1 and g2 take no writes: 100 % of all keys.");
     leads = true;
-    answer(3, 5, 1);
+    answer(N3, N5, N1);
     lost = diagnosis();
     Finding first = lost.findings().getFirst();
     assertThat(first.text()).isEqualTo("g1: 1 of 3 voters answers; start n2 or n4");
@@ -199,20 +221,21 @@ final class DiagnosisTest {
 
   @Test
   void asManyNodesAreToBeStartedAsAMajorityNeeds() {
-    group(1, 1, 1, 2, 3, 4, 5);
+    group(G1, ONE_SLOT, N1, N2, N3, N4, N5);
     leads = false;
-    answer(1);
+    answer(N1);
     assertThat(texts()).containsExactly("g1: 1 of 5 voters answers; start 2 of n2, n3, n4 and n5");
-    answer(1, 2);
+    answer(N1, N2);
     assertThat(texts()).containsExactly("g1: 2 of 5 voters answer; start n3, n4 or n5");
-    group(2, 1, 4, 5);
-    answer(1, 2, 3);
+    group(G2, ONE_SLOT, N4, N5);
+    answer(N1, N2, N3);
     assertThat(texts()).contains("g2: 0 of 2 voters answer; start n4 and n5");
   }
 
   @Test
   void aLostControlPlaneIsAWarning() {
-    groups.add(new GroupView(9, "meta", GroupKind.MVCC, List.of(new GroupView.Member(1, "a:1"))));
+    groups.add(
+        new GroupView(META, "meta", GroupKind.MVCC, List.of(new GroupView.Member(N1, "a:1"))));
     answer();
     Diagnosis lost = diagnosis();
     assertThat(lost.findings().getFirst().text()).isEqualTo("meta: 0 of 1 voters answer; start n1");
@@ -221,22 +244,21 @@ final class DiagnosisTest {
 
   @Test
   void groupsThatLackTheSameNodesAreOneFinding() {
-    group(1, 1, 1, 2, 3);
-    group(2, 1, 1, 2, 3);
+    group(G1, ONE_SLOT, N1, N2, N3);
+    group(G2, ONE_SLOT, N1, N2, N3);
     leads = false;
-    answer(3);
+    answer(N3);
     assertThat(texts()).containsExactly("g1 and g2: 1 of 3 voters answers; start n1 or n2");
   }
 
   @Test
   void oneLostNodeOfThreeIsAWarningThatNamesWhatIsAtStake() {
-    group(1, 1, 1, 2, 3);
-    group(2, 1, 1, 2, 3, 4, 5);
-    answer(1, 3, 4, 5);
-    nodes
-        .get(1)
-        .getReplicasBuilder(0)
-        .addPeers(PeerProgress.newBuilder().setNode(2).setSinceContactMillis(40_000));
+    group(G1, ONE_SLOT, N1, N2, N3);
+    group(G2, ONE_SLOT, N1, N2, N3, N4, N5);
+    answer(N1, N3, N4, N5);
+    long silentMillis = 40_000;
+    firstReplica(N1)
+        .addPeers(PeerProgress.newBuilder().setNode(N2).setSinceContactMillis(silentMillis));
     Finding finding = diagnosis().findings().getFirst();
     assertThat(finding.severity()).isEqualTo(Severity.WARN);
     assertThat(finding.text())
@@ -246,18 +268,22 @@ final class DiagnosisTest {
     assertThat(finding.commands())
         .containsExactly("flotilla node n2", "flotilla nodes remove n2 --dry-run");
     assertThat(finding.groups()).containsExactly("g1", "g2");
-    assertThat(finding.sinceMillis()).isEqualTo(60_000);
+    assertThat(finding.sinceMillis()).isEqualTo(atMillis - silentMillis);
   }
 
   @Test
   void anElectionIsWaitedForAndThenAProblem() {
-    group(1, 1, 1, 2, 3);
-    answer(1, 2, 3);
+    group(G1, ONE_SLOT, N1, N2, N3);
+    answer(N1, N2, N3);
     diagnosis();
     atMillis += 5_000;
+    long leaderLostAt = atMillis - 800;
     leads = false;
-    answer(1, 2, 3);
-    nodes.values().forEach(node -> node.getReplicasBuilder(0).setSinceLeaderContactMillis(800));
+    answer(N1, N2, N3);
+    nodes
+        .values()
+        .forEach(node ->
+            node.getReplicasBuilder(0).setSinceLeaderContactMillis(atMillis - leaderLostAt));
     assertThat(texts())
         .containsExactly(
             "g1: 3 of 3 voters answer and elect a leader; wait, that takes a second or two");
@@ -266,17 +292,16 @@ final class DiagnosisTest {
         .containsExactly(
             "g1: 3 of 3 voters answer, but elect no leader; check the network between them, and"
                 + " their disks");
-    assertThat(diagnosis().findings().getFirst().sinceMillis()).isEqualTo(104_200);
+    assertThat(diagnosis().findings().getFirst().sinceMillis()).isEqualTo(leaderLostAt);
   }
 
   @Test
   void aNodeThatItsLeaderHearsIsNotDown() {
-    group(1, 1, 1, 2, 3);
-    answer(1, 3);
-    nodes
-        .get(1)
-        .getReplicasBuilder(0)
-        .addPeers(PeerProgress.newBuilder().setNode(2).setSinceContactMillis(30));
+    group(G1, ONE_SLOT, N1, N2, N3);
+    answer(N1, N3);
+    firstReplica(N1)
+        .addPeers(
+            PeerProgress.newBuilder().setNode(N2).setSinceContactMillis(RECENT_CONTACT_MILLIS));
     assertThat(texts())
         .containsExactly(
             "n2: down here, but its leader hears it; check the network from here to a:2");
@@ -284,15 +309,13 @@ final class DiagnosisTest {
 
   @Test
   void fullAndSlowDisksFailedAndLaggingReplicasAreNamed() {
-    group(1, 1, 1, 2, 3);
-    answer(1, 2, 3);
-    nodes
-        .get(1)
-        .getReplicasBuilder(0)
+    group(G1, ONE_SLOT, N1, N2, N3);
+    answer(N1, N2, N3);
+    firstReplica(N1)
         .setLastIndex(50_000)
-        .addPeers(PeerProgress.newBuilder().setNode(3).setMatchIndex(10));
-    nodes.get(2).getReplicasBuilder(0).setRole(Role.ROLE_FAILED).setFailure("a bug");
-    nodes.get(3).setFsyncP99Micros(250_000).setDiskFull(true);
+        .addPeers(PeerProgress.newBuilder().setNode(N3).setMatchIndex(10));
+    firstReplica(N2).setRole(Role.ROLE_FAILED).setFailure("a bug");
+    nodes.get(N3).setFsyncP99Micros(250_000).setDiskFull(true);
     assertThat(texts())
         .containsExactlyInAnyOrder(
             "n2: its replica of g1 stopped: a bug; save its log, then restart it",
@@ -300,21 +323,18 @@ final class DiagnosisTest {
             "n3: one fsync in a hundred takes more than 100 ms; see what else uses the disk",
             "n3: it is far behind the leader of g1; wait; if it does not catch up, compare its disk"
                 + " and load with the others");
-    nodes.get(1).setDiskFull(true);
+    nodes.get(N1).setDiskFull(true);
     assertThat(diagnosis().findings().getFirst().text())
         .isEqualTo("g1: the disk of its leader n1 is full; free space outside the node's folder");
   }
 
   @Test
   void whereTheDataOfAMajorityIsLostNothingIsToBeStarted() {
-    group(1, 1, 1, 2, 3);
+    group(G1, ONE_SLOT, N1, N2, N3);
     leads = false;
-    answer(1, 2, 3);
-    for (int node : List.of(2, 3)) {
-      nodes
-          .get(node)
-          .getReplicasBuilder(0)
-          .setMembershipStatus(MembershipStatus.MEMBERSHIP_STATUS_REPLACED);
+    answer(N1, N2, N3);
+    for (int node : List.of(N2, N3)) {
+      firstReplica(node).setMembershipStatus(MembershipStatus.MEMBERSHIP_STATUS_REPLACED);
     }
     assertThat(texts().getFirst())
         .isEqualTo(
@@ -330,10 +350,10 @@ final class DiagnosisTest {
 
   @Test
   void theConclusionNamesWhatAWarningIsAbout() {
-    group(1, 16_384, 1, 2, 3);
-    answer(1, 2, 3);
-    for (int node : List.of(1, 2)) {
-      nodes.get(node).setUptimeMillis(60_000).getHealthBuilder().setPausedShare(0.6f);
+    group(G1, ALL_SLOTS, N1, N2, N3);
+    answer(N1, N2, N3);
+    for (int node : List.of(N1, N2)) {
+      nodes.get(node).setUptimeMillis(MINUTE_MILLIS).getHealthBuilder().setPausedShare(0.6f);
     }
     assertThat(diagnosis().conclusion())
         .isEqualTo("Every group takes writes, but n1 and n2 need attention.");
@@ -341,13 +361,13 @@ final class DiagnosisTest {
 
   @Test
   void aGroupThatSurvivesNoLossIsNamedIfAnotherSurvivesOne() {
-    group(1, 1, 1);
-    group(2, 1, 2, 3);
-    answer(1, 2, 3);
+    group(G1, ONE_SLOT, N1);
+    group(G2, ONE_SLOT, N2, N3);
+    answer(N1, N2, N3);
     assertThat(texts()).isEmpty();
 
-    group(3, 1, 1, 2, 3);
-    answer(1, 2, 3);
+    group(G3, ONE_SLOT, N1, N2, N3);
+    answer(N1, N2, N3);
     assertThat(texts())
         .containsExactly(
             "g1: with 1 voter it survives the loss of no node; add voters until it has three",
@@ -356,11 +376,11 @@ final class DiagnosisTest {
 
   @Test
   void aFindingOfSeveralNodesIsInThePlural() {
-    group(1, 1, 1, 2, 3, 4, 5);
-    answer(1, 2, 3, 4, 5);
-    for (int node : List.of(2, 3)) {
+    group(G1, ONE_SLOT, N1, N2, N3, N4, N5);
+    answer(N1, N2, N3, N4, N5);
+    for (int node : List.of(N2, N3)) {
       nodes.get(node).setDiskFull(true);
-      nodes.get(node).getReplicasBuilder(0).setRole(Role.ROLE_FAILED).setFailure("it is a bug");
+      firstReplica(node).setRole(Role.ROLE_FAILED).setFailure("it is a bug");
     }
     assertThat(texts())
         .containsExactly(
@@ -368,13 +388,13 @@ final class DiagnosisTest {
                 + " save their logs, then restart them",
             "n2 and n3: their disks are full; free space outside the nodes' folders");
 
-    answer(1, 2, 3, 4, 5);
+    answer(N1, N2, N3, N4, N5);
     for (int node : nodes.keySet()) {
       nodes
           .get(node)
-          .setUptimeMillis(60_000)
+          .setUptimeMillis(MINUTE_MILLIS)
           .getHealthBuilder()
-          .setPausedShare(node > 3 ? 0.6f : 0);
+          .setPausedShare(node > N3 ? 0.6f : 0);
     }
     assertThat(texts())
         .singleElement()
@@ -384,11 +404,11 @@ final class DiagnosisTest {
 
   @Test
   void aFindingOfSeveralGroupsIsInThePlural() {
-    group(1, 1, 1, 2);
-    group(2, 1, 1, 2);
-    group(3, 1, 3, 4, 5);
-    answer(1, 2, 3, 4, 5);
-    nodes.get(1).setDiskFull(true);
+    group(G1, ONE_SLOT, N1, N2);
+    group(G2, ONE_SLOT, N1, N2);
+    group(G3, ONE_SLOT, N3, N4, N5);
+    answer(N1, N2, N3, N4, N5);
+    nodes.get(N1).setDiskFull(true);
     assertThat(texts())
         .containsExactly(
             "g1 and g2: the disk of their leader n1 is full; free space outside the node's folder",
@@ -401,24 +421,24 @@ final class DiagnosisTest {
    * directory.
    */
   private void demoteThirdNode(long sinceContactMillis) {
-    ReplicaStatus.Builder leader = nodes.get(1).getReplicasBuilder(0).setMembershipIndex(5);
-    for (int node = 1; node <= 3; node++) {
+    ReplicaStatus.Builder leader = firstReplica(N1).setMembershipIndex(5);
+    for (int node = N1; node <= N3; node++) {
       leader.addMembers(
           MemberStatus.newBuilder()
               .setNode(node)
               .setAddress("a:" + node)
-              .setVoter(node != 3)
-              .setPromote(node == 3));
+              .setVoter(node != N3)
+              .setPromote(node == N3));
     }
-    leader.addPeersBuilder().setNode(3).setSinceContactMillis(sinceContactMillis);
+    leader.addPeersBuilder().setNode(N3).setSinceContactMillis(sinceContactMillis);
   }
 
   @Test
   void aWipedNodeThatCatchesUpNeedsNothingUnlessItIsStuck() {
-    group(1, 1, 1, 2, 3);
-    group(2, 1, 1, 2, 4);
-    answer(1, 2, 3, 4);
-    demoteThirdNode(30);
+    group(G1, ONE_SLOT, N1, N2, N3);
+    group(G2, ONE_SLOT, N1, N2, N4);
+    answer(N1, N2, N3, N4);
+    demoteThirdNode(RECENT_CONTACT_MILLIS);
     assertThat(texts())
         .containsExactly("n3: it is catching up, and will then vote; nothing needs doing");
     assertThat(diagnosis().conclusion())
@@ -427,26 +447,26 @@ final class DiagnosisTest {
     String stuck =
         "g1: with 2 voters it survives the loss of no node;"
             + " see why n3 does not catch up, or add voters until it has three";
-    nodes.get(3).setDiskFull(true);
+    nodes.get(N3).setDiskFull(true);
     assertThat(texts()).contains(stuck);
-    answer(1, 2, 3, 4);
-    demoteThirdNode(60_000);
+    answer(N1, N2, N3, N4);
+    demoteThirdNode(MINUTE_MILLIS);
     assertThat(texts()).containsExactly(stuck);
-    answer(1, 2, 4);
-    demoteThirdNode(30);
+    answer(N1, N2, N4);
+    demoteThirdNode(RECENT_CONTACT_MILLIS);
     assertThat(texts()).containsExactly(stuck);
   }
 
   @Test
   void aGroupOnOneMachineIsNamedIfAnotherSurvivesTheLossOfOne() {
-    group(1, 1, 1, 2, 3);
+    group(G1, ONE_SLOT, N1, N2, N3);
     List<GroupView.Member> spread =
         List.of(
-            new GroupView.Member(1, "a:1"),
-            new GroupView.Member(4, "b:4"),
-            new GroupView.Member(5, "c:5"));
-    groups.add(new GroupView(2, "g2", GroupKind.KV, spread));
-    answer(1, 2, 3, 4, 5);
+            new GroupView.Member(N1, "a:1"),
+            new GroupView.Member(N4, "b:4"),
+            new GroupView.Member(N5, "c:5"));
+    groups.add(new GroupView(G2, "g2", GroupKind.KV, spread));
+    answer(N1, N2, N3, N4, N5);
     assertThat(texts())
         .containsExactly(
             "g1: all its voters are on the machine a; move two of them to other machines");
@@ -454,12 +474,12 @@ final class DiagnosisTest {
 
   @Test
   void aGroupWhoseTimeIsAheadIsNamedWithTheDifference() {
-    group(1, 1, 1, 2, 3);
-    answer(1, 2, 3);
-    nodes.get(1).getReplicasBuilder(0).setTimeAheadMillis(5_000);
+    group(G1, ONE_SLOT, N1, N2, N3);
+    answer(N1, N2, N3);
+    firstReplica(N1).setTimeAheadMillis(5_000);
     assertThat(texts()).isEmpty();
 
-    nodes.get(1).getReplicasBuilder(0).setTimeAheadMillis(30 * 86_400_000L - 5_000);
+    firstReplica(N1).setTimeAheadMillis(30 * DAY_MILLIS - 5_000);
     assertThat(texts())
         .containsExactly(
             "g1: its time is 30 days ahead of its nodes' clocks, so keys expire late;"
@@ -468,25 +488,25 @@ final class DiagnosisTest {
 
   @Test
   void aLockIsAFindingFromTenSecondsOnAndNamesTheGroupsThatCannotDecide() {
-    group(1, 8_192, 1, 2, 3);
-    group(2, 8_192, 3, 4, 5);
-    answer(1, 2, 3, 4, 5);
-    nodes.get(1).getReplicasBuilder(0).setLocks(2).setOldestLockMillis(9_999);
+    group(G1, ALL_SLOTS / 2, N1, N2, N3);
+    group(G2, ALL_SLOTS / 2, N3, N4, N5);
+    answer(N1, N2, N3, N4, N5);
+    firstReplica(N1).setLocks(2).setOldestLockMillis(STUCK_LOCK_MILLIS - 1);
     assertThat(texts()).isEmpty();
 
-    nodes.get(1).getReplicasBuilder(0).setOldestLockMillis(10_000);
+    firstReplica(N1).setOldestLockMillis(STUCK_LOCK_MILLIS);
     assertThat(diagnosis().findings())
         .singleElement()
         .satisfies(finding -> {
           assertThat(finding.runbook()).isEqualTo(Finding.Runbook.LOCK_STUCK);
-          assertThat(finding.sinceMillis()).isEqualTo(atMillis - 10_000);
+          assertThat(finding.sinceMillis()).isEqualTo(atMillis - STUCK_LOCK_MILLIS);
           assertThat(finding.remedy())
               .startsWith("check that its leader reaches")
               .contains("a large Redis command");
         });
 
-    answer(1, 2, 3);
-    nodes.get(1).getReplicasBuilder(0).setLocks(2).setOldestLockMillis(30_000);
+    answer(N1, N2, N3);
+    firstReplica(N1).setLocks(2).setOldestLockMillis(30_000);
     assertThat(texts())
         .contains(
             "g1: a transaction has kept keys locked for 10 s or more;"
@@ -495,29 +515,29 @@ final class DiagnosisTest {
 
   @Test
   void aLargeTransactionMayHoldItsLocksForMinutesWhileAllGroupsAreUp() {
-    group(1, 8_192, 1, 2, 3);
-    group(2, 8_192, 3, 4, 5);
-    answer(1, 2, 3, 4, 5);
-    ReplicaStatus.Builder leader = nodes.get(1).getReplicasBuilder(0).setLocks(2);
-    leader.setOldestLockMillis(70_000).setOldestOrdinaryLockMillis(9_999);
+    group(G1, ALL_SLOTS / 2, N1, N2, N3);
+    group(G2, ALL_SLOTS / 2, N3, N4, N5);
+    answer(N1, N2, N3, N4, N5);
+    ReplicaStatus.Builder leader = firstReplica(N1).setLocks(2);
+    leader.setOldestLockMillis(70_000).setOldestOrdinaryLockMillis(STUCK_LOCK_MILLIS - 1);
     assertThat(texts()).isEmpty();
-    leader.setOldestOrdinaryLockMillis(10_000);
+    leader.setOldestOrdinaryLockMillis(STUCK_LOCK_MILLIS);
     assertThat(texts()).singleElement().asString().doesNotContain("large");
-    leader.setOldestLockMillis(600_000).setOldestOrdinaryLockMillis(0);
+    leader.setOldestLockMillis(10 * MINUTE_MILLIS).setOldestOrdinaryLockMillis(0);
     assertThat(texts()).hasSize(1);
 
-    answer(1, 2, 3);
-    leader = nodes.get(1).getReplicasBuilder(0).setLocks(2);
-    leader.setOldestLockMillis(10_000).setOldestOrdinaryLockMillis(0);
+    answer(N1, N2, N3);
+    leader = firstReplica(N1).setLocks(2);
+    leader.setOldestLockMillis(STUCK_LOCK_MILLIS).setOldestOrdinaryLockMillis(0);
     assertThat(texts()).anyMatch(text -> text.contains("bring back g2"));
   }
 
   @Test
   void failingTasksOfNodesAndBalancersAreNamed() {
-    group(1, 1, 1, 2, 3);
-    answer(1, 2, 3);
+    group(G1, ONE_SLOT, N1, N2, N3);
+    answer(N1, N2, N3);
     FailingTask task = FailingTask.newBuilder().setName("sweep").setProblem("no disk").build();
-    nodes.get(2).addFailingTasks(task);
+    nodes.get(N2).addFailingTasks(task);
     nodes.forEach((id, node) ->
         node.addBalancersBuilder().setAddress("/10.0.0.9:4000" + id).addFailingTasks(task));
     assertThat(texts())
@@ -528,16 +548,16 @@ final class DiagnosisTest {
 
   @Test
   void aLateBackupTargetIsNamedBesideAFreshOne() {
-    group(1, 1, 1, 2, 3);
-    answer(1, 2, 3);
-    BackupStatus.Builder backup = nodes.get(1).getBackupBuilder();
+    group(G1, ONE_SLOT, N1, N2, N3);
+    answer(N1, N2, N3);
+    BackupStatus.Builder backup = nodes.get(N1).getBackupBuilder();
     backup.addTargetsBuilder().setName("/fresh").setContinuous(true).setRestorableAgeMillis(900);
     backup
         .addTargetsBuilder()
         .setName("/my backups")
         .setContinuous(true)
-        .setRestorableAgeMillis(600_000)
-        .setLimitMillis(60_000)
+        .setRestorableAgeMillis(10 * MINUTE_MILLIS)
+        .setLimitMillis(MINUTE_MILLIS)
         .setLate(true);
     assertThat(texts())
         .containsExactly(
