@@ -30,6 +30,7 @@ public final class MemoryPool {
       Comparator.comparing((Map.Entry<Reservation, Evictable> it) -> !it.getValue().isLastResort())
           .thenComparingLong(it -> it.getKey().bytes());
 
+  /** One caller's part of an account; see {@link MemoryPlan#callerLimit}. */
   private record Share(Account account, String caller) {}
 
   private record Waiter(Reservation reservation, long bytes, CompletableFuture<Boolean> granted) {}
@@ -133,7 +134,10 @@ public final class MemoryPool {
       return bytes;
     }
 
-    /** Returns how much this reservation can grow now, which is negative beyond a limit. */
+    /**
+     * Returns how much this reservation can grow now, which is negative beyond a limit. The limits
+     * are the account's, the caller's share, and the part of the pool for its {@link Account.Kind}.
+     */
     public long available() {
       synchronized (MemoryPool.this) {
         long room = freeBytes(account);
@@ -191,7 +195,7 @@ public final class MemoryPool {
         if (closed || (more >= 0 && available() - more < headroom)) {
           return false;
         }
-        book(more);
+        updateTotals(more);
         // Connections' buffers change all the time, and by too little to check the waiters.
         if (more < 0 && account != Account.CONNECTIONS && account.kind != DIRECT) {
           grantWaiters(effects);
@@ -203,7 +207,7 @@ public final class MemoryPool {
       return true;
     }
 
-    private void book(long more) {
+    private void updateTotals(long more) {
       bytes = bytes + more;
       used.addAndGet(account.ordinal(), more);
       workBytes = workBytes + (account.kind == DIRECT ? 0 : more);
@@ -220,7 +224,7 @@ public final class MemoryPool {
 
     private void end() {
       closed = true;
-      book(-bytes);
+      updateTotals(-bytes);
     }
 
     @Override
@@ -257,7 +261,7 @@ public final class MemoryPool {
         effects.add(() -> next.granted.complete(false));
       } else if (reservation.available() >= next.bytes) {
         all.remove();
-        reservation.book(next.bytes);
+        reservation.updateTotals(next.bytes);
         effects.add(() -> {
           if (!next.granted.complete(true)) {
             reservation.adjust(-next.bytes); // the waiter has just given up

@@ -17,6 +17,12 @@ import org.junit.jupiter.api.Test;
  * the wire).
  */
 class OrderedTxnTest extends TxnScene {
+  private static final int GROUP_OF_X = 1;
+  private static final int GROUP_OF_Y = 2;
+  private static final int GROUP_OF_Z = 3;
+  private static final long TERM = 1;
+  private static final long SUM = 1;
+  private static final long LOCK_NUMBER = 5;
   private static final Claim CLAIM = Claim.newBuilder().setStart(5).setOwner(9).build();
 
   private CompletableFuture<KvAnswer> ordered(Command... ops) {
@@ -24,47 +30,47 @@ class OrderedTxnTest extends TxnScene {
   }
 
   @Test
-  void theNextOneFollowsTheResolveWithoutWaitingForItsAnswer() {
+  void theNextTransactionFollowsTheResolveWithoutWaitingForItsAnswer() {
     var unused = ordered(add(X), add(Y)).thenCompose(first -> ordered(add(X), add(Y)));
-    take("prepare", 2).answer(ok(1).addLocks(lock(Y, 5)));
-    take("commit", 1).answer(ok(1).addLocks(lock(Y, 5)));
+    take("prepare", GROUP_OF_Y).answer(ok(SUM).addLocks(lock(Y, LOCK_NUMBER)));
+    take("commit", GROUP_OF_X).answer(ok(SUM).addLocks(lock(Y, LOCK_NUMBER)));
 
     assertThat(sent()).containsExactly("resolve 2", "prepare 2");
   }
 
   @Test
-  void aClaimedCommitHasNoEffectAndDropsItsLocks() {
+  void aCommitOfAReservedKeyHasNoEffectAndDropsItsLocks() {
     CompletableFuture<KvAnswer> answer = ordered(add(X), add(Y));
-    take("prepare", 2).answer(ok(1).addLocks(lock(Y, 5)));
-    Step commit = take("commit", 1);
+    take("prepare", GROUP_OF_Y).answer(ok(SUM).addLocks(lock(Y, LOCK_NUMBER)));
+    Step commit = take("commit", GROUP_OF_X);
     commit.answer(status(Status.STATUS_CLAIMED));
 
     assertThat(commit.command().getCommit().getClaim()).isEqualTo(CLAIM);
-    assertThat(answer).isCompletedWithValue(new KvAnswer.KeyReserved(1, 1));
-    assertThat(take("resolve", 2).command().getResolve().getLocksList())
-        .containsExactly(lock(Y, 0));
+    assertThat(answer).isCompletedWithValue(new KvAnswer.KeyReserved(GROUP_OF_X, TERM));
+    assertThat(take("resolve", GROUP_OF_Y).command().getResolve().getLocksList())
+        .containsExactly(lock(Y, /* number= */ 0));
   }
 
   @Test
-  void aClaimedPrepareDropsTheOtherLocksAndThoseOfAnEarlierCopy() {
+  void aPrepareOfAReservedKeyDropsTheOtherLocksAndThoseOfAnEarlierCopy() {
     CompletableFuture<KvAnswer> answer = ordered(add(X), add(Y), add(Z));
-    take("prepare", 3).answer(ok(1).addLocks(lock(Z, 5)));
-    take("prepare", 2).lose();
-    Step prepare = take("prepare", 2);
+    take("prepare", GROUP_OF_Z).answer(ok(SUM).addLocks(lock(Z, LOCK_NUMBER)));
+    take("prepare", GROUP_OF_Y).lose();
+    Step prepare = take("prepare", GROUP_OF_Y);
     prepare.answer(status(Status.STATUS_CLAIMED));
 
     assertThat(prepare.command().getPrepare().getClaim()).isEqualTo(CLAIM);
-    assertThat(answer).isCompletedWithValue(new KvAnswer.KeyReserved(2, 1));
+    assertThat(answer).isCompletedWithValue(new KvAnswer.KeyReserved(GROUP_OF_Y, TERM));
     assertThat(sent()).containsExactly("resolve 2", "resolve 3");
   }
 
   @Test
   void aCommitInDoubtAsksTheSessionWithoutItsClaim() {
     CompletableFuture<KvAnswer> answer = ordered(add(X));
-    Step first = take("commit", 1);
+    Step first = take("commit", GROUP_OF_X);
     first.lose();
-    take("commit", 1).answer(status(Status.STATUS_CLAIMED));
-    Step last = take("commit", 1);
+    take("commit", GROUP_OF_X).answer(status(Status.STATUS_CLAIMED));
+    Step last = take("commit", GROUP_OF_X);
     last.answer(ok().setResultsOmitted(true));
 
     Command.Builder same = first.command().toBuilder();
@@ -76,18 +82,19 @@ class OrderedTxnTest extends TxnScene {
   @Test
   void anAttemptAfterOneInDoubtHasNoClaim() {
     var unused = ordered(add(X), add(X2));
-    take("commit", 1).lose();
-    move(X2, 2);
-    take("commit", 1).answer(status(Status.STATUS_WRONG_SHARD));
+    take("commit", GROUP_OF_X).lose();
+    move(X2, GROUP_OF_Y);
+    take("commit", GROUP_OF_X).answer(status(Status.STATUS_WRONG_SHARD));
 
-    assertThat(take("prepare", 2).command().getPrepare().hasClaim()).isFalse();
+    assertThat(take("prepare", GROUP_OF_Y).command().getPrepare().hasClaim()).isFalse();
   }
 
   @Test
-  void oneThatItsCallerMayHaveSentBeforeHasNoClaim() {
-    CallOptions numbered = new CallOptions(0, CallOptions.CallerIdentity.of("app", 1, 0));
+  void aTransactionThatItsCallerMayHaveSentBeforeHasNoClaim() {
+    CallOptions numbered =
+        new CallOptions(0, CallOptions.CallerIdentity.of("app", /* seq= */ 1, /* ackedBelow= */ 0));
     var unused = router.execute(Txn.ordered(List.of(add(X)), CLAIM), numbered);
 
-    assertThat(take("commit", 1).command().getCommit().hasClaim()).isFalse();
+    assertThat(take("commit", GROUP_OF_X).command().getCommit().hasClaim()).isFalse();
   }
 }

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class DemoCommandTest {
   @Test
-  void theErrorOfItsClusterIsPassedOnOnceWithTheAdvice() {
+  void aStartupErrorIsReportedWithItsAdvice() {
     CommandFailure failure =
         DemoCommand.startFailure(
             """
@@ -19,7 +19,7 @@ class DemoCommandTest {
   }
 
   @Test
-  void aClusterThatNeedsTooLongIsNoMatterOfPorts() {
+  void aStartupTimeoutIsBlamedOnTheCpuAndNotOnPorts() {
     CommandFailure failure =
         DemoCommand.startFailure("{\"error\":\"Not ready\",\"advice\":\"x\",\"exitCode\":5}");
     assertThat(failure.exitCode()).isEqualTo(5);
@@ -27,7 +27,7 @@ class DemoCommandTest {
   }
 
   @Test
-  void wordsOfTheJvmAreAnErrorToo() {
+  void aPlainTextErrorOfTheJvmIsReported() {
     assertThat(DemoCommand.startFailure("Could not create the Java Virtual Machine.\n").text())
         .endsWith("did not start: Could not create the Java Virtual Machine.");
   }

@@ -52,11 +52,11 @@ public final class ChunkedBody implements AutoCloseable {
 
   // Guarded by this.
   private final Queue<Piece> pieces = new ArrayDeque<>(4);
-  private int offset;
+  private int offset; // into the first piece
   private long ownBytes;
   private boolean ended;
-  private boolean isScheduled;
-  private boolean owesReady;
+  private boolean isSendScheduled;
+  private boolean isReadyCallbackDue;
 
   private volatile @Nullable Sink sink;
   private volatile long unsentBytes;
@@ -65,10 +65,10 @@ public final class ChunkedBody implements AutoCloseable {
 
   // Written on the event loop.
   private boolean isBlocked;
-  private long blockedNanos;
-  private long behindNanos;
+  private long blockedSinceNanos;
+  private long backlogSinceNanos; // 0 once the client has caught up
   private volatile boolean hasLagged;
-  private volatile long forgivenNanos;
+  private volatile long laggingUntilNanos;
 
   /** Sets the callback to run when {@link #isReady} becomes true again, or the body is closed. */
   public void onReady(Runnable action) {
@@ -91,13 +91,18 @@ public final class ChunkedBody implements AutoCloseable {
 
   /** Returns for how long the socket has accepted nothing. Call it on the event loop. */
   long stalledNanos(long nowNanos) {
-    return isBlocked ? nowNanos - blockedNanos : 0;
+    return isBlocked ? nowNanos - blockedSinceNanos : 0;
   }
 
-  /** Returns whether the client was slow to read its latest chunks. That is forgiven in time. */
+  /**
+   * Returns whether the client took over {@link #MAX_LAG_NANOS} to read its last backlog. It then
+   * counts as lagging for as long again.
+   */
   boolean isLagging() {
     Sink to = sink;
-    return hasLagged && to != null && to.codec.executor().ticker().nanoTime() - forgivenNanos < 0;
+    return hasLagged
+        && to != null
+        && to.codec.executor().ticker().nanoTime() - laggingUntilNanos < 0;
   }
 
   public void write(byte[] chunk) {
@@ -117,7 +122,7 @@ public final class ChunkedBody implements AutoCloseable {
         }
         add(new Piece(tail, /* isFraming= */ false, null));
         add(new Piece(LINE_END, /* isFraming= */ true, null));
-        owesReady |= !isReady();
+        isReadyCallbackDue |= !isReady();
         schedule();
         return;
       }
@@ -144,7 +149,7 @@ public final class ChunkedBody implements AutoCloseable {
   synchronized void retryAfter(long nanos) {
     Sink to = sink;
     if (to == null) {
-      owesReady = true;
+      isReadyCallbackDue = true;
     } else {
       var _ = to.codec.executor().schedule(() -> onReady.run(), nanos, TimeUnit.NANOSECONDS);
     }
@@ -164,12 +169,12 @@ public final class ChunkedBody implements AutoCloseable {
 
   private synchronized void schedule() {
     Sink to = sink;
-    if (to != null && !isScheduled) {
-      isScheduled = true;
+    if (to != null && !isSendScheduled) {
+      isSendScheduled = true;
       try {
         to.codec.executor().execute(this::send);
       } catch (RejectedExecutionException serverClosed) {
-        isScheduled = false;
+        isSendScheduled = false;
       }
     }
   }
@@ -177,7 +182,7 @@ public final class ChunkedBody implements AutoCloseable {
   private void send() {
     Sink to;
     synchronized (this) {
-      isScheduled = false;
+      isSendScheduled = false;
       to = sink;
     }
     for (int i = 0; to != null && !closed && !isBlocked && unsentBytes > 0; i++) {
@@ -200,8 +205,8 @@ public final class ChunkedBody implements AutoCloseable {
     ChannelFuture sent = to.codec.writeAndFlush(next);
     if (!sent.isSuccess()) {
       isBlocked = true;
-      blockedNanos = to.codec.executor().ticker().nanoTime();
-      behindNanos = behindNanos == 0 ? blockedNanos : behindNanos;
+      blockedSinceNanos = to.codec.executor().ticker().nanoTime();
+      backlogSinceNanos = backlogSinceNanos == 0 ? blockedSinceNanos : backlogSinceNanos;
       to.memory.buffers.setBlockedBytes(bytes);
       sent.addListener(done -> {
         isBlocked = false;
@@ -249,21 +254,21 @@ public final class ChunkedBody implements AutoCloseable {
     boolean isComplete;
     long heapBytes;
     synchronized (this) {
-      isReadyAgain = owesReady && isReady();
-      owesReady &= !isReadyAgain;
+      isReadyAgain = isReadyCallbackDue && isReady();
+      isReadyCallbackDue &= !isReadyAgain;
       isComplete = ended && !closed && !isBlocked && pieces.isEmpty();
       heapBytes = ownBytes;
     }
     to.memory.setUnsentBytes(heapBytes);
-    if (!isBlocked && unsentBytes == 0 && behindNanos != 0) {
+    if (!isBlocked && unsentBytes == 0 && backlogSinceNanos != 0) {
       long now = to.codec.executor().ticker().nanoTime();
-      forgivenNanos = now + (now - behindNanos);
-      hasLagged = now - behindNanos > MAX_LAG_NANOS;
-      behindNanos = 0;
+      laggingUntilNanos = now + (now - backlogSinceNanos);
+      hasLagged = now - backlogSinceNanos > MAX_LAG_NANOS;
+      backlogSinceNanos = 0;
     }
     if (isComplete) {
       isBlocked = true;
-      blockedNanos = to.codec.executor().ticker().nanoTime();
+      blockedSinceNanos = to.codec.executor().ticker().nanoTime();
       to.codec
           .channel()
           .writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT)

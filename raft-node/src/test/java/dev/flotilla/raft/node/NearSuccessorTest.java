@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 
 /** A departing leader transfers leadership within its site, regardless of the node IDs. */
 final class NearSuccessorTest {
+  private static final int NEW_NODE = 4;
   private static final int ROUND_TRIP_MILLIS = 60;
   private static final int MEGABITS = 1_000;
 
@@ -18,20 +19,20 @@ final class NearSuccessorTest {
     try (RuntimeCluster cluster = MembershipTest.initialisedGroupOfThree()) {
       int leader = cluster.awaitLeader(GROUP);
       List<Integer> far = followers(cluster, leader);
-      cluster.join(4);
-      separate(cluster, List.of(leader, 4), far);
+      cluster.join(NEW_NODE);
+      separate(cluster, List.of(leader, NEW_NODE), far);
       cluster
           .nodes
           .get(leader)
           .assembly()
-          .changeMembers(MembershipTest.replace(leader, 4), new MembershipTest.Change());
-      assertThat(cluster.awaitLeaderOtherThan(leader)).isEqualTo(4);
+          .changeMembers(MembershipTest.replace(leader, NEW_NODE), new MembershipTest.Change());
+      assertThat(cluster.awaitLeaderOtherThan(leader)).isEqualTo(NEW_NODE);
     }
   }
 
   @Test
   void aLeaderThatStepsDownChoosesItsNeighbour() throws IOException {
-    try (RuntimeCluster cluster = new RuntimeCluster(1, 4, 1).startAll()) {
+    try (RuntimeCluster cluster = groupOfFour()) {
       int leader = cluster.awaitLeader(GROUP);
       List<Integer> followers = followers(cluster, leader);
       separate(cluster, List.of(leader, followers.getLast()), followers.subList(0, 2));
@@ -41,8 +42,8 @@ final class NearSuccessorTest {
   }
 
   @Test
-  void soItDoesAfterARestartInTheOtherSite() throws IOException {
-    try (RuntimeCluster cluster = new RuntimeCluster(1, 4, 1).startAll()) {
+  void aLeaderChoosesItsNeighbourAfterARestartInTheOtherSite() throws IOException {
+    try (RuntimeCluster cluster = groupOfFour()) {
       cluster.clock.advanceMillis(60_000); // after a minute, all JVMs count as warmed up
       int leader = cluster.awaitLeader(GROUP);
       List<Integer> followers = followers(cluster, leader);
@@ -52,6 +53,10 @@ final class NearSuccessorTest {
       cluster.run(2_000);
       assertThat(successorOf(cluster, leader)).isEqualTo(followers.getFirst());
     }
+  }
+
+  private static RuntimeCluster groupOfFour() throws IOException {
+    return new RuntimeCluster(/* seed= */ 1, /* size= */ 4, /* groupCount= */ 1).startAll();
   }
 
   private static List<Integer> followers(RuntimeCluster cluster, int leader) {

@@ -7,51 +7,57 @@ import dev.flotilla.raft.core.Role;
 import org.junit.jupiter.api.Test;
 
 final class LogThrottleTest {
+  private static final long TERM = 4;
+  private static final int NO_LEADER = 0;
+  private static final int SELF = 1;
+  private static final int PEER = 2;
   private static final long SECOND = 1_000_000_000L;
 
   private final LogThrottle throttle = new LogThrottle();
 
-  private boolean isDue(Role role, long term, int leader, long second) {
+  private boolean isLogged(Role role, long term, int leader, long second) {
     return throttle.shouldLog(new RoleChanged(role, term, leader), second * SECOND);
   }
 
   @Test
   void repeatedFailedPreVotesAreLoggedOnceAMinute() {
-    int told = 0;
+    int logged = 0;
     for (int second = 0; second < 600; second++) {
       Role role = second % 2 == 0 ? Role.PRE_CANDIDATE : Role.FOLLOWER;
-      told += isDue(role, 4, 0, second) ? 1 : 0;
+      logged += isLogged(role, TERM, NO_LEADER, second) ? 1 : 0;
     }
-    assertThat(told).isEqualTo(20);
+    assertThat(logged).as("two roles in each of ten minutes").isEqualTo(20);
     assertThat(throttle.takeSuppressed()).isEqualTo(580);
     assertThat(throttle.takeSuppressed()).isZero();
   }
 
   @Test
   void everyNewTermAndLeaderIsLogged() {
-    assertThat(isDue(Role.FOLLOWER, 4, 0, 0)).isTrue();
-    assertThat(isDue(Role.FOLLOWER, 4, 2, 0)).isTrue();
-    assertThat(isDue(Role.FOLLOWER, 5, 2, 0)).isTrue();
-    assertThat(isDue(Role.LEADER, 6, 1, 0)).isTrue();
+    assertThat(isLogged(Role.FOLLOWER, TERM, NO_LEADER, /* second= */ 0)).isTrue();
+    assertThat(isLogged(Role.FOLLOWER, TERM, PEER, /* second= */ 0)).isTrue();
+    assertThat(isLogged(Role.FOLLOWER, TERM + 1, PEER, /* second= */ 0)).isTrue();
+    assertThat(isLogged(Role.LEADER, TERM + 2, SELF, /* second= */ 0)).isTrue();
     assertThat(throttle.takeSuppressed()).isZero();
   }
 
   @Test
   void aLostLeaderIsLoggedEvenSoonAfterALeaderlessPeriod() {
-    assertThat(isDue(Role.FOLLOWER, 4, 0, 0)).as("after a restart").isTrue();
-    assertThat(isDue(Role.FOLLOWER, 4, 2, 1)).isTrue();
-    assertThat(isDue(Role.PRE_CANDIDATE, 4, 0, 30)).isTrue();
-    assertThat(isDue(Role.FOLLOWER, 4, 0, 31)).as("an outage").isTrue();
-    assertThat(isDue(Role.PRE_CANDIDATE, 4, 0, 32)).isFalse();
-    assertThat(isDue(Role.FOLLOWER, 4, 2, 33)).as("its end").isTrue();
+    assertThat(isLogged(Role.FOLLOWER, TERM, NO_LEADER, /* second= */ 0))
+        .as("after a restart")
+        .isTrue();
+    assertThat(isLogged(Role.FOLLOWER, TERM, PEER, /* second= */ 1)).isTrue();
+    assertThat(isLogged(Role.PRE_CANDIDATE, TERM, NO_LEADER, /* second= */ 30)).isTrue();
+    assertThat(isLogged(Role.FOLLOWER, TERM, NO_LEADER, /* second= */ 31)).as("an outage").isTrue();
+    assertThat(isLogged(Role.PRE_CANDIDATE, TERM, NO_LEADER, /* second= */ 32)).isFalse();
+    assertThat(isLogged(Role.FOLLOWER, TERM, PEER, /* second= */ 33)).as("its end").isTrue();
   }
 
   @Test
   void aFlappingLeaderIsLoggedAtIntervals() {
-    int told = 0;
+    int logged = 0;
     for (int second = 0; second < 600; second++) {
-      told += isDue(Role.FOLLOWER, 4, second % 2 == 0 ? 0 : 2, second) ? 1 : 0;
+      logged += isLogged(Role.FOLLOWER, TERM, second % 2 == 0 ? NO_LEADER : PEER, second) ? 1 : 0;
     }
-    assertThat(told).isEqualTo(10 * LogThrottle.MAX_PER_MINUTE);
+    assertThat(logged).isEqualTo(10 * LogThrottle.MAX_PER_MINUTE);
   }
 }

@@ -17,10 +17,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class FailingGroupsTest {
+  private static final int GROUP_OF_A = 1;
+  private static final int GROUP_OF_B = 2;
+  private static final long MAX_FAILURE_MILLIS = 6_500;
+  private static final long MIN_LOCK_WAIT_MILLIS = 15_000;
+  private static final long MAX_LOCK_WAIT_MILLIS = 21_000;
   private final RedisFixture redis = ScriptedCommands.fixture();
   private final MemoryGroups groups = redis.groups;
-  private final String a = groups.keyIn(1, "a");
-  private final String b = groups.keyIn(2, "b");
+  private final String a = groups.keyIn(GROUP_OF_A, "a");
+  private final String b = groups.keyIn(GROUP_OF_B, "b");
 
   @AfterEach
   void nothingIsLeftInALane() {
@@ -35,20 +40,20 @@ class FailingGroupsTest {
   @Test
   void withoutALeaderCommandsGetTryAgainAndHaveNoEffect() {
     redis.run("GET " + a);
-    groups.set(1, Trouble.DOWN);
+    groups.set(GROUP_OF_A, Trouble.DOWN);
     for (String line : List.of("GET " + a, "SET " + a + " 1", "INCR " + a, "DBSIZE")) {
       long start = redis.now();
       assertThat(textOf(redis.run(line))).startsWith("TRYAGAIN");
-      assertThat(redis.now() - start).isLessThan(6_500);
+      assertThat(redis.now() - start).isLessThan(MAX_FAILURE_MILLIS);
     }
-    heal(1);
+    heal(GROUP_OF_A);
     assertThat(redis.run("GET " + a)).isEqualTo(NULL);
   }
 
   /** Celery's and RQ's workers connect again after LOADING, and exit after TRYAGAIN. */
   @Test
   void withoutALeaderTheFirstCommandOfAConnectionGetsLoadingAndHasNoEffect() {
-    groups.set(1, Trouble.DOWN);
+    groups.set(GROUP_OF_A, Trouble.DOWN);
     for (String line : List.of("GET " + a, "SET " + a + " 1 NX", "INCR " + a)) {
       Client client = redis.connect();
       client.run("SELECT 0");
@@ -58,13 +63,13 @@ class FailingGroupsTest {
     client.run("MULTI");
     client.run("INCR " + a);
     assertThat(textOf(client.run("EXEC"))).startsWith("LOADING");
-    heal(1);
+    heal(GROUP_OF_A);
     assertThat(redis.run("GET " + a)).isEqualTo(NULL);
   }
 
   @Test
   void aConnectionGetsLoadingForAsLongAsNoneOfItsCommandsHasRun() {
-    groups.set(1, Trouble.DOWN);
+    groups.set(GROUP_OF_A, Trouble.DOWN);
     Client client = redis.connect();
     client.send("INCR " + a);
     client.send("INCR " + a);
@@ -75,7 +80,7 @@ class FailingGroupsTest {
   /** After LOADING, redis-py may send the whole pipeline again. */
   @Test
   void aPipelineOfWhichAnotherCommandMayTakeEffectGetsTryAgain() {
-    groups.set(1, Trouble.DOWN);
+    groups.set(GROUP_OF_A, Trouble.DOWN);
     Client before = redis.connect();
     before.send("INCR " + a);
     before.send("INCR " + b);
@@ -90,9 +95,9 @@ class FailingGroupsTest {
   @Test
   void theExecAfterAFailedWatchHasNoEffect() {
     Client client = redis.connect();
-    groups.set(1, Trouble.DOWN);
+    groups.set(GROUP_OF_A, Trouble.DOWN);
     assertThat(client.run("WATCH " + a)).isInstanceOf(Reply.Failure.class);
-    heal(1);
+    heal(GROUP_OF_A);
     for (Reply expected : List.of(Reply.NULL_ARRAY, Reply.array(List.of(integer(1))))) {
       client.run("MULTI");
       client.run("INCR " + a);
@@ -102,27 +107,27 @@ class FailingGroupsTest {
 
   @Test
   void aShortOutageIsNotNoticed() {
-    groups.set(1, Trouble.DOWN);
-    redis.loop.after(TimeUnit.SECONDS.toNanos(1), () -> groups.set(1, Trouble.NONE));
+    groups.set(GROUP_OF_A, Trouble.DOWN);
+    redis.loop.after(TimeUnit.SECONDS.toNanos(1), () -> groups.set(GROUP_OF_A, Trouble.NONE));
     assertThat(redis.run("INCR " + a)).isEqualTo(integer(1));
   }
 
   @Test
   void anUnknownOutcomeIsATimeoutAndIsNeverRepeated() {
     redis.run("SET " + b + " read");
-    groups.set(1, Trouble.ANSWERS_LOST);
+    groups.set(GROUP_OF_A, Trouble.ANSWERS_LOST);
     List<Reply> replies = redis.pipeline("GET " + b, "INCR " + a, "GET " + a);
     assertThat(replies.getFirst()).isEqualTo(bulk("read"));
     assertThat(textOf(replies.get(1))).startsWith("TIMEOUT");
     assertThat(textOf(replies.get(2))).startsWith("TIMEOUT");
     assertThat(textOf(redis.run("SET {" + "redis/0/" + a + "} 1"))).startsWith("TIMEOUT");
-    heal(1);
+    heal(GROUP_OF_A);
     assertThat(redis.run("GET " + a)).isEqualTo(bulk("1"));
   }
 
   @Test
   void aConnectionThatNeedsADeadGroupDoesNotFailTheOthersOfItsBatch() {
-    groups.set(2, Trouble.DOWN);
+    groups.set(GROUP_OF_B, Trouble.DOWN);
     Client unlucky = redis.connect();
     Client other = redis.connect();
     unlucky.send("MSET " + a + " 100 " + b + " 100");
@@ -134,7 +139,7 @@ class FailingGroupsTest {
 
   @Test
   void commandsOutlastTheLockOfABalancerThatDied() {
-    Runnable unlock = groups.lock(1, a);
+    Runnable unlock = groups.lock(GROUP_OF_A, a);
     List<Client> clients = List.of(redis.connect(), redis.connect());
     clients.forEach(client -> client.send("INCR " + a));
     redis.advance(Duration.ofSeconds(8));
@@ -146,7 +151,7 @@ class FailingGroupsTest {
 
   @Test
   void aLockThatNeverEndsFailsOnlyTheConnectionThatNeedsItsKey() {
-    groups.lock(1, a);
+    groups.lock(GROUP_OF_A, a);
     long start = redis.now();
     Client unlucky = redis.connect();
     Client other = redis.connect();
@@ -154,16 +159,16 @@ class FailingGroupsTest {
     other.send("INCR " + b);
 
     assertThat(other.await()).containsExactly(integer(1));
-    assertThat(redis.now() - start).isLessThan(6_500);
+    assertThat(redis.now() - start).isLessThan(MAX_FAILURE_MILLIS);
     assertThat(textOf(unlucky.await().getFirst())).startsWith("TRYAGAIN");
-    assertThat(redis.now() - start).isBetween(15_000L, 21_000L);
+    assertThat(redis.now() - start).isBetween(MIN_LOCK_WAIT_MILLIS, MAX_LOCK_WAIT_MILLIS);
   }
 
   @Test
   void aFullDiskRefusesOnlyTheCommandsThatNeedSpaceThere() {
-    String old = groups.keyIn(1, "old");
+    String old = groups.keyIn(GROUP_OF_A, "old");
     redis.run("SET " + old + " 1");
-    groups.set(1, Trouble.DISK_FULL);
+    groups.set(GROUP_OF_A, Trouble.DISK_FULL);
     long start = redis.now();
     assertThat(textOf(redis.run("SET " + a + " 1"))).startsWith("OOM").contains("disk");
     Client other = redis.connect();
@@ -197,14 +202,14 @@ class FailingGroupsTest {
 
   @Test
   void aScriptWithManyListsDoesNotHoldItsLaneForLong() {
-    groups.set(2, Trouble.DOWN);
+    groups.set(GROUP_OF_B, Trouble.DOWN);
     StringBuilder script = new StringBuilder("CALLS");
     for (int i = 0; i < 100; i++) {
       script.append(" 'KEYS *").append(i).append("'");
     }
     long start = redis.now();
     assertThat(textOf(redis.run(script.toString()))).contains("had no effect");
-    assertThat(redis.now() - start).isLessThan(6_500);
+    assertThat(redis.now() - start).isLessThan(MAX_FAILURE_MILLIS);
   }
 
   @Test
@@ -214,7 +219,7 @@ class FailingGroupsTest {
     groups.recording = true;
     client.send("FLUSHALL");
     redis.loop.runUntil(() -> !groups.commands.isEmpty());
-    groups.set(2, Trouble.DOWN);
+    groups.set(GROUP_OF_B, Trouble.DOWN);
     assertThat(textOf(client.await().getFirst()))
         .startsWith("TIMEOUT")
         .contains("keys were deleted");

@@ -16,14 +16,15 @@ import java.util.Set;
  * The leader and the balancer may open no more than 200 files, and idle clients take what is left.
  */
 final class FewFiles implements FaultCase {
+  private static final int CONNECT_TIMEOUT_MILLIS = 500;
   private static final int LIMIT = 200;
   private static final int IDLE_CLIENTS = 150;
 
   private final List<Socket> idleClients = new ArrayList<>();
   private final List<ServerProcess> limited = new ArrayList<>();
-  private final List<String> before = new ArrayList<>();
-  private int hungUp;
-  private int most;
+  private final List<String> originalLimits = new ArrayList<>();
+  private int failedConnections;
+  private int peakOpenFiles;
 
   @Override
   public String name() {
@@ -46,18 +47,18 @@ final class FewFiles implements FaultCase {
     limited.add(cluster.node(victim));
     limited.add(cluster.balancer());
     limited.forEach(process -> {
-      before.add(softLimit(process));
+      originalLimits.add(softLimit(process));
       limit(process, Integer.toString(LIMIT));
     });
     for (String address :
         List.of(
             cluster.grpcAddress(victim), cluster.httpAddress(victim), cluster.balancerAddress())) {
       for (int i = 0; i < IDLE_CLIENTS; i++) {
-        knock(address);
+        connectIdleClient(address);
       }
     }
     // Measure immediately, because the servers close idle connections after a few seconds.
-    limited.forEach(process -> most = Math.max(most, process.openFiles()));
+    limited.forEach(process -> peakOpenFiles = Math.max(peakOpenFiles, process.openFiles()));
   }
 
   private static String softLimit(ServerProcess process) {
@@ -77,23 +78,25 @@ final class FewFiles implements FaultCase {
     HostTools.run("prlimit", "--pid", Long.toString(process.pid()), "--nofile=" + files + ":");
   }
 
-  private void knock(String address) {
+  private void connectIdleClient(String address) {
     int colon = address.lastIndexOf(':');
     Socket socket = new Socket();
     try {
       socket.connect(
           new InetSocketAddress(
               address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))),
-          500);
+          CONNECT_TIMEOUT_MILLIS);
       idleClients.add(socket);
     } catch (IOException e) {
-      hungUp++;
+      failedConnections++;
     }
   }
 
   @Override
   public String shown(FaultedCluster cluster) {
-    assertThat(most).as("open files when the idle clients had come").isGreaterThan(LIMIT - 10);
+    assertThat(peakOpenFiles)
+        .as("open files when the idle clients had come")
+        .isGreaterThan(LIMIT - 10);
     List<String> held = new ArrayList<>();
     for (ServerProcess process : limited) {
       held.add(
@@ -103,9 +106,9 @@ final class FewFiles implements FaultCase {
     }
     return idleClients.size()
         + " idle clients connected, "
-        + hungUp
+        + failedConnections
         + " did not; at most "
-        + most
+        + peakOpenFiles
         + " files open, then "
         + held;
   }
@@ -122,7 +125,7 @@ final class FewFiles implements FaultCase {
     for (int i = 0; i < limited.size(); i++) {
       ServerProcess process = limited.get(i);
       if (process.isAlive()) {
-        limit(process, before.get(i));
+        limit(process, originalLimits.get(i));
       } else {
         process.start();
       }

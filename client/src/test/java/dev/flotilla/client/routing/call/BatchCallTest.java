@@ -30,6 +30,9 @@ import org.junit.jupiter.api.Test;
 
 /** How the router combines writes, and when it takes them apart again. */
 class BatchCallTest extends RouterScene {
+  private static final int LEADER = 1;
+  private static final long TERM = 1;
+  private static final int UNBATCHED = 0;
   private static final CallOptions RETRIES = new CallOptions(Duration.ofSeconds(3).toNanos(), null);
   private static final CallOptions GIVES_UP =
       new CallOptions(
@@ -44,7 +47,7 @@ class BatchCallTest extends RouterScene {
 
   @BeforeEach
   void findTheLeader() {
-    warmUp(1, 1);
+    warmUp(LEADER, TERM);
     atLevel(Levels.V0_3);
     nodes.effects = 0;
     counters.finished = 0;
@@ -73,7 +76,7 @@ class BatchCallTest extends RouterScene {
     return answers(requests, CallOptions.DEFAULT);
   }
 
-  /** Returns the number of writes in each command sent, or 0 for a command that is not a batch. */
+  /** Returns the number of writes in each command sent, or {@link #UNBATCHED}. */
   private List<Integer> sizes() {
     return nodes.asked.stream()
         .map(asked -> asked.command().getBatch().getCommandsCount())
@@ -83,7 +86,7 @@ class BatchCallTest extends RouterScene {
   private static Reply answer(Status status, Status... ofWrites) {
     CommandResult.Builder result = CommandResult.newBuilder().setStatus(status);
     Stream.of(ofWrites).forEach(own -> result.addResultsBuilder().setStatus(own));
-    return FakeNodes.applied(1, result.build());
+    return FakeNodes.applied(TERM, result.build());
   }
 
   @Test
@@ -98,13 +101,13 @@ class BatchCallTest extends RouterScene {
   }
 
   @Test
-  void largeWritesAndThoseThatReturnAValueTravelAloneInTheirTurn() {
+  void largeWritesAndThoseThatReturnAValueAreSentUnbatchedAndInOrder() {
     KvRequest take = TestWrites.getAndDelete(bytes("k0"));
     KvRequest small = write(0, 1);
 
     answers(List.of(small, small, take, small, small, write(0, BatchCall.MAX_BYTES), small, small));
 
-    assertThat(sizes()).containsExactly(2, 0, 2, 0, 2);
+    assertThat(sizes()).containsExactly(2, UNBATCHED, 2, UNBATCHED, 2);
   }
 
   @Test
@@ -113,12 +116,13 @@ class BatchCallTest extends RouterScene {
     atLevel(Levels.V0_2);
 
     assertThat(answers(writes(3))).hasOnlyElementsOfType(KvAnswer.Written.class);
-    assertThat(sizes()).containsOnly(0);
+    assertThat(sizes()).containsOnly(UNBATCHED);
   }
 
   @Test
-  void writesThatTheCallerHasNumberedStayApart() {
-    answers(writes(3), new CallOptions(0, CallerIdentity.of("me", 10, 0)));
+  void writesThatTheCallerHasNumberedAreNotBatched() {
+    answers(
+        writes(3), new CallOptions(0, CallerIdentity.of("me", /* seq= */ 10, /* ackedBelow= */ 0)));
 
     assertThat(nodes.asked)
         .extracting(asked -> asked.command().getSeq())
@@ -141,7 +145,7 @@ class BatchCallTest extends RouterScene {
   @Test
   void onlyASkippedWriteIsSentAgain() {
     nodes.script(
-        1,
+        LEADER,
         answer(
             Status.STATUS_OK,
             Status.STATUS_OK,
@@ -152,7 +156,7 @@ class BatchCallTest extends RouterScene {
         .extracting(KvAnswer::outcome)
         .containsExactly(OutcomeCode.APPLIED, OutcomeCode.APPLIED, OutcomeCode.NOT_APPLIED);
     Command again = nodes.asked.getLast().command();
-    assertThat(sizes()).containsExactly(3, 0);
+    assertThat(sizes()).containsExactly(3, UNBATCHED);
     assertThat(again.getPut().getKey().toStringUtf8()).isEqualTo("k1");
     assertThat(again.getSeq()).isGreaterThan(nodes.asked.getFirst().command().getSeq());
   }
@@ -167,17 +171,17 @@ class BatchCallTest extends RouterScene {
             FakeNodes.refused(ErrorCode.ERROR_CODE_TOO_LARGE, null),
             FakeNodes.refused(ErrorCode.ERROR_CODE_DISK_FULL, null))) {
       nodes.asked.clear();
-      nodes.script(1, refusal);
+      nodes.script(LEADER, refusal);
 
       assertThat(answers(writes(2))).hasOnlyElementsOfType(KvAnswer.Written.class);
-      assertThat(sizes()).as("after %s", refusal).containsExactly(2, 0, 0);
+      assertThat(sizes()).as("after %s", refusal).containsExactly(2, UNBATCHED, UNBATCHED);
     }
   }
 
   @Test
   void aBatchInDoubtWaitsForItsSlot() {
     nodes.script(
-        1,
+        LEADER,
         FakeNodes.unknown(ErrorCode.ERROR_CODE_LEADERSHIP_LOST),
         answer(Status.STATUS_SLOT_MOVING));
 
@@ -188,7 +192,7 @@ class BatchCallTest extends RouterScene {
   @Test
   void aBatchInDoubtIsNeverSentWriteByWrite() {
     nodes.script(
-        1,
+        LEADER,
         FakeNodes.unknown(ErrorCode.ERROR_CODE_LEADERSHIP_LOST),
         FakeNodes.refused(ErrorCode.ERROR_CODE_DISK_FULL, null));
 
@@ -197,8 +201,8 @@ class BatchCallTest extends RouterScene {
   }
 
   @Test
-  void anAnswerThatDoesNotFitIsUnknown() {
-    nodes.script(1, answer(Status.STATUS_OK, Status.STATUS_OK));
+  void anAnswerWithTooFewResultsHasAnUnknownOutcome() {
+    nodes.script(LEADER, answer(Status.STATUS_OK, Status.STATUS_OK));
 
     assertThat(answers(writes(2))).extracting(KvAnswer::outcome).containsOnly(OutcomeCode.UNKNOWN);
   }
@@ -208,7 +212,7 @@ class BatchCallTest extends RouterScene {
     int alone = GroupCommit.MIN_IN_FLIGHT;
     List<CompletableFuture<KvAnswer>> answers =
         writes(alone + 4).stream().map(this::executeCombined).toList();
-    assertThat(sizes()).hasSize(alone).containsOnly(0);
+    assertThat(sizes()).hasSize(alone).containsOnly(UNBATCHED);
 
     time.pass(Duration.ofSeconds(1));
 
@@ -221,7 +225,7 @@ class BatchCallTest extends RouterScene {
   @Test
   void aCallerThatGivesUpStopsItsBatchButNoWriteWithTheDefaultTimeout() {
     nodes.script(
-        1,
+        LEADER,
         Reply.newBuilder()
             .setOutcome(Outcome.OUTCOME_NOT_APPLIED)
             .setError(ErrorCode.ERROR_CODE_OVERLOADED)
