@@ -7,10 +7,15 @@ import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
+import dev.flotilla.proto.admin.v1.MemoryAccount;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.health.v1.ProcessUsage;
 import dev.flotilla.proto.level.Levels;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BinaryOperator;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -21,6 +26,9 @@ import tools.jackson.databind.node.ObjectNode;
 final class MaintenanceJson {
   /** Only the most urgent planner steps are included, since this data is sent every second. */
   private static final int MAX_STEPS = 20;
+
+  /** A node's memory account, with the field names of a balancer's limit. */
+  record Use(String limit, String node, long used, long max) {}
 
   private MaintenanceJson() {}
 
@@ -38,6 +46,23 @@ final class MaintenanceJson {
       }
     }
     addBackup(json, snapshot.cluster());
+    json.set("nodeMemory", nodeMemory(snapshot.cluster()));
+  }
+
+  /** Lists each account once, from the node where it is fullest, however many nodes there are. */
+  static ArrayNode nodeMemory(ClusterView cluster) {
+    Comparator<Use> byFill = Comparator.comparingDouble(use -> use.used() / (use.max() + 1.0));
+    Map<String, Use> fullest = new LinkedHashMap<>();
+    for (ClusterView.Node node : cluster.nodes()) {
+      if (node.answers()) {
+        for (MemoryAccount account : node.status().getMemoryList()) {
+          String limit = "memory_" + account.getName();
+          Use use = new Use(limit, node.name(), account.getBytes(), account.getLimitBytes());
+          fullest.merge(limit, use, BinaryOperator.maxBy(byFill));
+        }
+      }
+    }
+    return (ArrayNode) JsonBody.of(fullest.values());
   }
 
   private static ObjectNode node(Overview.Node node, Snapshot snapshot) {

@@ -268,7 +268,8 @@ export function normalise(raw) {
     spareNodes: texts(from.spareNodes),
     nodes: array(from.nodes, MAX_NODES).map(node),
     balancers: array(from.balancers, MAX_BALANCERS).map(balancer),
-    limits: limits(from.limits),
+    limits: { balancer: text(from.limits?.balancer) ?? '', uses: uses(from.limits?.uses) },
+    nodeMemory: uses(from.nodeMemory),
     sites: array(from.sites, MAX_SITES).map(site),
     roundTrips: array(from.roundTrips, MAX_SITES * MAX_SITES).map(object),
     placement: placement(from.placement),
@@ -285,19 +286,18 @@ export function normalise(raw) {
   };
 }
 
-function limits(raw) {
-  const from = object(raw);
-  const uses = array(from.uses, MAX_LIMITS).map(object).map((use) => ({
+function uses(raw) {
+  return array(raw, MAX_LIMITS).map(object).map((use) => ({
     limit: text(use.limit) ?? '?',
     used: number(use.used) ?? 0,
     max: number(use.max) || 1,
+    node: text(use.node),
     caller: text(use.caller),
     callerUsed: number(use.callerUsed),
     callerMax: number(use.callerMax),
     cache: use.cache === true,
     nearlyFull: use.nearlyFull === true,
   }));
-  return { balancer: text(from.balancer) ?? '', uses };
 }
 
 /** The operations of all balancers, as their callers have sent them. */

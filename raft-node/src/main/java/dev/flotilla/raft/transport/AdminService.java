@@ -7,6 +7,7 @@ import dev.flotilla.proto.admin.v1.BootstrapRequest;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.MassDeletion;
+import dev.flotilla.proto.admin.v1.MemoryAccount;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.RaiseFormatReply;
 import dev.flotilla.proto.admin.v1.RaiseFormatRequest;
@@ -46,6 +47,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   private final NodeHandler node;
   private final NodeLevel versionState;
   private final Supplier<List<String>> oldClients;
+  private final Supplier<List<MemoryAccount>> memory;
   private final HealthSource health;
 
   /** The balancers that request the status. A supervisor reports its failing tasks that way too. */
@@ -56,11 +58,13 @@ final class AdminService extends AdminGrpc.AdminImplBase {
       NodeHandler node,
       NodeLevel versionState,
       Supplier<List<String>> oldClients,
+      Supplier<List<MemoryAccount>> memory,
       HealthSource health) {
     this.cluster = cluster;
     this.clientDeletions = new DeletionLogLimiter(System::nanoTime, node::recordDeletion);
     this.health = health;
     this.oldClients = oldClients;
+    this.memory = memory;
     this.node = node;
     this.versionState = versionState;
   }
@@ -90,6 +94,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         .setLevel(versionState.level())
         .setGeneration(versionState.generation())
         .setHeapBytes(Runtime.getRuntime().maxMemory())
+        .addAllMemory(memory.get())
         .addAllOldClients(oldClients.get())
         .addAllBalancers(balancers.list())
         .addAllFailingTasks(Tasks.PROCESS.failing())

@@ -3,6 +3,7 @@ package dev.flotilla.raft.transport;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
+import dev.flotilla.proto.admin.v1.MemoryAccount;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.proto.raft.v1.RaftMessage;
@@ -14,6 +15,7 @@ import io.grpc.BindableService;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -146,6 +148,21 @@ public final class GrpcTransport implements Transport {
    */
   public void refuseRemovedNodes(Map<Integer, Long> incarnations) {
     handshake.removed().putAll(incarnations);
+  }
+
+  /** Returns the accounts of the {@link NodeMemory}, and that of the network's unread replies. */
+  public List<MemoryAccount> memoryAccounts() {
+    List<MemoryAccount> accounts = new ArrayList<>();
+    for (NodeMemory.Account each : NodeMemory.Account.values()) {
+      String name = each.name().toLowerCase(Locale.ROOT);
+      accounts.add(account(name, memory.used(each), memory.limit(each)));
+    }
+    accounts.add(account("replies", network.replies().heldBytes(), network.replies().maxBytes()));
+    return accounts;
+  }
+
+  private static MemoryAccount account(String name, long bytes, long limit) {
+    return MemoryAccount.newBuilder().setName(name).setBytes(bytes).setLimitBytes(limit).build();
   }
 
   public TransportStats stats() {

@@ -106,6 +106,7 @@ public final class NodeServer implements AutoCloseable {
                     node,
                     transport.level(),
                     clients::clientsWithoutFeatureLevel,
+                    transport::memoryAccounts,
                     health))
             .addService(heartbeats)
             .build();

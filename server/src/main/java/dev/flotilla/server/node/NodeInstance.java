@@ -176,7 +176,7 @@ public final class NodeInstance {
               stateMachines,
               server,
               network,
-              shared.memory(),
+              transport::memoryAccounts,
               security,
               health,
               placementMeters,

@@ -6,17 +6,18 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.net.Network;
+import dev.flotilla.proto.admin.v1.MemoryAccount;
 import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.GroupMetrics;
 import dev.flotilla.raft.NodeMetrics;
-import dev.flotilla.raft.env.NodeMemory;
 import dev.flotilla.raft.transport.NodeServer;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;
 import io.prometheus.metrics.model.snapshots.Labels;
 import java.io.File;
+import java.util.List;
 import java.util.Locale;
 import java.util.function.Supplier;
 
@@ -32,7 +33,7 @@ record NodeMeters(
     StateMachines machines,
     NodeServer server,
     Network network,
-    NodeMemory memory,
+    Supplier<List<MemoryAccount>> memory,
     SecurityMeters security,
     NodeHealthSource health,
     PlacementMeters placement,
@@ -44,7 +45,7 @@ record NodeMeters(
     addNodeMetrics(page, metrics);
     addBackgroundMetrics(page);
     addConnectionMetrics(page);
-    addMemoryMetrics(page);
+    memory.get().forEach(account -> addAccount(page, account));
     moves.addTo(page);
     locks.addTo(page);
     health.addTo(page);
@@ -123,21 +124,14 @@ record NodeMeters(
     }
   }
 
-  private void addMemoryMetrics(MetricsPage page) {
-    for (NodeMemory.Account account : NodeMemory.Account.values()) {
-      String name = account.name().toLowerCase(Locale.ROOT);
-      addAccount(page, name, memory.used(account), memory.limit(account));
-    }
-    addAccount(page, "replies", network.replies().heldBytes(), network.replies().maxBytes());
-  }
-
-  private static void addAccount(MetricsPage page, String name, long bytes, long limitBytes) {
-    MetricsPage account = page.withLabel("account", name);
-    account.gauge("node_memory_bytes", "Heap that an account holds in the node's process.", bytes);
+  private static void addAccount(MetricsPage page, MemoryAccount use) {
+    MetricsPage account = page.withLabel("account", use.getName());
+    account.gauge(
+        "node_memory_bytes", "Heap that an account holds in the node's process.", use.getBytes());
     account.gauge(
         "node_memory_limit_bytes",
         "Heap that an account may hold. The accounts share memory, so their limits do not add up.",
-        limitBytes);
+        use.getLimitBytes());
   }
 
   private void addConnectionMetrics(MetricsPage page) {

@@ -49,6 +49,12 @@ final class DashboardSitesIT {
               .hasSize(Account.values().length)
               .allSatisfy(account -> assertThat(account).containsPattern(" of [\\d.]+ [MG]iB")));
       assertThat(window.rows("#limits-counts li")).anyMatch(row -> row.contains("0 of 40,000"));
+      soon(() ->
+          assertThat(window.rows("#node-accounts li"))
+              .anyMatch(account -> account.startsWith("log_cache"))
+              .anyMatch(account -> account.startsWith("replies"))
+              .allMatch(account -> account.matches(".* of [\\d.]+ [MG]iB\\|+n[1-5]")));
+      assertThat(browser.findElement(By.id("node-memory")).isDisplayed()).isTrue();
 
       run("placement pause");
       run("placement set sites=east,central,west");
