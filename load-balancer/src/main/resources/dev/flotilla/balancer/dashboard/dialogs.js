@@ -5,6 +5,9 @@ import { byId, h, icon, setText } from './dom.js';
 const MAX_TOASTS = 4;
 const TOAST_MILLIS = 8_000;
 
+/** Resolves the latest question with the answer that the dialog has now. */
+let settleQuestion = () => {};
+
 /**
  * Shows a confirmation dialog.
  *
@@ -17,6 +20,8 @@ export function ask({ title, lines, verb, danger = true }) {
   if (dialog.open) {
     return Promise.resolve(false);
   }
+  // The close event of the last question may arrive only after this one has opened.
+  settleQuestion();
   setText(byId('confirm-title'), title);
   byId('confirm-text').replaceChildren(...lines.map((text) => h('p', { text })));
   const ok = byId('confirm-ok');
@@ -26,7 +31,12 @@ export function ask({ title, lines, verb, danger = true }) {
   dialog.showModal();
   byId('confirm-cancel').focus();
   return new Promise((resolve) => {
-    dialog.addEventListener('close', () => resolve(dialog.returnValue === 'ok'), { once: true });
+    settleQuestion = () => resolve(dialog.returnValue === 'ok');
+    dialog.onclose = () => {
+      if (!dialog.open) {
+        settleQuestion();
+      }
+    };
   });
 }
 

@@ -50,6 +50,33 @@ final class DashboardQuestionsIT {
     }
   }
 
+  @Test
+  void twoQuestionsInQuickSuccessionBothGetTheirAnswers(@TempDir Path directory) throws Exception {
+    ChromeDriver browser = Browser.open();
+    try (InJvmCluster cluster = ClusterBuilder.in(directory).upInThisJvm(1, 1)) {
+      browser.get("http://" + cluster.config().balancer().advertise() + "/ui/keys");
+
+      Object answers =
+          browser.executeScript(
+              """
+              return import('/ui/dialogs.js').then(async ({ ask }) => {
+                const question = { title: 'Restart?', lines: [], verb: 'Restart' };
+                const dialog = document.getElementById('confirm-dialog');
+                const first = ask(question);
+                document.getElementById('confirm-ok').click();
+                const second = ask(question);
+                await new Promise((resolve) => dialog.addEventListener('close', resolve));
+                document.getElementById('confirm-ok').click();
+                return `${await first} ${await second}`;
+              });
+              """);
+
+      assertThat(answers).isEqualTo("true true");
+    } finally {
+      browser.quit();
+    }
+  }
+
   /** Confirms the dialog and returns the text of the next dialog, or of the result toast. */
   private static String confirm(ChromeDriver browser) {
     new DashboardWindow(browser).click("#confirm-ok");
