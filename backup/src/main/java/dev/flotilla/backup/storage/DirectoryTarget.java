@@ -1,5 +1,6 @@
 package dev.flotilla.backup.storage;
 
+import dev.flotilla.raft.env.DiskFile;
 import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -78,8 +79,13 @@ public final class DirectoryTarget implements Target {
               "%s belongs to %s, who could not read this user's files. Run the command as that user or as root"
                   .formatted(directory, Files.getOwner(directory)));
         }
-        for (ByteBuffer rest = ByteBuffer.wrap(content); rest.hasRemaining(); ) {
-          out.write(rest);
+        // The target may be on a node's disk.
+        for (int at = 0; at < content.length; ) {
+          int bytes = Math.min(DiskFile.BYTES_PER_SYNC, content.length - at);
+          at += out.write(ByteBuffer.wrap(content, at, bytes));
+          if (at < content.length) {
+            out.force(false);
+          }
         }
         out.force(true);
       }

@@ -5,6 +5,12 @@ import java.nio.ByteBuffer;
 
 /** An open file. Positions and sizes are in bytes. */
 public interface DiskFile extends AutoCloseable {
+  /**
+   * The most that background work writes to a file between two syncs. The log's fsyncs queue behind
+   * each such sync, so syncing a large file at once would stall every write of the node.
+   */
+  int BYTES_PER_SYNC = 1 << 20;
+
   /** Reads until the buffer is full or the file ends; returns the bytes read, 0 at the end. */
   int read(long position, ByteBuffer into) throws IOException;
 

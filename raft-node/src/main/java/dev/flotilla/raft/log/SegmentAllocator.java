@@ -183,7 +183,7 @@ final class SegmentAllocator {
     DiskFile file = disk.open(staging, Disk.OpenMode.CREATE_NEW);
     try {
       file.write(0, SegmentHeader.encode(identity, sequence));
-      zeroFill.write(file, LogFormat.SEGMENT_HEADER_BYTES, allocatedBytes);
+      zeroFill.writeInSteps(file, LogFormat.SEGMENT_HEADER_BYTES, allocatedBytes);
       return file;
     } catch (IOException e) {
       DiskFiles.cleanUpAfterFailure(e, file);

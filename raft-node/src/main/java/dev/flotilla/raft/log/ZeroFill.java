@@ -32,6 +32,17 @@ enum ZeroFill {
     return bytes < CHUNKS.writeBytes / 2 ? PAGES : CHUNKS;
   }
 
+  /** Fills a new file, and syncs all but the last {@link DiskFile#BYTES_PER_SYNC} on the way. */
+  void writeInSteps(DiskFile file, long from, long to) throws IOException {
+    long start = from;
+    for (long end = DiskFile.BYTES_PER_SYNC; end < to; end += DiskFile.BYTES_PER_SYNC) {
+      write(file, start, end);
+      file.sync();
+      start = end;
+    }
+    write(file, start, to);
+  }
+
   void write(DiskFile file, long from, long to) throws IOException {
     ByteBuffer buffer = SOURCE.duplicate();
     for (long at = from; at < to; at += buffer.limit()) {

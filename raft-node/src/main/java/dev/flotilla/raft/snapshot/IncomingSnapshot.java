@@ -96,6 +96,9 @@ final class IncomingSnapshot implements AutoCloseable {
     }
     writeFile.write(at.offset(), data.asReadOnlyByteBuffer());
     sizes[at.file()] += data.size();
+    if (at.offset() / DiskFile.BYTES_PER_SYNC != sizes[at.file()] / DiskFile.BYTES_PER_SYNC) {
+      writeFile.sync();
+    }
     if (sizes[at.file()] == manifest.getFiles(at.file()).getSizeBytes()) {
       closeWriter();
     }

@@ -37,7 +37,9 @@ final class ZeroFillTest {
     }
 
     @Override
-    public void sync() {}
+    public void sync() {
+      writes.add("sync");
+    }
 
     @Override
     public void close() {}
@@ -53,6 +55,18 @@ final class ZeroFillTest {
   void smallBatchesGetTheirSpacePageByPage() throws IOException {
     assertThat(writesOfFirstBatch(512, 8_192))
         .containsExactly("512..1024", "1024..4096", "4096..8192", "8192..9216");
+  }
+
+  @Test
+  void aNewFileIsSyncedAfterEachMegabyte() throws IOException {
+    RecordingFile file = new RecordingFile();
+
+    ZeroFill.CHUNKS.writeInSteps(file, 512, 2L * DiskFile.BYTES_PER_SYNC + 1);
+
+    assertThat(file.writes)
+        .startsWith("512..65536")
+        .containsSequence("983040..1048576", "sync", "1048576..1114112")
+        .endsWith("2031616..2097152", "sync", "2097152..2097153");
   }
 
   @Test
