@@ -54,6 +54,7 @@ public final class NodeBudget {
     long nextStepNanos;
     long averageStepNanos;
     long waitedNanos;
+    long startedNanos;
     double debt;
 
     /** The time for which steps were held back, less the time in which none was waiting. */
@@ -65,6 +66,7 @@ public final class NodeBudget {
   private double floor = DEFAULT_PERCENT / 100.0;
   private double share = 1;
   private long intervalEndNanos;
+  private boolean hasClients;
   private int requests;
   private int lateRequests;
   private long longestDelayNanos;
@@ -75,6 +77,7 @@ public final class NodeBudget {
     for (BackgroundKind kind : BackgroundKind.values()) {
       Work work = new Work();
       work.nextStepNanos = nanoTime.getAsLong();
+      work.startedNanos = work.nextStepNanos;
       works.put(kind, work);
     }
   }
@@ -115,6 +118,7 @@ public final class NodeBudget {
     }
     long ended = 1 + (now - intervalEndNanos) / INTERVAL_NANOS;
     intervalEndNanos += ended * INTERVAL_NANOS;
+    hasClients = ended == 1 && requests >= MIN_LATE_REQUESTS;
     boolean wereLate =
         lateRequests >= MIN_LATE_REQUESTS && lateRequests * REQUESTS_PER_LATE_ONE >= requests;
     if (wereLate || longestDelayNanos > INTERVAL_NANOS) {
@@ -150,9 +154,20 @@ public final class NodeBudget {
     work.debt = Math.max(debt, (double) backlogNanos / FULL_DEBT_NANOS);
     double least = Math.max(floor, Math.max(kind.leastShare, work.debt * FULL_DEBT_SHARE));
     long cost = Math.max(kind.leastStepNanos, work.averageStepNanos);
-    long waitNanos = reserve(work, cost, Math.max(least, Math.min(share(), votersShare)));
+    work.startedNanos = idleNanos < MAX_WAIT_NANOS ? work.startedNanos : nanoTime.getAsLong();
+    double allowed = Math.min(Math.min(share(), votersShare), slowStartShare(kind));
+    long waitNanos = reserve(work, cost, Math.max(least, allowed));
     work.backlogNanos = Math.min(FULL_DEBT_NANOS, backlogNanos + waitNanos);
     return waitNanos;
+  }
+
+  /**
+   * Returns the limit of work that has just begun beside clients, as in TCP's slow start. Their
+   * delay says nothing about it yet. A kind with a least share is exempt, because a client waits.
+   */
+  private double slowStartShare(BackgroundKind kind) {
+    long intervals = (nanoTime.getAsLong() - work(kind).startedNanos) / INTERVAL_NANOS;
+    return hasClients && kind.leastShare == 0 ? intervals * INCREASE_PER_INTERVAL : 1;
   }
 
   /** Charges a step of a file copy, and returns how many nanoseconds the next should wait. */

@@ -96,6 +96,19 @@ class NodeBudgetTest {
   }
 
   @Test
+  void workThatBeginsBesideClientsStartsAtTheFloorAndSpeedsUp() {
+    interval(/* promptRequests= */ 10, /* lateRequests= */ 0);
+    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 20L, 40L);
+    assertThat(waitsInMillis(LARGE_COMMAND, 1, 0)).containsOnly(0L);
+
+    for (long end = now + 5_000 * MILLI; now < end; interval(10, 0)) {
+      assertThat(budget.reserveStep(CLEANUP, 1, 0)).isLessThan(NodeBudget.INTERVAL_NANOS);
+    }
+
+    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsOnly(0L);
+  }
+
+  @Test
   void aLeaderObeysItsSlowestVoter() {
     assertThat(waitsInMillis(CLEANUP, 0.2, 0)).containsExactly(0L, 10L, 20L);
   }
