@@ -28,6 +28,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,8 +69,11 @@ final class FlushSteps {
   /** Up to this many keys of a database are listed, so that only their slots get a tombstone. */
   private static final int MAX_LISTED_KEYS = 1_024;
 
+  /** The listing also ends at this many slots, because it holds up the group. */
+  private static final int MAX_LISTED_SLOTS = 256;
+
   // The limits of a step of the sweep, which takes about two milliseconds.
-  private static final int SWEEP_RECORDS = 256;
+  private static final int SWEEP_RECORDS = 128;
   private static final int SWEEP_BYTES = 256 << 10;
   private static final int RECORDS_PER_SEEK = 8;
 
@@ -213,19 +218,19 @@ final class FlushSteps {
 
   /** Returns the owned slots that may have keys of the database. */
   private BitSet slotsWithKeys(int database) {
-    BitSet found = new BitSet();
+    Set<Integer> found = new TreeSet<>();
     KeyInterval keys = KeyInterval.ofPrefix(Databases.prefix(database));
     int[] listed = {0};
     state.scanWithinPrefix(
         KeyCodec.orderedIndexKey(keys.start()),
         KeyCodec.orderedIndexKey(Objects.requireNonNull(keys.end())),
         (key, _) -> {
-          found.set(Slots.of(KeyCodec.userKeyOfIndexKey(key)));
-          return ++listed[0] < MAX_LISTED_KEYS;
+          found.add(Slots.of(KeyCodec.userKeyOfIndexKey(key)));
+          return ++listed[0] < MAX_LISTED_KEYS && found.size() < MAX_LISTED_SLOTS;
         });
     BitSet slots = BitSet.valueOf(state.ownedBitmap());
-    if (listed[0] < MAX_LISTED_KEYS) {
-      slots.and(found);
+    if (listed[0] < MAX_LISTED_KEYS && found.size() < MAX_LISTED_SLOTS) {
+      return found.stream().filter(slots::get).collect(BitSet::new, BitSet::set, BitSet::or);
     }
     return slots;
   }

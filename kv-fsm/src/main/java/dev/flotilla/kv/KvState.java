@@ -266,7 +266,9 @@ final class KvState extends MovableState implements QuotaGroup {
   }
 
   void advanceSweepMode(SweepMode mode) {
-    store(slotTable.withAtLeast(mode));
+    if (slotTable.sweepMode().isBefore(mode)) {
+      store(slotTable.withAtLeast(mode));
+    }
   }
 
   private void store(OwnedSlots table) {

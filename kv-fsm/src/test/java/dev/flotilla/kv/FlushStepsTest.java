@@ -339,13 +339,13 @@ final class FlushStepsTest {
   void repeatedFlushesDoNotKeepTheSweepInEmptySlots() {
     group.applyEntry(
         IntStream.range(0, 100).mapToObj(i -> put("redis/1/" + i, "")).toArray(Command[]::new));
-    // A step passes 32 empty slots, so only a sweep that resumes gets this far.
+    // A step passes 16 empty slots, so only a sweep that resumes gets this far.
     String prefix = prefixInSlot(100);
     group.applyEntry(
         IntStream.range(KEYS, 4_500).mapToObj(i -> put(prefix + i, "")).toArray(Command[]::new));
     long before = group.machine.stats().keys();
 
-    for (int i = 0; i < 5; i++) {
+    for (int i = 0; i < 10; i++) {
       group.tickAfter(1);
       flush();
     }
