@@ -99,6 +99,9 @@ final class BackgroundFlush implements Runnable {
 
   /** Waits for the write, or runs it if no thread has started it. Throws if the engine failed. */
   void await() {
+    if (!completion.isDone()) {
+      engine.expedite();
+    }
     runAndJoin(completion);
   }
 

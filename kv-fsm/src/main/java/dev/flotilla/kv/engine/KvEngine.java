@@ -97,6 +97,11 @@ public interface KvEngine extends AutoCloseable {
   /** Starts to reclaim the disk space of all deleted and overwritten records. */
   default void reclaimSpace() {}
 
+  /**
+   * Lets background writes run at full speed for a moment, because the caller will wait for one.
+   */
+  default void expedite() {}
+
   /** Returns the engine's statistics. May be called from any thread. */
   default Usage usage() {
     return new Usage(0, /* reclaiming= */ false, 0, WriteStats.NONE);

@@ -138,8 +138,12 @@ final class RocksDatabase implements AutoCloseable {
     }
   }
 
-  WriteOptions nextWriteOptions(boolean mayLog) {
-    return log.takesNextWrite(mayLog) ? logged : unlogged;
+  WriteOptions nextWriteOptions(boolean mayLog, int records, long bytes) throws RocksDBException {
+    boolean isWorthLogging = mayLog && RocksDbLog.isWorthLogging(records, bytes);
+    if (isWorthLogging && log.needsFlushFor(records)) {
+      flush();
+    }
+    return log.takesNextWrite(isWorthLogging) ? logged : unlogged;
   }
 
   void flush() throws RocksDBException {
@@ -219,6 +223,8 @@ final class RocksDatabase implements AutoCloseable {
         .setMaxFileOpeningThreads(2)
         // Syncs in small steps: syncing a whole file at once would delay the Raft log's fsync.
         .setBytesPerSync(BYTES_PER_SYNC)
+        .setWalBytesPerSync(BYTES_PER_SYNC)
+        .setRateLimiter(resources.rateLimiter())
         // The slowdown trigger equals the stop trigger. With setNoSlowdown, RocksDB rejects the
         // writes that it would otherwise only slow down, so a lower slowdown trigger would just
         // stop writes earlier.

@@ -208,6 +208,11 @@ public final class RocksDbEngine implements KvEngine {
   }
 
   @Override
+  public void expedite() {
+    resources.writeRate.lift();
+  }
+
+  @Override
   public void reclaimSpace() {
     database.reclaimer.requestCompaction();
   }
@@ -229,7 +234,9 @@ public final class RocksDbEngine implements KvEngine {
     // A new batch for each call, because a batch never shrinks its buffer.
     try (WriteBatch target = new WriteBatch()) {
       writes.replay((key, value) -> add(target, key, value));
-      writeWhenPossible(target, database.nextWriteOptions(mayLog.getAsBoolean()));
+      writeWhenPossible(
+          target,
+          database.nextWriteOptions(mayLog.getAsBoolean(), target.count(), target.getDataSize()));
       writeCount.incrementAndGet();
       database.reclaimer.recordWrite(target.getDataSize(), writes.newBytes());
     } catch (RocksDBException e) {

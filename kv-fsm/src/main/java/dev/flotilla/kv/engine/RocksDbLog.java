@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * Decides how a database uses RocksDB's write-ahead log. After a crash of the process, the log
  * restores finished records, which is much faster than executing their Raft entries again.
  *
- * <p>The log is never synced, because that would delay the fsyncs of the Raft log. A batch is
- * atomic and includes the applied index, so any prefix of the batches is a valid state. But a gap
- * would be silent damage, and three rules prevent one:
+ * <p>The log is only written back in small steps and never synced, so as not to delay the fsyncs of
+ * the Raft log. A batch is atomic and includes the applied index, so any prefix of the batches is a
+ * valid state. But a gap would be silent damage, and three rules prevent one:
  *
  * <ul>
  *   <li>A power cut may lose any part of an unsynced file. So the log is used only if the machine
@@ -26,11 +26,18 @@ final class RocksDbLog {
   /** With less free space, the disk's room is left to the Raft log and the tables. */
   private static final long MIN_FREE_BYTES = 1L << 30;
 
+  private static final int LARGE_BATCH_BYTES = 256 << 10;
+  private static final int LARGE_RECORD_BYTES = 2 << 10;
+
+  /** So many small records may bypass the log only because an earlier batch has. */
+  static final int MAX_BYPASSING_RECORDS = 32_768;
+
   private static final String MARKER = "BOOT-";
 
   private final Path directory;
   private final @Nullable String bootId;
   private volatile boolean isComplete = true;
+  private long bypassingRecords;
 
   /** {@code bootId} changes when the machine restarts. Null disables the log. */
   RocksDbLog(Path directory, @Nullable String bootId) {
@@ -78,6 +85,17 @@ final class RocksDbLog {
     }
   }
 
+  /** Large records are few, so executing them again costs less than writing them twice. */
+  static boolean isWorthLogging(int records, long bytes) {
+    return bytes < Math.max(LARGE_BATCH_BYTES, (long) records * LARGE_RECORD_BYTES);
+  }
+
+  /** Counts records that are worth logging, and returns whether a flush should let them in. */
+  boolean needsFlushFor(int records) {
+    bypassingRecords = isComplete ? 0 : bypassingRecords + records;
+    return bypassingRecords > MAX_BYPASSING_RECORDS && bootId != null && hasRoom();
+  }
+
   /** Returns whether the next batch goes to the log. */
   boolean takesNextWrite(boolean mayLog) {
     boolean takes = mayLog && isComplete && bootId != null && hasRoom();
@@ -91,6 +109,7 @@ final class RocksDbLog {
 
   /** Must not be concurrent with a write. */
   void onFlushed() {
+    bypassingRecords = 0;
     isComplete = true;
   }
 }

@@ -9,6 +9,7 @@ import org.rocksdb.Cache;
 import org.rocksdb.Env;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Priority;
+import org.rocksdb.RateLimiter;
 import org.rocksdb.RocksDB;
 import org.rocksdb.WriteBufferManager;
 
@@ -53,6 +54,8 @@ public final class RocksDbResources implements AutoCloseable {
 
   private static final long CACHE_BYTES_PER_PINNING_ENGINE = 12 << 20;
 
+  private static final long RATE_REFILL_MICROS = 10_000;
+
   static {
     RocksDB.loadLibrary();
   }
@@ -62,6 +65,10 @@ public final class RocksDbResources implements AutoCloseable {
   private final Env env;
   private final Cache cache;
   private final WriteBufferManager writeBufferManager;
+  private final RateLimiter rateLimiter =
+      new RateLimiter(TableWriteRate.UNLIMITED_BYTES_PER_SECOND, RATE_REFILL_MICROS);
+  final TableWriteRate writeRate =
+      new TableWriteRate(rate -> rateLimiter().setBytesPerSecond(rate));
 
   /** One reclaimer for each open engine. */
   private final Set<RocksDbReclaimer> reclaimers = ConcurrentHashMap.newKeySet();
@@ -91,6 +98,11 @@ public final class RocksDbResources implements AutoCloseable {
   private static int shardBits(Options options) {
     long shards = Math.clamp(options.cacheBytes() / MIN_SHARD_BYTES, 1, MAX_SHARDS);
     return Long.numberOfTrailingZeros(Long.highestOneBit(shards));
+  }
+
+  /** Adjusts the {@link TableWriteRate}. Call it at that class's interval, or never. */
+  public void adjustWriteRate() {
+    writeRate.adjust(rateLimiter().getTotalBytesThrough());
   }
 
   /** Compacts each engine with enough deleted records, blocking. Call every few seconds. */
@@ -149,6 +161,11 @@ public final class RocksDbResources implements AutoCloseable {
     return cache;
   }
 
+  RateLimiter rateLimiter() {
+    checkOpen();
+    return rateLimiter;
+  }
+
   WriteBufferManager writeBufferManager() {
     checkOpen();
     return writeBufferManager;
@@ -165,5 +182,6 @@ public final class RocksDbResources implements AutoCloseable {
   public void close() {
     writeBufferManager.close();
     cache.close();
+    rateLimiter.close();
   }
 }

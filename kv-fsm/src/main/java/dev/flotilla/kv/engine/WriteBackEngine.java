@@ -315,6 +315,7 @@ public final class WriteBackEngine implements KvEngine {
   public void flush() {
     checkOpen();
     writeAll();
+    engine.expedite();
     engine.flush();
   }
 

@@ -82,6 +82,26 @@ final class RocksDbLogTest {
     assertThat(recoveredWrites("first")).isEqualTo(WRITES);
   }
 
+  @Test
+  void largeRecordsBypassTheLogButManySmallOnesAfterThemDoNot() throws IOException {
+    KvBatch small = new KvBatch().put(bytes("count"), bytes("" + (WRITES + 1)));
+    for (int i = 0; i < RocksDbLog.MAX_BYPASSING_RECORDS; i++) {
+      small.put(bytes("small" + i), new byte[1]);
+    }
+    try (RocksDbResources resources = resources("first");
+        KvEngine engine = new RocksDbEngine(root, "state", resources)) {
+      engine.write(new KvBatch().put(bytes("large"), new byte[1 << 20]));
+      assertThat(newestLog()).isEmptyFile();
+      engine.write(small);
+    }
+
+    try (RocksDbResources resources = resources("first");
+        KvEngine engine = new RocksDbEngine(root, "state", resources)) {
+      assertThat(engine.get(bytes("count"))).isEqualTo(bytes("" + (WRITES + 1)));
+      assertThat(engine.get(bytes("large"))).hasSize(1 << 20);
+    }
+  }
+
   @ParameterizedTest
   @NullSource
   @ValueSource(strings = "second")

@@ -4,6 +4,7 @@ import dev.flotilla.kv.LargeValues;
 import dev.flotilla.kv.engine.ReadPool;
 import dev.flotilla.kv.engine.RocksDbLibrary;
 import dev.flotilla.kv.engine.RocksDbResources;
+import dev.flotilla.kv.engine.TableWriteRate;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.env.NodeMemory;
@@ -159,25 +160,29 @@ public record NodeResources(
   }
 
   /**
-   * Starts the thread that compacts RocksDB, both when enough records have been deleted and when a
+   * Starts the threads that compact RocksDB, both when enough records have been deleted and when a
    * defragmentation was requested. The interval of the former depends on the node id, so that a
-   * group's replicas rarely rewrite their files at the same time.
+   * group's replicas rarely rewrite their files at the same time. Both block, so each task has a
+   * thread.
    */
   private static ExecutorService reclaims(RocksDbResources engines, int node) {
-    ScheduledExecutorService thread =
-        Executors.newSingleThreadScheduledExecutor(
-            Thread.ofPlatform().daemon().name("state-reclaimer").factory());
+    ScheduledExecutorService threads =
+        Executors.newScheduledThreadPool(
+            3, Thread.ofPlatform().daemon().name("state-reclaimer").factory());
     Tasks.PROCESS
         .named("reclaim-space")
         .repeat(
-            thread,
+            threads,
             Duration.ofSeconds(1),
             Duration.ofSeconds(11 + node % 5),
             engines::reclaimSpace);
     Tasks.PROCESS
         .named("defragment")
-        .repeat(thread, Duration.ZERO, Duration.ofMillis(250), engines::reclaimRequestedSpace);
-    return thread;
+        .repeat(threads, Duration.ZERO, Duration.ofMillis(250), engines::reclaimRequestedSpace);
+    Tasks.PROCESS
+        .named("table-write-rate")
+        .repeat(threads, Duration.ZERO, TableWriteRate.INTERVAL, engines::adjustWriteRate);
+    return threads;
   }
 
   @Override
