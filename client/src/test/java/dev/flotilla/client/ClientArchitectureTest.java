@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import dev.flotilla.net.Backoff;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -115,24 +116,26 @@ final class ClientArchitectureTest {
         .that()
         .resideInAnyPackage("..routing..", "..coordinator..")
         .should()
-        .onlyDependOnClassesThat()
-        .resideInAnyPackage(
-            "java.lang..",
-            "java.nio..",
-            "java.io..",
-            "java.security..",
-            "java.time..",
-            "java.util..",
-            "org.jspecify..",
-            "com.google.protobuf..",
-            "com.github.benmanes.caffeine..",
-            "io.github.resilience4j..",
-            "dev.flotilla.slot..",
-            "dev.flotilla.range..",
-            "dev.flotilla.proto..",
-            "dev.flotilla.client.ring..",
-            "dev.flotilla.client.coordinator..",
-            "dev.flotilla.client.routing..")
+        .onlyDependOnClassesThat(
+            JavaClass.Predicates.resideInAnyPackage(
+                    "java.lang..",
+                    "java.nio..",
+                    "java.io..",
+                    "java.security..",
+                    "java.time..",
+                    "java.util..",
+                    "org.jspecify..",
+                    "com.google.protobuf..",
+                    "com.github.benmanes.caffeine..",
+                    "io.github.resilience4j..",
+                    "dev.flotilla.slot..",
+                    "dev.flotilla.range..",
+                    "dev.flotilla.proto..",
+                    "dev.flotilla.client.ring..",
+                    "dev.flotilla.client.coordinator..",
+                    "dev.flotilla.client.routing..")
+                // It only computes pauses, unlike the rest of its package.
+                .or(JavaClass.Predicates.equivalentTo(Backoff.class)))
         .check(CLASSES);
   }
 
