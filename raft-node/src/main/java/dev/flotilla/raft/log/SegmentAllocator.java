@@ -4,6 +4,7 @@ import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
 import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
+import java.io.SyncFailedException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -164,6 +165,8 @@ final class SegmentAllocator {
     DiskFile file;
     try {
       file = stage(path, sequence, allocatedBytes, zeroFill);
+    } catch (SyncFailedException e) {
+      throw e; // the disk cannot be trusted (hazard H32)
     } catch (IOException e) {
       if (!failureLogged) {
         LOG.warn("cannot prepare log segment {}, will try again: {}", path, e.toString());

@@ -2,6 +2,7 @@ package dev.flotilla.raft.log;
 
 import dev.flotilla.raft.env.DiskFile;
 import java.io.IOException;
+import java.io.SyncFailedException;
 import java.nio.ByteBuffer;
 
 /**
@@ -37,7 +38,11 @@ enum ZeroFill {
     long start = from;
     for (long end = DiskFile.BYTES_PER_SYNC; end < to; end += DiskFile.BYTES_PER_SYNC) {
       write(file, start, end);
-      file.sync();
+      try {
+        file.sync();
+      } catch (IOException e) {
+        throw (IOException) new SyncFailedException(e.getMessage()).initCause(e);
+      }
       start = end;
     }
     write(file, start, to);

@@ -1,8 +1,10 @@
 package dev.flotilla.raft.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.raft.env.DiskFile;
+import dev.flotilla.raft.env.SimulatedDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -67,6 +69,23 @@ final class ZeroFillTest {
         .startsWith("512..65536")
         .containsSequence("983040..1048576", "sync", "1048576..1114112")
         .endsWith("2031616..2097152", "sync", "2097152..2097153");
+  }
+
+  @Test
+  void aSyncThatFailsWhileASegmentIsFilledFailsTheLog() throws IOException {
+    SimulatedDisk disk = new SimulatedDisk();
+    disk.createDirectories(Logs.DIRECTORY);
+    disk.setFaults((operation, path) -> {
+      if (operation == SimulatedDisk.Operation.SYNC) {
+        throw new IOException("input/output error");
+      }
+    });
+    SegmentAllocator allocator =
+        new SegmentAllocator(disk, Logs.DIRECTORY, Logs.IDENTITY, BackgroundWork.INLINE);
+
+    allocator.prepare(/* sequence= */ 1, 2L * DiskFile.BYTES_PER_SYNC, ZeroFill.CHUNKS);
+
+    assertThatThrownBy(allocator::checkFailure).hasRootCauseMessage("input/output error");
   }
 
   @Test
