@@ -191,6 +191,11 @@ public interface KvEngine extends AutoCloseable {
      */
     void replay(BiConsumer<byte[], byte[]> sink);
 
+    /** Returns how many writes a cache has merged into these records, or 0 without one. */
+    default long mergedWrites() {
+      return 0;
+    }
+
     /** Returns the size of the records known to overwrite nothing, which create no garbage. */
     default long newBytes() {
       return 0;

@@ -138,7 +138,7 @@ final class RocksDatabase implements AutoCloseable {
     }
   }
 
-  WriteOptions nextWriteOptions(boolean mayLog, int records, long bytes) throws RocksDBException {
+  WriteOptions nextWriteOptions(boolean mayLog, long records, long bytes) throws RocksDBException {
     boolean isWorthLogging = mayLog && RocksDbLog.isWorthLogging(records, bytes);
     if (isWorthLogging && log.needsFlushFor(records)) {
       flush();

@@ -234,9 +234,9 @@ public final class RocksDbEngine implements KvEngine {
     // A new batch for each call, because a batch never shrinks its buffer.
     try (WriteBatch target = new WriteBatch()) {
       writes.replay((key, value) -> add(target, key, value));
+      long records = Math.max(target.count(), writes.mergedWrites());
       writeWhenPossible(
-          target,
-          database.nextWriteOptions(mayLog.getAsBoolean(), target.count(), target.getDataSize()));
+          target, database.nextWriteOptions(mayLog.getAsBoolean(), records, target.getDataSize()));
       writeCount.incrementAndGet();
       database.reclaimer.recordWrite(target.getDataSize(), writes.newBytes());
     } catch (RocksDBException e) {
@@ -259,6 +259,7 @@ public final class RocksDbEngine implements KvEngine {
           throw e;
         }
       }
+      expedite();
       if (first) {
         database.reclaimer.recordStall();
       }

@@ -86,12 +86,12 @@ final class RocksDbLog {
   }
 
   /** Large records are few, so executing them again costs less than writing them twice. */
-  static boolean isWorthLogging(int records, long bytes) {
-    return bytes < Math.max(LARGE_BATCH_BYTES, (long) records * LARGE_RECORD_BYTES);
+  static boolean isWorthLogging(long records, long bytes) {
+    return bytes < Math.max(LARGE_BATCH_BYTES, records * LARGE_RECORD_BYTES);
   }
 
   /** Counts records that are worth logging, and returns whether a flush should let them in. */
-  boolean needsFlushFor(int records) {
+  boolean needsFlushFor(long records) {
     bypassingRecords = isComplete ? 0 : bypassingRecords + records;
     return bypassingRecords > MAX_BYPASSING_RECORDS && bootId != null && hasRoom();
   }

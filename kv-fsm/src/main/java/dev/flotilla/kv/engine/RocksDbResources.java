@@ -54,7 +54,7 @@ public final class RocksDbResources implements AutoCloseable {
 
   private static final long CACHE_BYTES_PER_PINNING_ENGINE = 12 << 20;
 
-  private static final long RATE_REFILL_MICROS = 10_000;
+  private static final long RATE_REFILL_MICROS = 5_000;
 
   static {
     RocksDB.loadLibrary();
@@ -117,8 +117,11 @@ public final class RocksDbResources implements AutoCloseable {
     runEach(reclaimers.stream().filter(RocksDbReclaimer::isCompactionRequested).toList());
   }
 
-  /** Runs all given reclaimers even if some fail, and then throws the first failure. */
-  private static void runEach(List<RocksDbReclaimer> due) {
+  /**
+   * Runs all given reclaimers even if some fail, and then throws the first failure. Only one runs
+   * at a time, because each counts on the free disk space.
+   */
+  private synchronized void runEach(List<RocksDbReclaimer> due) {
     List<RuntimeException> failures = new ArrayList<>();
     for (RocksDbReclaimer reclaimer : due) {
       try {

@@ -16,7 +16,9 @@ public final class TableWriteRate {
   public static final Duration INTERVAL = Duration.ofMillis(250);
 
   static final long LEAST_BYTES_PER_SECOND = 32L << 20;
-  static final long UNLIMITED_BYTES_PER_SECOND = 8L << 30;
+
+  /** A higher rate would leave RocksDB unused credit, with which the next burst would pass. */
+  static final long UNLIMITED_BYTES_PER_SECOND = 2L << 30;
 
   private final LongConsumer limiter;
   private long bytesPerSecond = UNLIMITED_BYTES_PER_SECOND;

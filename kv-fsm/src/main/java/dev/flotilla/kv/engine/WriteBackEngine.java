@@ -315,7 +315,6 @@ public final class WriteBackEngine implements KvEngine {
   public void flush() {
     checkOpen();
     writeAll();
-    engine.expedite();
     engine.flush();
   }
 
@@ -355,6 +354,7 @@ public final class WriteBackEngine implements KvEngine {
   public void install(String directory) {
     checkOpen();
     if (backgroundWrite != null) {
+      engine.expedite();
       backgroundWrite.cancelOrAwait();
       // Kept for a retry, in case the install fails and the old content stays.
       backgroundWrite = backgroundWrite.retry();
@@ -405,7 +405,7 @@ public final class WriteBackEngine implements KvEngine {
     BackgroundFlush started =
         new BackgroundFlush(
             engine,
-            new FrozenWrites(segment, frozenTree, newBytes),
+            new FrozenWrites(segment, frozenTree, newBytes, unwrittenRecords),
             freedBytes,
             flushCallback,
             checkpoint);
@@ -445,6 +445,7 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   private void writeAll() {
+    engine.expedite(); // each caller goes on to wait for the engine
     awaitBackgroundWrite();
     if (cache.hasDirtyRecords() || !tree.isEmpty() || !shortLived.isEmpty()) {
       startBackgroundWrite();
@@ -498,7 +499,8 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   private record FrozenWrites(
-      DirtySegment segment, NavigableMap<byte[], byte[]> tree, long newBytes) implements KvWrites {
+      DirtySegment segment, NavigableMap<byte[], byte[]> tree, long newBytes, long mergedWrites)
+      implements KvWrites {
     @Override
     public boolean isEmpty() {
       return segment.isEmpty() && tree.isEmpty();

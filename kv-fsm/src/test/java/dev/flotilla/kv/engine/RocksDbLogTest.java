@@ -102,6 +102,24 @@ final class RocksDbLogTest {
     }
   }
 
+  @Test
+  void aLargeRecordThatStandsForManyWritesIsLogged() throws IOException {
+    try (RocksDbResources resources = resources("first");
+        KvEngine engine =
+            new WriteBackEngine(
+                new RocksDbEngine(root, "state", resources),
+                Runnable::run,
+                /* bytes= */ 8 << 20,
+                /* scannedPrefix= */ 0)) {
+      for (int i = 0; i < 1_000; i++) {
+        engine.write(new KvBatch().put(bytes("hot"), new byte[300_000]));
+      }
+      engine.finishDeferredWrite();
+
+      assertThat(newestLog()).isNotEmptyFile();
+    }
+  }
+
   @ParameterizedTest
   @NullSource
   @ValueSource(strings = "second")
