@@ -2,6 +2,7 @@ package dev.flotilla.redis.lane;
 
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.TurnQueue;
+import dev.flotilla.redis.listing.WaitingFlush;
 import dev.flotilla.redis.memory.JobMemory;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class LargeJobQueue {
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long FLUSH_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** A waiting job, whose {@code turn} is null before its first run. */
   private record QueuedJob(
@@ -80,17 +82,40 @@ final class LargeJobQueue {
 
   private void run(QueuedJob next) {
     LaneBatch batch = next.batch;
+    long startNanos = context.nanoTime();
 
     CompletableFuture<?> done =
         batch.dropCancelled() ? CompletableFuture.allOf() : new LargeJob(context, batch).run();
-    var _ = LoopFutures.toLoop(done, context.environment.loop()).whenComplete((_, _) -> end(next));
+    var _ =
+        LoopFutures.toLoop(done, context.environment.loop())
+            .whenComplete((_, _) -> end(next, context.nanoTime() - startNanos));
   }
 
-  private void end(QueuedJob finished) {
+  /** Runs the next job once no {@linkplain WaitingFlush flush waits}, or at the deadline. */
+  private void runNextAfterFlush(long deadlineNanos) {
+    LoopFutures.thenAccept(
+        WaitingFlush.exists(context.router),
+        context.environment.loop(),
+        waits -> {
+          if (waits && context.nanoTime() - deadlineNanos < 0) {
+            context.schedule(FLUSH_POLL_NANOS, () -> runNextAfterFlush(deadlineNanos));
+          } else {
+            runNext();
+          }
+        });
+  }
+
+  private void end(QueuedJob finished, long tookNanos) {
     JobMemory memory = Objects.requireNonNull(finished.job.largeMemory);
     memory.release();
+    // Until then, a job of this length at another balancer can end, and a flush can try again.
+    long deadlineNanos = context.nanoTime() + tookNanos + WaitingFlush.TTL_NANOS;
     // The pause lets the connection reserve the reply before the next job takes the memory.
-    context.schedule(POLL_NANOS, this::runNext);
+    context.schedule(
+        POLL_NANOS,
+        tookNanos < WaitingFlush.LONG_TRANSACTION_NANOS
+            ? this::runNext
+            : () -> runNextAfterFlush(deadlineNanos));
     LimitExceeded exceeded = finished.job.result.exceededLimit;
     if (exceeded != null && exceeded.limit() == RedisLimit.MEMORY && memory.wasShort()) {
       finished.job.setReply(

@@ -50,7 +50,7 @@ final class AtomicFlush {
   private static final int PRIMARY_SLOT = Slots.of(PRIMARY_KEY);
 
   /** How long an attempt keeps its locks, which block all clients, while it waits for key locks. */
-  private static final long MAX_DRAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  static final long MAX_DRAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -65,6 +65,8 @@ final class AtomicFlush {
 
   /** As low as the fence allows, so that transactions yield to the flush. */
   private long ballot = TxnLimits.LARGE_BALLOT + 1;
+
+  private boolean isAnnounced;
 
   /** Creates a flush of the databases whose bits, {@code 1 << number}, are set. */
   AtomicFlush(KvService router, RouterEnvironment environment, Executor loop, int databases) {
@@ -135,6 +137,10 @@ final class AtomicFlush {
             ? LockWaitPolicy.MAX_BLOCKED_NANOS
             : ClusterTimeouts.timeoutNanos(router);
     if (now() - startNanos < limitNanos) {
+      if (reason == RetryReason.KEY_LOCKED) {
+        isAnnounced = true;
+        WaitingFlush.announce(router);
+      }
       after(backoff.nextNanos(), this::probe);
     } else {
       fail(Failed.notApplied(0, 0, reason.code(), reason.message()));
@@ -236,6 +242,9 @@ final class AtomicFlush {
     /** Replies only now, so that the counters of INFO, which wait for no lock, are current. */
     void onResolved(boolean everywhere) {
       done.complete(Reply.OK);
+      if (isAnnounced) {
+        WaitingFlush.withdraw(router);
+      }
       if (everywhere) {
         var _ =
             send(

@@ -8,6 +8,7 @@ import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -124,5 +125,49 @@ class AtomicFlushTest {
     unlock.run();
     assertThat(client.await()).containsExactly(Reply.OK);
     assertThat(redis.run("DBSIZE")).isEqualTo(ZERO);
+  }
+
+  /** Queues large transactions at a new balancer, each of which holds its locks for seconds. */
+  private Client sendSlowTransactions(String tag, int keys, int count) {
+    groups.roundTrip = Duration.ofMillis(50);
+    redis.largeJobs = new LargeJobOptions(4, 1);
+    Client writer = redis.addBalancer().connect();
+    String pairs =
+        IntStream.range(0, keys)
+            .mapToObj(i -> " {" + tag + "}" + i + " 1")
+            .collect(Collectors.joining());
+    IntStream.range(0, count).forEach(_ -> writer.send("MSET" + pairs));
+    return writer;
+  }
+
+  @Test
+  void overlappingLargeTransactionsOfOtherBalancersDoNotStarveAFlush() {
+    List<Client> writers =
+        List.of(
+            sendSlowTransactions("a", 23, 20),
+            sendSlowTransactions("b", 31, 20),
+            sendSlowTransactions("c", 41, 20));
+    redis.advance(Duration.ofSeconds(2));
+    Client client = redis.connect();
+
+    client.send("FLUSHDB");
+    redis.advance(Duration.ofSeconds(15));
+
+    assertThat(client.take()).containsExactly(Reply.OK);
+    redis.advance(Duration.ofMinutes(4));
+    writers.forEach(writer -> assertThat(writer.take()).hasSize(20).containsOnly(Reply.OK));
+  }
+
+  @Test
+  void aFlushThatKeepsWaitingDoesNotStopLargeTransactions() {
+    var _ = groups.lock(1, groups.keyIn(1, "locked"));
+    Client client = redis.connect();
+    client.send("FLUSHDB");
+    Client writer = sendSlowTransactions("a", 10, 3);
+
+    redis.advance(Duration.ofSeconds(30));
+
+    assertThat(client.take()).isEmpty();
+    assertThat(writer.take()).hasSize(3).containsOnly(Reply.OK);
   }
 }
