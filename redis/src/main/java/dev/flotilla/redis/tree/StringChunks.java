@@ -190,7 +190,9 @@ final class StringChunks {
     if (patches != null && old.page != null) {
       tree.putReference(path, key, old.page.withTail(patches.encoded()));
     } else if (patches != null) {
-      store.limits.chargePageMemory(-old.patches.encoded().size());
+      if (path.found) {
+        store.limits.chargePageMemory(-Tree.entryHeapBytes(key, old.patches.encoded().size()));
+      }
       tree.put(path, key, patches.encoded());
     } else if (start == 0 && old.end() <= piece.size()) {
       store.overflow().release(path.leaf(), path.index(), path.index() + (path.found ? 1 : 0));

@@ -120,6 +120,11 @@ final class Tree {
     propagateChange(path, growth(path));
   }
 
+  /** Returns what an inserted entry counts against its command's memory. */
+  static long entryHeapBytes(byte[] key, int valueBytes) {
+    return ENTRY_OVERHEAD_BYTES + key.length + valueBytes;
+  }
+
   void insert(TreePath path, byte[] key, ByteString value) {
     if (!path.reachesLeaf()) {
       return;
@@ -127,8 +132,7 @@ final class Tree {
     // The other trees hold no elements' values.
     Overflow.Reference reference =
         treeIndex == 0 || schema.order() == Order.HASH ? store.overflowIfLarge(value) : null;
-    store.limits.chargePageMemory(
-        ENTRY_OVERHEAD_BYTES + key.length + (reference == null ? value.size() : 0));
+    store.limits.chargePageMemory(entryHeapBytes(key, reference == null ? value.size() : 0));
     if (reference == null) {
       path.leaf().insert(path.index(), key, value);
     } else {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Splice;
 import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.StaleRead;
@@ -35,6 +36,7 @@ final class MemoryView implements KeyView {
 
   int pagesRead;
   long bytesWritten;
+  long chargedBytes;
 
   private final SplittableRandom stamps;
   private final Deque<Runnable> undo = new ArrayDeque<>();
@@ -229,5 +231,15 @@ final class MemoryView implements KeyView {
   @Override
   public long now() {
     return 1;
+  }
+
+  @Override
+  public JobLimits limits() {
+    return new JobLimits() {
+      @Override
+      public void chargePageMemory(long moreBytes) {
+        chargedBytes += moreBytes;
+      }
+    };
   }
 }

@@ -171,4 +171,17 @@ class TreeCostTest {
     queue.change(tree -> IntStream.range(0, 299).forEach(_ -> tree.pollLast()));
     assertThat(queue.view.parts).isEmpty();
   }
+
+  @Test
+  void rewritingAPatchOfALargeStringNeedsNoMoreMemory() {
+    MemoryView view = new MemoryView(1);
+    StringChunks string = StringChunks.replacing(view, KEY);
+    string.grow(100);
+    string.write(7, text("a"));
+    long charged = view.chargedBytes;
+
+    string.write(7, text("b"));
+
+    assertThat(view.chargedBytes).isPositive().isEqualTo(charged);
+  }
 }
