@@ -474,7 +474,12 @@ final class BatchProcessor {
         return;
       }
       if (!batch.deadline.extend(now)) {
-        failWithTryAgain(cause, reason);
+        // A large value needs many requests, and a large job has a timeout for each instead.
+        if (batch.memory.peakValueBytes() > MAX_CONTENDED_BYTES && context.hasLargeTransactions()) {
+          shrinkOrReject(EngineErrors.tooMuchWritten(context.maxTxnBytes()));
+        } else {
+          failWithTryAgain(cause, reason);
+        }
         return;
       }
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.flotilla.memory.Account;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
@@ -276,6 +277,26 @@ final class OverflowPagesTest {
     assertThat(replies.size()).isOne();
     ByteString read = ((Reply.Bulk) replies.getFirst()).value();
     assertThat(read.substring(5_999_940)).isEqualTo(read.substring(0, 60));
+  }
+
+  @Test
+  void aReadThatNeedsLongerThanACommandsTimeoutFinishes() {
+    ByteString value = value(1, 10_000_000);
+    clientWithFullSizePages().run(command("SET k V", value));
+    Client reader = redis.addBalancer().connect();
+    reader.send("GET k");
+    redis.groups.roundTrip = Duration.ofMillis(1);
+    redis.groups.answeredBytes = 0;
+    redis.loop.runUntil(() -> redis.groups.answeredBytes > 1_000_000);
+
+    for (Trouble trouble : List.of(Trouble.DOWN, Trouble.NONE)) {
+      IntStream.rangeClosed(1, MemoryGroups.COUNT).forEach(id -> redis.groups.set(id, trouble));
+      redis.advance(Duration.ofSeconds(5));
+    }
+
+    Reply reply = reader.await().getFirst();
+    assertThat(reply).isInstanceOf(Reply.Bulk.class);
+    assertThat(reply.equals(Reply.bulk(value))).isTrue();
   }
 
   /** Clearing the whole result for each absent source would take minutes. */
