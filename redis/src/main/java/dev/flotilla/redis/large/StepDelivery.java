@@ -119,12 +119,15 @@ abstract class StepDelivery<T> {
       endGroup();
       return;
     }
+    // Fewer and larger steps cost less CPU time, but small requests wait longer behind each.
+    int maxBytes =
+        environment.admission().hasSmallRequests() ? STEP_BYTES : TxnLimits.LARGE_STEP_BYTES;
     int to = from + 1;
     for (long bytes = bytesOf(queue.get(from));
         to < queue.size() && to - from < maxRecordsPerStep;
         to++) {
       bytes += bytesOf(queue.get(to));
-      if (bytes > STEP_BYTES) {
+      if (bytes > maxBytes) {
         break;
       }
     }
