@@ -59,6 +59,11 @@ public final class BystanderCluster {
   public record Costs(long recordNanos, long diskReadNanos) {}
 
   public BystanderCluster(long seed, IntFunction<Costs> costsByNode) {
+    this(seed, costsByNode, Levels.NEWEST);
+  }
+
+  /** Creates a cluster whose balancer knows of the given feature level. */
+  public BystanderCluster(long seed, IntFunction<Costs> costsByNode, int level) {
     costs = costsByNode;
     SortedMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
     IDS.forEach(group -> groups.put(group, new TreeSet<>(IDS)));
@@ -74,7 +79,7 @@ public final class BystanderCluster {
             /* restartMillis= */ 1_000);
     world = new World(seed, plan, this::open, _ -> ignoringObserver());
     world.hosts().forEach(Host::start);
-    world.balancers().getFirst().router().learnLevel(Levels.NEWEST);
+    world.balancers().getFirst().router().learnLevel(level);
     IDS.forEach(this::placeLeader);
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenarios.Profile;
+import dev.flotilla.simulation.redis.LargeValueRuns;
 import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.CoverageMarks;
 import java.util.List;
@@ -45,6 +46,21 @@ class LargeSimulationTest {
             assertThat(result.passed())
                 .as(() -> SimulationTest.report(result, Profile.LARGE))
                 .isTrue());
+  }
+
+  @Test
+  void aLargeReadReturnsOneVersionUnderRewrites() {
+    LargeValueRuns.readUnderRewrites(1);
+  }
+
+  @Test
+  void aLargeMessageExpires() {
+    LargeValueRuns.messageExpires(1);
+  }
+
+  @Test
+  void largeValuesNeedTheirFeatureLevel() {
+    LargeValueRuns.beforeFinalization(1);
   }
 
   @Test

@@ -48,6 +48,7 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -133,7 +134,8 @@ final class SimulatedRedisPort {
             process.environment(),
             () -> HostClock.wallMillisAt(world.timeline().nowNanos()) + skewMillis,
             loops.all.getFirst(),
-            new SingleThreadWorkers(task -> process.after(random.nextInt(MAX_SCRIPT_NANOS), task)),
+            new SingleThreadWorkers(
+                world, task -> process.after(random.nextInt(MAX_SCRIPT_NANOS), task)),
             watches::watch,
             () -> RedisRelease.V7_4,
             new MemoryPool(MemoryPlan.forHeap(384 << 20)),
@@ -447,7 +449,7 @@ final class SimulatedRedisPort {
     }
   }
 
-  private record SingleThreadWorkers(Executor shortTasks) implements Workers {
+  private record SingleThreadWorkers(World world, Executor shortTasks) implements Workers {
     @Override
     public Executor longTasks() {
       return shortTasks;
@@ -455,7 +457,13 @@ final class SimulatedRedisPort {
 
     @Override
     public void await(CompletableFuture<?> future) {
-      throw new UnsupportedOperationException("the workload has no script that waits");
+      // There is only one thread, so the simulation continues within this call.
+      long deadlineNanos = world.timeline().nowNanos() + TimeUnit.MINUTES.toNanos(1);
+      while (!future.isDone()) {
+        if (!world.timeline().step(deadlineNanos)) {
+          throw new IllegalStateException("a worker's read got no answer");
+        }
+      }
     }
   }
 

@@ -14,6 +14,7 @@ import dev.flotilla.simulation.ScriptedRuns;
 import dev.flotilla.simulation.Simulation;
 import dev.flotilla.simulation.SiteRuns;
 import dev.flotilla.simulation.faults.Fault.Kind;
+import dev.flotilla.simulation.redis.LargeValueRuns;
 import dev.flotilla.simulation.redis.OverloadRuns;
 import dev.flotilla.simulation.redis.PausedGroupRuns;
 import dev.flotilla.simulation.redis.SharedQueueRuns;
@@ -305,6 +306,10 @@ enum Focus {
 
   /** Values and messages are in overflow pages. */
   LARGE_VALUES(new Script(LargeRuns::values)),
+
+  REWRITTEN_LARGE_VALUE(new Bounds(LargeValueRuns::readUnderRewrites)),
+  LARGE_MESSAGE(new Bounds(LargeValueRuns::messageExpires)),
+  LARGE_VALUES_TOO_EARLY(new Bounds(LargeValueRuns::beforeFinalization)),
 
   /** The steps of large transactions come late, and their leases run out. */
   LATE_LARGE(new Script(LargeRuns::lateSteps)),

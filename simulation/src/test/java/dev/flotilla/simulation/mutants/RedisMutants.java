@@ -79,6 +79,19 @@ final class RedisMutants {
                 Focus.LARGE_VALUES,
                 "a string loses its bytes when it gets large")
             .edit("StoredString", "chunks.write(0, inline);", ""),
+        of("large-get-starves", Focus.REWRITTEN_LARGE_VALUE, "a large read does not lock its key")
+            .edit("LockingReader", "RedisKeys.ALL_DATABASES.contains(key.name)", "false"),
+        of("large-get-torn", Focus.REWRITTEN_LARGE_VALUE, "a large read mixes two versions")
+            .edit("LockingReader", "RedisKeys.ALL_DATABASES.contains(key.name)", "false")
+            .edit("LockingReader", "throw AttemptFailure.locksLost();", "")
+            .edit("Overflow", "long stamp = view.newStamp();", "long stamp = old.stamp;"),
+        of("large-message-kept", Focus.LARGE_MESSAGE, "the text of a large message never expires")
+            .edit("MessageLog", "context.now() + 2 * TTL_MILLIS", "0"),
+        of(
+                "large-value-ignores-level",
+                Focus.LARGE_VALUES_TOO_EARLY,
+                "large values are written at level 7")
+            .edit("ValueSizes", "hasLevel || !allowsLargeValues()", "true"),
         of("large-message-overtaken", Focus.LARGE_VALUES, "messages pass one that is being read")
             .edit(
                 "MessageDelivery",
