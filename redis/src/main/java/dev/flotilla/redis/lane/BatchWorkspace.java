@@ -283,11 +283,13 @@ final class BatchWorkspace {
   }
 
   /**
-   * Blocks an ordinary job until a requested listing is read, or moves the job to a tier that may
-   * block. Missing keys still discard the run, so that one request reads many of them.
+   * Blocks a job until a requested listing is read, or moves the job to a tier that may block.
+   * Missing keys still discard the run, so that one request reads many of them.
    */
   void awaitListing() {
-    if (reader != null && !tier.isLongRunning()) {
+    if (lockingReader != null) {
+      lockingReader.awaitListings();
+    } else if (reader != null && !tier.isLongRunning()) {
       throw NeedsMoreTime.INSTANCE;
     } else if (reader != null) {
       awaitReads(isDiscarded());

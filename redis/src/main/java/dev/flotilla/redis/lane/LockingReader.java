@@ -100,6 +100,10 @@ final class LockingReader {
             return true;
           });
     }
+    return listNext();
+  }
+
+  private CompletableFuture<Boolean> listNext() {
     DatabaseListing.Query query = reads.nextListing();
     if (query == null) {
       return CompletableFuture.completedFuture(false);
@@ -123,6 +127,14 @@ final class LockingReader {
   /** Blocks the job's thread until the pending reads are done. */
   void awaitReads() {
     await(this::read);
+  }
+
+  /**
+   * Blocks the job's thread until the pending listings are read. The pending keys are left to the
+   * next round, which locks them in the order of their slots, and so writes fewer slot headers.
+   */
+  void awaitListings() {
+    await(() -> LoopFutures.repeat(context.environment.loop(), this::listNext));
   }
 
   /** Blocks the job's thread while pages are read into the page cache, but not the read set. */

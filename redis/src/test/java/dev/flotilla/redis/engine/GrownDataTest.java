@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.LargeJobOptions;
+import dev.flotilla.slot.Slots;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -127,6 +128,25 @@ class GrownDataTest {
 
     assertThat(redis.call("EVAL", CLEAR, "0")).isEqualTo(Reply.integer(18_000));
     assertThat(redis.groups.commands.size()).isLessThan(500);
+  }
+
+  @Test
+  void aScriptThatScansLocksTheKeysOfASlotTogether() {
+    fill("MSET", 18_000, i -> "k" + i + "{" + i % 1_000 + "} v");
+    redis.groups.recording = true;
+
+    assertThat(redis.call("EVAL", CLEAR, "0")).isEqualTo(Reply.integer(18_000));
+
+    long headerWrites =
+        redis.groups.commands.stream()
+            .mapToLong(step ->
+                step.getLargeStep().getOpsList().stream()
+                    .filter(op -> op.hasCheck())
+                    .map(op -> Slots.of(op.getCheck().getKey()))
+                    .distinct()
+                    .count())
+            .sum();
+    assertThat(headerWrites).isBetween(900L, 5_000L);
   }
 
   @Test
