@@ -62,6 +62,7 @@ final class ThreeMachinesIT {
       assertThat(cluster.machine(1).file("/etc/flotilla/tls/n1.crt"))
           .content()
           .isNotEqualTo(certificate);
+      repeatTheBackupStep(cluster);
       assertThat(cluster.machine(1).run("cat /run/units/*"))
           .as("nothing has restarted")
           .isEqualTo(processes);
@@ -91,11 +92,24 @@ final class ThreeMachinesIT {
     assertThat(cluster.operate(checksums)).isEqualTo(before);
   }
 
+  private static void repeatTheBackupStep(ThreeMachines cluster) throws IOException {
+    Path installed = cluster.machine(1).file("/etc/flotilla/tls/backup.crt");
+    String renewed = HostTools.read(cluster.operatorFile("shop/tls/backup.crt"));
+    assertThat(installed).content().isNotEqualTo(renewed);
+    cluster.follow("Back up");
+    assertThat(installed).hasContent(renewed);
+    assertThat(cluster.machine(1).run("stat -c '%U %a' /etc/flotilla/tls/backup.key"))
+        .isEqualTo("flotilla 600\n");
+  }
+
   private static void replaceAtAnotherAddress(ThreeMachines cluster) throws IOException {
     String asOldMachine =
         "curl -fsS --cacert shop/tls/ca.crt --cert n3.crt --key n3.key https://10.0.0.1:8081/metrics -o /dev/null";
     cluster.operate("cp shop/tls/n3.* . && " + asOldMachine);
     cluster.kill(3);
+    String start = "ssh root@" + cluster.address(3) + " systemctl start flotilla-node@n3";
+    assertRefused(cluster, "flotilla members add g1 n3", 1, start);
+    assertRefused(cluster, "flotilla members add g1 n4", 2, "flotilla setup add");
     cluster.follow("Add a machine");
     assertRefused(cluster, "flotilla setup remove 10.0.0.2", 1, "still runs");
     cluster.follow("Replace a machine");
