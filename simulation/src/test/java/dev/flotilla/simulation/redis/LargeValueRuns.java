@@ -3,6 +3,8 @@ package dev.flotilla.simulation.redis;
 import static dev.flotilla.simulation.BystanderCluster.MILLI;
 
 import dev.flotilla.kv.KvSettings;
+import dev.flotilla.kv.state.Messages;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.ValueSizes;
@@ -97,6 +99,17 @@ public final class LargeValueRuns {
       String reply = run.call(run.port, write + "x".repeat(RECORD_BYTES + 1));
       require(reply.contains("upgrade finalize"), "large values need their feature level", reply);
     }
+    String stored = run.call(run.port, "EVAL for^i=1,2000^do^redis.call('SET',i,i)^end^return^1 0");
+    require(stored.equals("1"), "small values are stored", stored);
+    String reply = run.call(run.port, "FLUSHDB");
+    require(reply.equals("OK") && !run.isSweeping(), "a flush leaves no tombstone", reply);
+  }
+
+  private boolean isSweeping() {
+    return cluster.world.hosts().stream()
+        .flatMap(host -> host.stateMachine(/* group= */ 1).wake().stream())
+        .map(wake -> Messages.parse(Command.parser(), wake.command()))
+        .anyMatch(command -> command.getTick().getSweepFlushed());
   }
 
   private String call(SimulatedRedisPort server, String line) {
