@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** RocksDB's writes are limited only in bursts, and only while nobody waits for them. */
 final class TableWriteRateTest {
   private static final long INTERVALS_PER_SECOND = 1_000 / TableWriteRate.INTERVAL.toMillis();
   private static final long DISK_BYTES_PER_SECOND = 500 << 20;

@@ -1,16 +1,19 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.lane.FullQuotas.QuotaState;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.LoopFutures;
@@ -476,7 +479,7 @@ final class BatchProcessor {
       if (!batch.deadline.extend(now)) {
         // A large value needs many requests, and a large job has a timeout for each instead.
         if (batch.memory.peakValueBytes() > MAX_CONTENDED_BYTES && context.hasLargeTransactions()) {
-          shrinkOrReject(EngineErrors.tooMuchWritten(context.maxTxnBytes()));
+          runAsLargeJobIfAnswering(cause, group, reason);
         } else {
           failWithTryAgain(cause, reason);
         }
@@ -495,6 +498,32 @@ final class BatchProcessor {
     } else {
       context.schedule(backoffNanos, this::start);
     }
+  }
+
+  /** Large jobs run one at a time, so those of a dead group would hold up all others. */
+  private void runAsLargeJobIfAnswering(RetryCause cause, int group, String reason) {
+    ByteString key =
+        batch.jobs().stream()
+            .flatMap(job -> job.keys.stream())
+            .filter(each -> group == 0 || context.groupOf(each) == group)
+            .findFirst()
+            .orElse(null);
+    if (key == null) {
+      failWithTryAgain(cause, reason);
+      return;
+    }
+    LoopFutures.thenAccept(
+        context.router.execute(
+            KvRequest.Read.withoutValue(key, KvRequest.Consistency.LINEARIZABLE),
+            new CallOptions(ClusterTimeouts.timeoutNanos(context.router), null)),
+        this::runOnLoop,
+        answer -> {
+          if (answer instanceof Failed failed && EngineErrors.isGroupDown(failed)) {
+            failWithTryAgain(cause, reason);
+          } else {
+            shrinkOrReject(EngineErrors.tooMuchWritten(context.maxTxnBytes()));
+          }
+        });
   }
 
   /** Ends this batch and starts the sub-batches, or only returns false if there are none. */

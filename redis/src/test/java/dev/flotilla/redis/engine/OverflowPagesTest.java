@@ -279,15 +279,35 @@ final class OverflowPagesTest {
     assertThat(read.substring(5_999_940)).isEqualTo(read.substring(0, 60));
   }
 
-  @Test
-  void aReadThatNeedsLongerThanACommandsTimeoutFinishes() {
-    ByteString value = value(1, 10_000_000);
+  /** Returns a client whose GET has got only the first pages of this value. */
+  private Client readerInTheMiddleOf(ByteString value) {
     clientWithFullSizePages().run(command("SET k V", value));
     Client reader = redis.addBalancer().connect();
     reader.send("GET k");
     redis.groups.roundTrip = Duration.ofMillis(1);
     redis.groups.answeredBytes = 0;
     redis.loop.runUntil(() -> redis.groups.answeredBytes > 1_000_000);
+    return reader;
+  }
+
+  @Test
+  void aReadWhoseGroupStaysDownFailsWithoutQueuingAsALargeJob() {
+    Client reader = readerInTheMiddleOf(value(1, 10_000_000));
+
+    IntStream.rangeClosed(1, MemoryGroups.COUNT).forEach(id -> redis.groups.set(id, Trouble.DOWN));
+    redis.advance(Duration.ofSeconds(8));
+
+    assertThat(reader.take())
+        .singleElement()
+        .isInstanceOfSatisfying(
+            Reply.Failure.class,
+            error -> assertThat(error.text().toStringUtf8()).endsWith("a group does not answer"));
+  }
+
+  @Test
+  void aReadThatNeedsLongerThanACommandsTimeoutFinishes() {
+    ByteString value = value(1, 10_000_000);
+    Client reader = readerInTheMiddleOf(value);
 
     for (Trouble trouble : List.of(Trouble.DOWN, Trouble.NONE)) {
       IntStream.rangeClosed(1, MemoryGroups.COUNT).forEach(id -> redis.groups.set(id, trouble));
