@@ -247,6 +247,17 @@ public final class Simulation {
     return world.violation() == null ? workload.checkHistory() : 0;
   }
 
+  private void awaitConvergence(long healed) {
+    Timeline time = world.timeline();
+    while (world.violation() == null && !convergence.unmetConditions().isEmpty()) {
+      if (time.nowNanos() > healed + (control == null ? RECOVERY_NANOS : RESHARDING_NANOS)) {
+        throw new Violation(
+            "everything recovers in time", String.join("; ", convergence.unmetConditions()));
+      }
+      runUntil(time.nowNanos() + POLL_NANOS);
+    }
+  }
+
   private void recover() {
     Timeline time = world.timeline();
     nemesis.healAll();
@@ -256,15 +267,11 @@ public final class Simulation {
     if (backups != null) {
       backups.sequentialWriter().stop();
     }
-    while (world.violation() == null && !convergence.unmetConditions().isEmpty()) {
-      if (time.nowNanos() > healed + (control == null ? RECOVERY_NANOS : RESHARDING_NANOS)) {
-        throw new Violation(
-            "everything recovers in time", String.join("; ", convergence.unmetConditions()));
-      }
-      runUntil(time.nowNanos() + POLL_NANOS);
-    }
+    awaitConvergence(healed);
     if (backups != null) {
       backups.check(this::runUntil);
+      // A Prepare that a fault has delayed may have taken its locks meanwhile.
+      awaitConvergence(healed);
     }
     workload.beginFinalRead();
     long terms = convergence.termSum();
