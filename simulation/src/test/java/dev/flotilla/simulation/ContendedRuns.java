@@ -97,13 +97,17 @@ public final class ContendedRuns {
 
   /** Cuts are taken while dead coordinators have left committed writes in their locks. */
   public static Scenario cuts(long seed) {
+    return cuts(seed, /* faultMillis= */ 2_500);
+  }
+
+  private static Scenario cuts(long seed, int faultMillis) {
     List<Fault> faults = new ArrayList<>();
     for (int atMillis = START; atMillis < 2_000; atMillis += 100) {
       faults.add(fault(Kind.COORDINATOR_DIES).amount(TxnStep.RESOLVE.encode(false)).at(atMillis));
     }
     return TxnScenarios.withClients(
         Scenario.Feature.TRANSACTIONS,
-        BackupScenarios.of(seed, withKeyspace(CLUSTER, "2"), faults, 2_500)
+        BackupScenarios.of(seed, withKeyspace(CLUSTER, "2"), faults, faultMillis)
             .withWorkload(workload(24, 20)),
         false);
   }
@@ -132,11 +136,11 @@ public final class ContendedRuns {
 
   /** Cuts are taken while the steps of flushes are delayed. */
   public static Scenario cutsOfFlushes(long seed) {
-    Scenario run = cuts(seed);
+    Scenario run = cuts(seed, /* faultMillis= */ 9_000);
     List<Fault> faults = new ArrayList<>(run.faults());
     faults.removeIf(fault -> fault.kind() == Kind.COORDINATOR_DIES);
-    faults.add(fault(Kind.TXN_TROUBLE).amount(20).lasting(9_000).at(START));
-    faults.add(fault(Kind.HASTY_RESOLVERS).amount(60).lasting(9_000).at(START));
+    faults.add(fault(Kind.TXN_TROUBLE).amount(35).lasting(9_000).at(START));
+    faults.add(fault(Kind.HASTY_RESOLVERS).amount(400).lasting(9_000).at(START));
     return ofFlushes(run.withFaults(faults));
   }
 

@@ -34,7 +34,7 @@ final class MaintenanceMutants {
             .edit(
                 "NodeBudget",
                 "if (wereLate || longestDelayNanos > INTERVAL_NANOS) {",
-                "if (requests < 30) { share = 1; } else if (wereLate) {"),
+                "if (requests < 30) { share = 1; hasClients = false; } else if (wereLate) {"),
         of("queries-not-prefetched", Focus.SLOW_DISK_READS, "queries read the disk in turn")
             .edit("QueryRunner", "call.awaitsPrefetch(handle.machine, wakeUp)", "false"),
         of("entries-not-prefetched", Focus.SLOW_DISK_WRITES, "writes read the disk in turn")
