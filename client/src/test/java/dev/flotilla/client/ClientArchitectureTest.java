@@ -134,7 +134,7 @@ final class ClientArchitectureTest {
                     "dev.flotilla.client.ring..",
                     "dev.flotilla.client.coordinator..",
                     "dev.flotilla.client.routing..")
-                // It only computes pauses, unlike the rest of its package.
+                // Backoff only computes pauses, unlike the rest of its package.
                 .or(JavaClass.Predicates.equivalentTo(Backoff.class)))
         .check(CLASSES);
   }

@@ -162,8 +162,9 @@ public final class NodeBudget {
   }
 
   /**
-   * Returns the limit of work that has just begun beside clients, as in TCP's slow start. Their
-   * delay says nothing about it yet. A kind with a least share is exempt, because a client waits.
+   * Returns the maximum share of new background work while clients are active. It rises gradually,
+   * as in TCP's slow start, because the work's effect on client latency is not known yet. A kind
+   * with a least share is exempt, because a client waits for its result.
    */
   private double slowStartShare(BackgroundKind kind) {
     long intervals = (nanoTime.getAsLong() - work(kind).startedNanos) / INTERVAL_NANOS;
