@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.balancer.admission.AuditTrail;
+import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.etcd.v3.AuthGrpc;
@@ -69,7 +70,7 @@ final class EtcdAccessTest {
   private static final TestAccess ACCESS = new TestAccess();
   private static final Queue<String> AUDIT = new ConcurrentLinkedQueue<>();
 
-  /** A caller's share of memory is 32 MiB. */
+  /** A caller's requests may hold 32 MiB. */
   private static final AdmissionLimits LIMITS =
       new AdmissionLimits(
           4_096, 1 << 20, 8_192, MemoryPlan.forHeap(512 << 20), Duration.ofSeconds(5));
@@ -295,7 +296,8 @@ final class EtcdAccessTest {
   void theWatchesOfAllStreamsOfACallerHaveOneLimit() throws InterruptedException {
     WatchRequest large = watch(key("app/" + "x".repeat(3 << 20)), ByteString.EMPTY);
     List<Received<WatchRequest, WatchResponse>> streams = new ArrayList<>();
-    for (int i = 0; i < 10; i++) {
+    long fitting = LIMITS.memory().callerLimit(Account.WATCHES) / large.getSerializedSize();
+    for (int i = 0; i < fitting; i++) {
       assertThat(refusal("editor", large, streams)).isEmpty();
     }
     assertThat(refusal("editor", large, streams)).contains("too many watches");
