@@ -15,6 +15,7 @@ import dev.flotilla.redis.view.RedisLimit;
 import dev.flotilla.redis.view.ValueSizes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -151,6 +152,11 @@ public abstract sealed class StoredCollection<T>
 
   public boolean isEmpty() {
     return tree.root().count() == 0;
+  }
+
+  /** Visits a range of ranks without keeping it. The action must not use this collection. */
+  public final void forEach(long from, long to, Consumer<T> action) {
+    reader.forEach(from, to, PagePrefetch.RANGE, action);
   }
 
   /** Returns the total size of all elements, including their length prefixes. */

@@ -3,6 +3,7 @@ package dev.flotilla.redis.tree;
 import dev.flotilla.redis.view.JobLimits;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** Reads elements from a counted B+tree by rank or by cursor, within the {@link JobLimits}. */
 final class TreeReader<T> {
@@ -19,9 +20,16 @@ final class TreeReader<T> {
 
   /** Returns the elements with ranks in {@code [from, to)}. */
   List<T> range(long from, long to, PagePrefetch prefetch) {
+    List<T> items = new ArrayList<>();
+    forEach(from, to, prefetch, items::add);
+    return items;
+  }
+
+  /** Passes the elements of {@link #range} to an action, which must not use the tree. */
+  void forEach(long from, long to, PagePrefetch prefetch, Consumer<T> action) {
     long end = Math.min(to, tree.size());
     if (from >= end) {
-      return List.of();
+      return;
     }
     long bytes =
         (tree.bytes() > JobLimits.ORDINARY_ELEMENT_BYTES || tree.store.limits.isLarge())
@@ -31,13 +39,15 @@ final class TreeReader<T> {
     if (tree.store.hasMissingPages()
         && (end - from > JobLimits.ORDINARY_ELEMENTS || bytes > JobLimits.ORDINARY_ELEMENT_BYTES)) {
       // After a missing page, the ranks may be estimates, and must not trigger a limit error.
-      return List.of();
+      return;
     }
     tree.store.limits.checkElementLimits(end - from, bytes);
-    List<T> items = new ArrayList<>((int) (end - from));
-    new TreeWalk(tree, from, end, (_, leaf, index) -> items.add(reader.read(leaf, index)))
-        .visitAll(prefetch);
-    return items;
+    TreeWalk.EntryVisitor visitor =
+        (_, leaf, index) -> {
+          action.accept(reader.read(leaf, index));
+          return true;
+        };
+    new TreeWalk(tree, from, end, visitor).visitAll(prefetch);
   }
 
   /** Returns a prefix of {@link #range} that is limited to about {@link #SLICE_BYTES}. */

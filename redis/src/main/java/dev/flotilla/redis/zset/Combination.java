@@ -7,9 +7,10 @@ import dev.flotilla.redis.tree.TreeZSet.Scored;
 import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.KeyView;
 import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -25,11 +26,10 @@ final class Combination {
    */
   private static final long FIRST_WINDOW = 256;
 
-  private record Input(Operand set, double weight) {
-    List<Scored> all() {
-      return set.range(0, set.size());
-    }
+  private static final Comparator<Scored> BY_MEMBER =
+      Comparator.comparing(Scored::member, ByteString.unsignedLexicographicalComparator());
 
+  private record Input(Operand set, double weight) {
     /** Returns the weighted score, treating infinity times zero as zero. */
     double weighted(double score) {
       return nanToZero(score * weight);
@@ -82,18 +82,18 @@ final class Combination {
         };
   }
 
-  List<Scored> union() {
+  ScoredList union() {
     limits.checkElementLimits(
         inputs.stream().mapToLong(input -> input.set.size()).sum(),
         inputs.stream().mapToLong(input -> input.set.bytes()).sum());
-    Map<ByteString, Double> scores = new LinkedHashMap<>();
+    ScoredList result = new ScoredList();
     for (Input input : smallestFirst()) {
-      for (Scored scored : input.all()) {
-        scores.merge(scored.member(), input.weighted(scored.score()), aggregate::of);
-      }
+      input.set.forEach(
+          0, input.set.size(), (member, score) -> result.append(member, input.weighted(score)));
     }
-    List<Scored> result = new ArrayList<>(scores.size());
-    scores.forEach((member, score) -> result.add(new Scored(member, score)));
+    if (inputs.size() > 1) {
+      result.mergeDuplicates(aggregate::of);
+    }
     return result;
   }
 
@@ -101,17 +101,17 @@ final class Combination {
    * Looks up the smallest input's members in the others, and returns up to {@code limit} of those
    * found in all, or any number if that is 0.
    */
-  List<Scored> intersection(long limit) {
+  ScoredList intersection(long limit) {
     List<Input> ordered = smallestFirst();
     Operand smallest = ordered.getFirst().set;
-    List<Scored> result = new ArrayList<>();
+    ScoredList result = new ScoredList();
     long window = limit == 0 ? smallest.size() : Math.clamp(limit, FIRST_WINDOW, 1L << 32);
     for (long from = 0; from < smallest.size(); from += window, window *= 4) {
       checkLookupLimit(Math.min(from + window, smallest.size()));
       for (Scored scored : smallest.range(from, from + window)) {
         Double score = scoreInAll(ordered, scored);
         if (score != null) {
-          result.add(new Scored(scored.member(), score));
+          result.append(scored.member(), score);
           if (result.size() == limit) {
             return result;
           }
@@ -148,24 +148,38 @@ final class Combination {
   }
 
   /** Computes the difference. Each step iterates over the smaller of input and result so far. */
-  List<Scored> difference() {
+  ScoredList difference() {
     Operand first = inputs.getFirst().set;
     List<Operand> others = inputs.stream().skip(1).map(Input::set).distinct().toList();
     if (others.contains(first)) {
-      return new ArrayList<>();
+      return new ScoredList();
     }
     limits.checkElementLimits(
         others.stream().mapToLong(other -> Math.min(other.size(), first.size())).sum(), 0);
-    Map<ByteString, Scored> result = new LinkedHashMap<>();
-    inputs.getFirst().all().forEach(scored -> result.put(scored.member(), scored));
+    ScoredList result = first.range(0, first.size());
+    if (!others.isEmpty()) {
+      result.sortByMember();
+    }
+    BitSet removed = new BitSet();
     for (Operand other : others) {
-      if (other.size() < result.size() && other.bytes() <= first.bytes()) {
-        other.range(0, other.size()).forEach(scored -> result.remove(scored.member()));
+      if (other.size() < result.size() - removed.cardinality() && other.bytes() <= first.bytes()) {
+        other.forEach(
+            0,
+            other.size(),
+            (member, score) -> {
+              int index = Collections.binarySearch(result, new Scored(member, score), BY_MEMBER);
+              if (index >= 0) {
+                removed.set(index);
+              }
+            });
       } else {
-        result.keySet().removeIf(member -> other.score(member) != null);
+        for (int i = removed.nextClearBit(0); i < result.size(); i = removed.nextClearBit(i + 1)) {
+          removed.set(i, other.score(result.get(i).member()) != null);
+        }
       }
     }
-    return new ArrayList<>(result.values());
+    result.removeIndexes(removed::get);
+    return result;
   }
 
   private void checkLookupLimit(long members) {

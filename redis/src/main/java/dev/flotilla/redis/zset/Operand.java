@@ -4,11 +4,10 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeMembers;
 import dev.flotilla.redis.tree.TreeZSet;
-import dev.flotilla.redis.tree.TreeZSet.Scored;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
-import java.util.List;
+import java.util.function.ObjDoubleConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** An input of ZUNION, ZINTER or ZDIFF: either a sorted set or a plain set. */
@@ -30,8 +29,14 @@ sealed interface Operand {
 
   @Nullable Double score(ByteString member);
 
-  /** Returns the members in a range of positions, in the collection's own order. */
-  List<Scored> range(long from, long to);
+  /** Visits the members and scores in a range of positions, in the collection's own order. */
+  void forEach(long from, long to, ObjDoubleConsumer<ByteString> action);
+
+  default ScoredList range(long from, long to) {
+    ScoredList members = new ScoredList();
+    forEach(from, to, members::append);
+    return members;
+  }
 
   static Operand open(KeyView view, ByteString key) {
     Item item = view.get(key);
@@ -48,8 +53,8 @@ sealed interface Operand {
     }
 
     @Override
-    public List<Scored> range(long from, long to) {
-      return set.range(from, to);
+    public void forEach(long from, long to, ObjDoubleConsumer<ByteString> action) {
+      set.forEach(from, to, scored -> action.accept(scored.member(), scored.score()));
     }
   }
 
@@ -61,8 +66,8 @@ sealed interface Operand {
     }
 
     @Override
-    public List<Scored> range(long from, long to) {
-      return set.range(from, to).stream().map(member -> new Scored(member, 1)).toList();
+    public void forEach(long from, long to, ObjDoubleConsumer<ByteString> action) {
+      set.forEach(from, to, member -> action.accept(member, 1));
     }
   }
 }

@@ -12,12 +12,10 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.tree.TreeZSet.Scored;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.CommandHandler;
 import dev.flotilla.redis.view.KeyEvent;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
@@ -25,10 +23,6 @@ import java.util.Locale;
 final class ZSetAlgebra {
   private static final String WEIGHTED_SYNTAX =
       " numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE (SUM | MIN | MAX)]";
-
-  private static final Comparator<Scored> BY_SCORE =
-      Comparator.<Scored>comparingDouble(scored -> ZSetResults.normalizeZero(scored.score()))
-          .thenComparing(Scored::member, ByteString.unsignedLexicographicalComparator());
 
   private enum Operation {
     UNION,
@@ -136,13 +130,13 @@ final class ZSetAlgebra {
     if (output == Output.COUNT) {
       return Reply.integer(combination.sizeOfIntersection(limit));
     }
-    List<Scored> members =
+    ScoredList members =
         switch (operation) {
           case UNION -> combination.union();
           case INTER -> combination.intersection(0);
           case DIFF -> combination.difference();
         };
-    members.sort(BY_SCORE);
+    members.sortByScore();
     return output == Output.STORE
         ? ZSetResults.store(context, arguments.get(1), members)
         : ZSetResults.reply(members, withScores);
