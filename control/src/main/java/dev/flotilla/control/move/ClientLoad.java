@@ -12,7 +12,10 @@ final class ClientLoad {
   private static final long SAMPLE_NANOS = 100_000_000L;
 
   /** The request rate up to which a group counts as idle. */
-  private static final int IDLE_PER_SECOND = 100;
+  private static final int IDLE_PER_SECOND = 10;
+
+  /** A busy group is sampled for this long, because balancers report cached reads in batches. */
+  private static final long BUSY_SAMPLE_NANOS = 2_000_000_000L;
 
   private record Reading(long nanos, long requests) {}
 
@@ -36,7 +39,8 @@ final class ClientLoad {
     Reading now = new Reading(timers.nanoTime(), requests);
     Reading last = readings.get(group);
     if (last != null && requests >= last.requests) {
-      if (now.nanos - last.nanos < SAMPLE_NANOS) {
+      if (now.nanos - last.nanos
+          < (isBusy.getOrDefault(group, false) ? BUSY_SAMPLE_NANOS : SAMPLE_NANOS)) {
         return;
       }
       isBusy.put(
