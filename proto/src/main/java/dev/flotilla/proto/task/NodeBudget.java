@@ -50,12 +50,18 @@ public final class NodeBudget {
   /** A kind that was held back for so long has a debt of 1. */
   private static final long FULL_DEBT_NANOS = 600_000_000_000L;
 
+  /** Limits the steps of other leaders that one reservation pays for, so that no leader starves. */
+  private static final int MAX_FOLLOWED_STEPS = 4;
+
   private static final class Work {
     long nextStepNanos;
     long averageStepNanos;
     long waitedNanos;
     long startedNanos;
     double debt;
+
+    /** The steps of other leaders that the node has applied since its last reservation. */
+    int followedSteps;
 
     /** The time for which steps were held back, less the time in which none was waiting. */
     long backlogNanos;
@@ -140,6 +146,12 @@ public final class NodeBudget {
         work.averageStepNanos == 0 ? cost : (3 * work.averageStepNanos + cost) / 4;
   }
 
+  /** Records a step that the node has applied as a follower. It delays the node's own steps. */
+  public synchronized void recordFollowedStep(BackgroundKind kind) {
+    Work work = work(kind);
+    work.followedSteps = Math.min(MAX_FOLLOWED_STEPS, work.followedSteps + 1);
+  }
+
   /**
    * Reserves the time for a step of the usual cost, and returns the nanoseconds until it may begin.
    * Steps begin in the order of their reservations, so the groups of a node take turns.
@@ -153,7 +165,8 @@ public final class NodeBudget {
     long backlogNanos = idleNanos < MAX_WAIT_NANOS ? Math.max(0, work.backlogNanos - idleNanos) : 0;
     work.debt = Math.max(debt, (double) backlogNanos / FULL_DEBT_NANOS);
     double least = Math.max(floor, Math.max(kind.leastShare, work.debt * FULL_DEBT_SHARE));
-    long cost = Math.max(kind.leastStepNanos, work.averageStepNanos);
+    long cost = Math.max(kind.leastStepNanos, work.averageStepNanos) * (1 + work.followedSteps);
+    work.followedSteps = 0;
     work.startedNanos = idleNanos < MAX_WAIT_NANOS ? work.startedNanos : nanoTime.getAsLong();
     double allowed = Math.min(Math.min(share(), votersShare), slowStartShare(kind));
     long waitNanos = reserve(work, cost, Math.max(least, allowed));

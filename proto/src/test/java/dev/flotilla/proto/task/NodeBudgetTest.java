@@ -47,6 +47,19 @@ class NodeBudgetTest {
   }
 
   @Test
+  void stepsOfOtherLeadersDelayTheNextOwnStepUpToALimit() {
+    overload();
+    budget.recordFollowedStep(CLEANUP);
+    budget.recordFollowedStep(CLEANUP);
+    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 60L, 80L);
+    overload();
+    for (int i = 0; i < 1_000; i++) {
+      budget.recordFollowedStep(CLEANUP);
+    }
+    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 100L, 120L);
+  }
+
+  @Test
   void workThatIsHeldBackForLongGainsDebtUntilItEnds() {
     BackgroundKind kind = BackgroundKind.FIELD_EXPIRY;
     for (long end = now + 700_000 * MILLI; now < end; ) {

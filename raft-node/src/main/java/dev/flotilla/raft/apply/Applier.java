@@ -9,6 +9,7 @@ import dev.flotilla.raft.core.Entry;
 import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.fsm.AppliedPosition;
+import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.NoSpaceException;
 import dev.flotilla.raft.fsm.StateMachine.PendingCheckpoint;
 import dev.flotilla.raft.fsm.StateStorageException;
@@ -296,12 +297,12 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     }
     try {
       long startedNanos = clock.nanoTime();
-      List<List<byte[]>> results = handle.machine.apply(EntryPages.toCommittedEntries(entries));
+      List<CommittedEntry> committed = EntryPages.toCommittedEntries(entries);
+      List<List<byte[]>> results = handle.machine.apply(committed);
       handle.appliedNanos = clock.nanoTime();
       handle.metrics.apply.record(handle.appliedNanos - startedNanos);
       EntryPages.checkApplied(handle, entries, results);
-      times.onApplied(
-          handle, entries.getFirst().index(), proposals, startedNanos, handle.appliedNanos);
+      times.onApplied(handle, committed, proposals, startedNanos, handle.appliedNanos);
       long commands = 0;
       for (List<byte[]> entryResults : results) {
         commands += entryResults.size();

@@ -1,8 +1,10 @@
 package dev.flotilla.raft.apply;
 
+import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.DurationStat;
+import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.request.ClientCall;
 import dev.flotilla.raft.request.PendingProposals.Proposal;
 import java.util.List;
@@ -20,20 +22,22 @@ record ApplyTimes(NodeBudget budget, DurationStat clientDelay, StepCosts costs) 
     }
   }
 
-  /** Reports the entries that one call of the state machine has applied, from this index on. */
+  /** Reports the entries that one call of the state machine has applied. */
   void onApplied(
       StateMachineHandle handle,
-      long firstIndex,
+      List<CommittedEntry> entries,
       List<Proposal> proposals,
       long startedNanos,
       long endedNanos) {
     StateMachineHandle.ScheduledStep step = handle.scheduledStep;
-    BackgroundKind background =
-        step != null
-                && step.index() >= firstIndex
-                && step.index() <= handle.machine.applied().index()
-            ? step.kind()
-            : null;
+    BackgroundKind background = null;
+    for (CommittedEntry entry : entries) {
+      if (step != null && step.index() == entry.index()) {
+        background = step.kind();
+      } else if (proposals.isEmpty() && isCleanup(handle, entry)) {
+        budget.recordFollowedStep(BackgroundKind.CLEANUP);
+      }
+    }
     int clientCommands = 0;
     for (Proposal proposal : proposals) {
       onDequeued(proposal.calls().getFirst(), startedNanos);
@@ -48,5 +52,14 @@ record ApplyTimes(NodeBudget budget, DurationStat clientDelay, StepCosts costs) 
     } else {
       budget.recordStep(background, costs.ofStepAmong(nanos, clientCommands));
     }
+  }
+
+  /** Only cleanup is charged to followers, because only it runs in all groups at the same time. */
+  private static boolean isCleanup(StateMachineHandle handle, CommittedEntry entry) {
+    return !entry.fromClients()
+        && entry.commands().size() == 1
+        && handle.machine.backgroundKind(
+                UnsafeByteOperations.unsafeWrap(entry.commands().getFirst()), /* isCommand= */ true)
+            == BackgroundKind.CLEANUP;
   }
 }
