@@ -186,6 +186,8 @@ class DistributionIT {
     Path file = folder.resolve("c.json");
     Files.writeString(file, "{\"peers\":[{\"id\":1,\"address\":\"no.such.host.invalid:8081\"}]}");
     Release.Ran status = TestCluster.run(List.of("status", "-c", file.toString()));
-    assertThat(status.output()).contains("down").doesNotContain("\tat ", "WARNING");
+    assertThat(status.output())
+        .contains("has a host name that does not resolve")
+        .doesNotContain("\tat ", "WARNING");
   }
 }
