@@ -169,6 +169,9 @@ public final class NodeBudget {
     work.followedSteps = 0;
     work.startedNanos = idleNanos < MAX_WAIT_NANOS ? work.startedNanos : nanoTime.getAsLong();
     double allowed = Math.min(Math.min(share(), votersShare), slowStartShare(kind));
+    if (kind == BackgroundKind.CLEANUP) {
+      allowed *= allowed; // nobody waits for cleanup, so it yields sooner than the other kinds
+    }
     long waitNanos = reserve(work, cost, Math.max(least, allowed));
     work.backlogNanos = Math.min(FULL_DEBT_NANOS, backlogNanos + waitNanos);
     return waitNanos;
@@ -177,11 +180,14 @@ public final class NodeBudget {
   /**
    * Returns the maximum share of new background work while clients are active. It rises gradually,
    * as in TCP's slow start, because the work's effect on client latency is not known yet. A kind
-   * with a least share is exempt, because a client waits for its result.
+   * with a least share is exempt, because a client waits for its result. So are moves, which start
+   * small by themselves, and would start over whenever the turn returns to this node.
    */
   private double slowStartShare(BackgroundKind kind) {
     long intervals = (nanoTime.getAsLong() - work(kind).startedNanos) / INTERVAL_NANOS;
-    return hasClients && kind.leastShare == 0 ? intervals * INCREASE_PER_INTERVAL : 1;
+    return hasClients && kind.leastShare == 0 && kind != BackgroundKind.MOVE
+        ? intervals * INCREASE_PER_INTERVAL
+        : 1;
   }
 
   /** Charges a step of a file copy, and returns how many nanoseconds the next should wait. */

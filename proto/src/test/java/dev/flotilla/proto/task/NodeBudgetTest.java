@@ -113,6 +113,7 @@ class NodeBudgetTest {
     interval(/* promptRequests= */ 10, /* lateRequests= */ 0);
     assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 20L, 40L);
     assertThat(waitsInMillis(LARGE_COMMAND, 1, 0)).containsOnly(0L);
+    assertThat(waitsInMillis(MOVE, 1, 0)).containsOnly(0L);
 
     for (long end = now + 5_000 * MILLI; now < end; interval(10, 0)) {
       assertThat(budget.reserveStep(CLEANUP, 1, 0)).isLessThan(NodeBudget.INTERVAL_NANOS);
@@ -123,7 +124,13 @@ class NodeBudgetTest {
 
   @Test
   void aLeaderObeysItsSlowestVoter() {
-    assertThat(waitsInMillis(CLEANUP, 0.2, 0)).containsExactly(0L, 10L, 20L);
+    assertThat(waitsInMillis(MOVE, 0.2, 0)).containsExactly(0L, 10L, 20L);
+  }
+
+  @Test
+  void cleanupYieldsSoonerThanAMove() {
+    assertThat(waitsInMillis(MOVE, 0.5, 0)).containsExactly(0L, 4L, 8L);
+    assertThat(waitsInMillis(CLEANUP, 0.5, 0)).containsExactly(0L, 8L, 16L);
   }
 
   @Test
