@@ -14,8 +14,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A task that writes a batch to a storage engine, and optionally flushes the engine or takes a
  * checkpoint. The task runs at most once: on a background thread, or on the first thread that waits
- * for it. Once the batch is {@linkplain #isWritten written}, the next task may be created, and
- * begins when this one has ended.
+ * for it.
  */
 final class BackgroundFlush implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(BackgroundFlush.class);
@@ -26,8 +25,6 @@ final class BackgroundFlush implements Runnable {
   private final @Nullable Runnable flushCallback;
   private final @Nullable String checkpoint;
   private final CompletableFuture<Void> checkpointed = new CompletableFuture<>();
-  private final CompletableFuture<Void> written = new CompletableFuture<>();
-  private final CompletableFuture<Void> previous;
   private final AtomicBoolean started = new AtomicBoolean();
   private final CompletableFuture<Void> completion = new CompletableFuture<>();
 
@@ -37,16 +34,13 @@ final class BackgroundFlush implements Runnable {
    * @param freedBytes see {@link KvEngine#recordFreedBytes}
    * @param flushCallback the callback to run after the flush, or null to skip the flush
    * @param checkpoint the directory of a checkpoint to take after the write, or null
-   * @param previous the {@link #completion} of the previous task, whose failure fails this one
    */
   BackgroundFlush(
       KvEngine engine,
       KvWrites writes,
       long freedBytes,
       @Nullable Runnable flushCallback,
-      @Nullable String checkpoint,
-      CompletableFuture<Void> previous) {
-    this.previous = previous;
+      @Nullable String checkpoint) {
     this.checkpoint = checkpoint;
     this.freedBytes = freedBytes;
     this.engine = engine;
@@ -61,10 +55,8 @@ final class BackgroundFlush implements Runnable {
       return;
     }
     try {
-      join(previous);
       engine.write(writes);
       engine.recordFreedBytes(freedBytes);
-      written.complete(null);
       if (flushCallback != null) {
         flush(flushCallback);
       }
@@ -75,7 +67,6 @@ final class BackgroundFlush implements Runnable {
     } catch (Throwable e) {
       checkpointed.completeExceptionally(e);
       completion.completeExceptionally(e);
-      written.completeExceptionally(e);
     }
   }
 
@@ -108,15 +99,10 @@ final class BackgroundFlush implements Runnable {
 
   /** Waits for the write, or runs it if no thread has started it. Throws if the engine failed. */
   void await() {
-    if (!written.isDone()) {
+    if (!completion.isDone()) {
       engine.expedite();
     }
-    runAndJoin(written);
-  }
-
-  /** Completes when the flush and the checkpoint have ended too. */
-  CompletableFuture<Void> completion() {
-    return completion;
+    runAndJoin(completion);
   }
 
   /** Like {@link #await}, but throws if the checkpoint has failed or was cancelled. */
@@ -126,11 +112,6 @@ final class BackgroundFlush implements Runnable {
 
   private void runAndJoin(CompletableFuture<Void> result) {
     run();
-    join(result);
-  }
-
-  /** Waits for a task's future, and throws its failure unwrapped. */
-  static void join(CompletableFuture<Void> result) {
     try {
       result.join();
     } catch (CompletionException e) {
@@ -152,15 +133,14 @@ final class BackgroundFlush implements Runnable {
   }
 
   /** Returns whether the write has finished and needs no retry. Only a full disk causes one. */
-  boolean isWritten() {
-    return written.isDone()
-        && !(written.isCompletedExceptionally()
-            && written.exceptionNow() instanceof NoSpaceException);
+  boolean isDone() {
+    return completion.isDone()
+        && !(completion.isCompletedExceptionally()
+            && completion.exceptionNow() instanceof NoSpaceException);
   }
 
   /** Returns a new task that retries this write, without its checkpoint. */
   BackgroundFlush retry() {
-    return new BackgroundFlush(
-        engine, writes, freedBytes, flushCallback, /* checkpoint= */ null, previous);
+    return new BackgroundFlush(engine, writes, freedBytes, flushCallback, /* checkpoint= */ null);
   }
 }

@@ -88,9 +88,6 @@ public final class WriteBackEngine implements KvEngine {
   /** The write to the engine in progress, or null. */
   private @Nullable BackgroundFlush backgroundWrite;
 
-  /** The flush or checkpoint after the last finished write. It needs no records of the cache. */
-  private CompletableFuture<Void> backgroundFlush = CompletableFuture.allOf();
-
   /** Called when the data of the next background write is durable. */
   private @Nullable Runnable flushCallback;
 
@@ -220,7 +217,7 @@ public final class WriteBackEngine implements KvEngine {
   private void startDeferredWrite() {
     if (hasDeferredWrite()) {
       releaseIfWritten();
-      if (backgroundWrite == null && backgroundFlush.isDone()) {
+      if (backgroundWrite == null) {
         startBackgroundWrite();
       }
     }
@@ -325,7 +322,7 @@ public final class WriteBackEngine implements KvEngine {
   public void flushAsync(Runnable onDurable) {
     checkOpen();
     releaseIfWritten();
-    if ((backgroundWrite != null || !backgroundFlush.isDone()) && flushCallback == null) {
+    if (backgroundWrite != null && flushCallback == null) {
       // A background write is running, so leave this flush to the next one instead of waiting.
       flushCallback = onDurable;
       return;
@@ -356,14 +353,13 @@ public final class WriteBackEngine implements KvEngine {
   @Override
   public void install(String directory) {
     checkOpen();
-    engine.expedite();
-    stopBackgroundWork();
     if (backgroundWrite != null) {
+      engine.expedite();
+      backgroundWrite.cancelOrAwait();
       // Kept for a retry, in case the install fails and the old content stays.
       backgroundWrite = backgroundWrite.retry();
     }
     engine.install(directory);
-    backgroundFlush = CompletableFuture.allOf();
     backgroundWrite = null;
     flushCallback = null;
     cache.clear();
@@ -381,7 +377,9 @@ public final class WriteBackEngine implements KvEngine {
   public void close() {
     if (!closed) {
       closed = true;
-      stopBackgroundWork();
+      if (backgroundWrite != null) {
+        backgroundWrite.cancelOrAwait();
+      }
       // A node may reopen a replica while it still refers to the closed one, and its heap has no
       // room for both caches.
       backgroundWrite = null;
@@ -399,9 +397,6 @@ public final class WriteBackEngine implements KvEngine {
 
   /** Freezes the dirty records and starts their background write. No other may be in progress. */
   private BackgroundFlush startBackgroundWrite(@Nullable String checkpoint) {
-    if (!backgroundFlush.isDone()) {
-      engine.expedite(); // the cache is filling up behind that flush
-    }
     shortLived.drain(this::buffer);
     DirtySegment segment = cache.freeze();
     frozenTree = tree;
@@ -413,8 +408,7 @@ public final class WriteBackEngine implements KvEngine {
             new FrozenWrites(segment, frozenTree, newBytes, unwrittenRecords),
             freedBytes,
             flushCallback,
-            checkpoint,
-            backgroundFlush);
+            checkpoint);
     backgroundWrite = started;
     unwrittenRecords = 0;
     newBytes = 0;
@@ -426,11 +420,8 @@ public final class WriteBackEngine implements KvEngine {
 
   /** Releases the frozen records if their write has ended, or throws its exception. */
   private void releaseIfWritten() {
-    if (backgroundWrite != null && backgroundWrite.isWritten()) {
+    if (backgroundWrite != null && backgroundWrite.isDone()) {
       awaitBackgroundWrite();
-    }
-    if (backgroundFlush.isCompletedExceptionally()) {
-      BackgroundFlush.join(backgroundFlush);
     }
   }
 
@@ -448,7 +439,6 @@ public final class WriteBackEngine implements KvEngine {
       backgroundWrite = backgroundWrite.retry();
       throw e;
     }
-    backgroundFlush = backgroundWrite.completion();
     backgroundWrite = null;
     cache.release();
     frozenTree = newTree();
@@ -461,15 +451,6 @@ public final class WriteBackEngine implements KvEngine {
       startBackgroundWrite();
       awaitBackgroundWrite();
     }
-    BackgroundFlush.join(backgroundFlush);
-  }
-
-  /** Waits until no other thread uses the engine. A write that has not begun is cancelled. */
-  private void stopBackgroundWork() {
-    if (backgroundWrite != null) {
-      backgroundWrite.cancelOrAwait();
-    }
-    backgroundFlush.handle((done, _) -> done).join();
   }
 
   private boolean isFrequentlyScanned(byte[] key) {

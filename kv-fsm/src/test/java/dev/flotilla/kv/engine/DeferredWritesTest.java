@@ -3,16 +3,13 @@ package dev.flotilla.kv.engine;
 import static dev.flotilla.kv.engine.KvEngineContract.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.env.SimulatedDisk;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -47,51 +44,6 @@ final class DeferredWritesTest {
 
     assertThat(below.get(KEY)).isEqualTo(bytes("second"));
     assertThat(engine.hasDeferredWrite()).isFalse();
-  }
-
-  @Test
-  void theCacheTakesAnotherBatchWhileAFlushIsRunning() {
-    CompletableFuture<Boolean> flushing = new CompletableFuture<>();
-    CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
-    write("first");
-    engine.flushAsync(() -> {
-      flushing.complete(true);
-      mayEnd.join();
-    });
-    Thread.ofPlatform().daemon().start(background.remove());
-    flushing.join();
-
-    try {
-      assertTimeoutPreemptively(
-          Duration.ofSeconds(20),
-          () -> {
-            write("second");
-            for (int i = 0; background.isEmpty(); i++) {
-              engine.write(new KvBatch().put(bytes("b" + i), new byte[100]));
-            }
-          });
-      Thread next = Thread.ofPlatform().daemon().start(background.remove());
-      while (next.isAlive() && next.getState() != Thread.State.WAITING) {
-        Thread.onSpinWait();
-      }
-      assertThat(below.get(KEY)).as("during the flush").isEqualTo(bytes("first"));
-    } finally {
-      mayEnd.complete(true);
-    }
-    engine.flush();
-    assertThat(below.get(KEY)).isEqualTo(bytes("second"));
-  }
-
-  @Test
-  void aFailedFlushFailsTheNextWrite() {
-    write("first");
-    engine.flushAsync(() -> {});
-    disk.setFaults((_, _) -> {
-      throw new IOException("the disk is broken");
-    });
-    background.remove().run();
-
-    assertThatThrownBy(() -> write("second")).isInstanceOf(EngineException.class);
   }
 
   @Test
