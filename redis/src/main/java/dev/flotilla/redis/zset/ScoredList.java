@@ -1,7 +1,6 @@
 package dev.flotilla.redis.zset;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.redis.tree.TreeZSet.Scored;
 import java.util.AbstractList;
 import java.util.ArrayList;
@@ -20,7 +19,15 @@ import java.util.function.IntPredicate;
 final class ScoredList extends AbstractList<Scored> implements RandomAccess {
   private static final int MAX_CHUNK_BYTES = 64 << 10;
 
-  /** The members' bytes. A member lies within one chunk. */
+  /** Larger members are shared, because a command's memory limit counts their bytes only once. */
+  private static final int MAX_PACKED_BYTES = 64;
+
+  /** The chunk index of a larger member, whose start is an index into {@link #unpacked}. */
+  private static final int UNPACKED = -1;
+
+  private final List<ByteString> unpacked = new ArrayList<>();
+
+  /** The packed members' bytes. A member lies within one chunk. */
   private final List<byte[]> chunks = new ArrayList<>(List.of(new byte[256]));
 
   private int usedBytesOfLastChunk;
@@ -45,13 +52,14 @@ final class ScoredList extends AbstractList<Scored> implements RandomAccess {
   @Override
   public Scored get(int index) {
     int id = ids[Objects.checkIndex(index, size)];
-    int length = ends[id] - starts[id];
-    // A reply must not keep chunks alive whose members are mostly removed.
-    ByteString member =
-        size < added / 2 && length < chunk(id).length
-            ? ByteString.copyFrom(chunk(id), starts[id], length)
-            : UnsafeByteOperations.unsafeWrap(chunk(id), starts[id], length);
-    return new Scored(member, scores[id]);
+    return new Scored(member(id), scores[id]);
+  }
+
+  /** Copies a packed member, so that a reply keeps no chunk alive. */
+  private ByteString member(int id) {
+    return chunkIndexes[id] == UNPACKED
+        ? unpacked.get(starts[id])
+        : ByteString.copyFrom(chunk(id), starts[id], ends[id] - starts[id]);
   }
 
   void append(ByteString member, double score) {
@@ -63,10 +71,20 @@ final class ScoredList extends AbstractList<Scored> implements RandomAccess {
       scores = Arrays.copyOf(scores, capacity);
       ids = Arrays.copyOf(ids, capacity);
     }
+    if (member.size() > MAX_PACKED_BYTES) {
+      chunkIndexes[added] = UNPACKED;
+      starts[added] = unpacked.size();
+      unpacked.add(member);
+    } else {
+      pack(member);
+    }
+    scores[added] = score;
+    ids[size++] = added++;
+  }
+
+  private void pack(ByteString member) {
     if (usedBytesOfLastChunk + member.size() > chunks.getLast().length) {
-      // A large member gets a chunk of its own size, because it could leave half of one unused.
-      int bytes = member.size() > MAX_CHUNK_BYTES / 16 ? 0 : 2 * chunks.getLast().length;
-      chunks.add(new byte[Math.max(member.size(), Math.min(bytes, MAX_CHUNK_BYTES))]);
+      chunks.add(new byte[Math.min(2 * chunks.getLast().length, MAX_CHUNK_BYTES)]);
       usedBytesOfLastChunk = 0;
     }
     member.copyTo(chunks.getLast(), usedBytesOfLastChunk);
@@ -74,8 +92,6 @@ final class ScoredList extends AbstractList<Scored> implements RandomAccess {
     starts[added] = usedBytesOfLastChunk;
     usedBytesOfLastChunk += member.size();
     ends[added] = usedBytesOfLastChunk;
-    scores[added] = score;
-    ids[size++] = added++;
   }
 
   void removeIndexes(IntPredicate isRemoved) {
@@ -117,7 +133,9 @@ final class ScoredList extends AbstractList<Scored> implements RandomAccess {
   }
 
   private int compareMembers(int a, int b) {
-    return Arrays.compareUnsigned(chunk(a), starts[a], ends[a], chunk(b), starts[b], ends[b]);
+    return chunkIndexes[a] == UNPACKED || chunkIndexes[b] == UNPACKED
+        ? ByteString.unsignedLexicographicalComparator().compare(member(a), member(b))
+        : Arrays.compareUnsigned(chunk(a), starts[a], ends[a], chunk(b), starts[b], ends[b]);
   }
 
   /** A stable merge sort. The JDK's takes a comparator only for objects. */

@@ -48,6 +48,13 @@ final class ScoredListTest {
   }
 
   @Test
+  void aLargeMemberIsNotCopied() {
+    ByteString member = ByteString.copyFrom(new byte[1_000]);
+    list.append(member, 1);
+    assertThat(list.getFirst().member()).isSameAs(member);
+  }
+
+  @Test
   void negativeZeroSortsLikeZero() {
     list.append(ByteString.copyFromUtf8("b"), -0.0);
     list.append(ByteString.copyFromUtf8("a"), 0.0);
