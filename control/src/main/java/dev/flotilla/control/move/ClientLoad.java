@@ -11,7 +11,7 @@ import java.util.TreeMap;
 final class ClientLoad {
   private static final long SAMPLE_NANOS = 100_000_000L;
 
-  /** The request rate up to which a group counts as idle. */
+  /** The request rate in a sample up to which a group counts as idle. */
   private static final int IDLE_PER_SECOND = 10;
 
   /** A busy group is sampled for this long, because balancers report cached reads in batches. */

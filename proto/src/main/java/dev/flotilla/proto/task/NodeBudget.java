@@ -165,7 +165,9 @@ public final class NodeBudget {
     long backlogNanos = idleNanos < MAX_WAIT_NANOS ? Math.max(0, work.backlogNanos - idleNanos) : 0;
     work.debt = Math.max(debt, (double) backlogNanos / FULL_DEBT_NANOS);
     double least = Math.max(floor, Math.max(kind.leastShare, work.debt * FULL_DEBT_SHARE));
-    long cost = Math.max(kind.leastStepNanos, work.averageStepNanos) * (1 + work.followedSteps);
+    long cost = Math.max(kind.leastStepNanos, work.averageStepNanos);
+    // Urgent work does not give way to other leaders' steps.
+    cost += Math.round(cost * work.followedSteps * Math.max(0, 1 - work.debt));
     work.followedSteps = 0;
     work.startedNanos = idleNanos < MAX_WAIT_NANOS ? work.startedNanos : nanoTime.getAsLong();
     double allowed = Math.min(Math.min(share(), votersShare), slowStartShare(kind));

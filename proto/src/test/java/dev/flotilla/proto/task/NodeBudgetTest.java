@@ -136,6 +136,7 @@ class NodeBudgetTest {
   @Test
   void debtAndWaitingClientsRaiseTheLeastShare() {
     overload();
+    budget.recordFollowedStep(CLEANUP);
     assertThat(waitsInMillis(CLEANUP, 0.1, 1)).containsExactly(0L, 4L, 8L);
     assertThat(waitsInMillis(LARGE_COMMAND, 0.1, 0)).containsExactly(0L, 8L, 16L);
     assertThat(budget.debt(CLEANUP)).isEqualTo(1);
