@@ -25,6 +25,9 @@ final class WorkCosts {
   private static final int DISK_QUEUE_DEPTH = 32;
   private static final int CACHED_BLOCKS = 1_024;
 
+  /** A scan visits this many records in the time of one lookup. */
+  private static final int SCANNED_PER_LOOKUP = 5;
+
   private final Host host;
   private final long recordNanos;
   private final long diskReadNanos;
@@ -98,6 +101,14 @@ final class WorkCosts {
   private void chargeCpu(Method method, Object[] arguments) {
     if (method.getName().equals("get")) {
       host.clock().addDelay(recordNanos);
+    } else if (arguments[arguments.length - 1] instanceof KvEngine.Visitor visitor) {
+      host.clock().addDelay(recordNanos);
+      KvEngine.Visitor charged =
+          (key, value) -> {
+            host.clock().addDelay(recordNanos / SCANNED_PER_LOOKUP);
+            return visitor.visit(key, value);
+          };
+      arguments[arguments.length - 1] = charged;
     } else if (arguments[0] instanceof KvEngine.KvWrites writes) {
       writes.replay((_, _) -> host.clock().addDelay(recordNanos));
     }

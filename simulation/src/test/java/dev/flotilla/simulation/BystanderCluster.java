@@ -8,16 +8,22 @@ import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.engine.InMemoryEngine;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.mvcc.MvccSettings;
+import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.log.WalOptions;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
+import dev.flotilla.simulation.check.MetadataChecker;
+import dev.flotilla.simulation.control.SimulatedControlPlane;
 import dev.flotilla.simulation.world.ClusterPlan;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.RunObserver;
@@ -27,7 +33,6 @@ import dev.flotilla.simulation.world.World;
 import dev.flotilla.slot.Slots;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -38,13 +43,13 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
  * Three nodes whose work {@linkplain WorkCosts costs time}, each with one thread for its state
- * machines. Node n leads group n. A <i>bystander</i> is a small application that has nothing to do
- * with the other work.
+ * machines. Node n leads group n.
  */
 public final class BystanderCluster {
   public static final long MILLI = 1_000_000;
@@ -52,11 +57,15 @@ public final class BystanderCluster {
   private static final int CACHE_BYTES = 256 << 10;
 
   public final World world;
-  private final List<Long> latencies = new ArrayList<>();
   private final IntFunction<Costs> costs;
-  private boolean isBystanderActive;
+  private ObjIntConsumer<Host> onSnapshotBytes = (_, _) -> {};
 
-  public record Costs(long recordNanos, long diskReadNanos) {}
+  public record Costs(long recordNanos, long diskReadNanos) {
+    /** A step of an expiry, which removes 64 keys, then takes about 2.5 ms. */
+    public static final Costs USUAL = new Costs(/* recordNanos= */ 10_000, /* diskReadNanos= */ 0);
+
+    public static final Costs SLOW_CPU = new Costs(50_000, 0);
+  }
 
   public BystanderCluster(long seed, IntFunction<Costs> costsByNode) {
     this(seed, costsByNode, Levels.NEWEST);
@@ -64,9 +73,15 @@ public final class BystanderCluster {
 
   /** Creates a cluster whose balancer knows of the given feature level. */
   public BystanderCluster(long seed, IntFunction<Costs> costsByNode, int level) {
+    this(seed, costsByNode, level, List.of());
+  }
+
+  /** Creates a cluster that also has these MVCC groups. A metadata group brings a control plane. */
+  BystanderCluster(long seed, IntFunction<Costs> costsByNode, int level, List<Integer> mvccGroups) {
     costs = costsByNode;
     SortedMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
     IDS.forEach(group -> groups.put(group, new TreeSet<>(IDS)));
+    mvccGroups.forEach(group -> groups.put(group, new TreeSet<>(IDS)));
     ClusterPlan plan =
         new ClusterPlan(
             new Topology(IDS.size(), groups, 1),
@@ -78,6 +93,11 @@ public final class BystanderCluster {
             /* maxWakeDelayNanos= */ 50_000,
             /* restartMillis= */ 1_000);
     world = new World(seed, plan, this::open, _ -> ignoringObserver());
+    if (plan.topology().hasMetadataGroup()) {
+      new SimulatedControlPlane(
+              world, new MetadataChecker(world.coverage()), KvSettings.DEFAULT.toProto(), null)
+          .useDefaultMoveSettings();
+    }
     world.hosts().forEach(Host::start);
     world.balancers().getFirst().router().learnLevel(level);
     IDS.forEach(this::placeLeader);
@@ -86,13 +106,19 @@ public final class BystanderCluster {
   /**
    * The invariant checker is left out, because its audits would read all keys through the caches.
    */
-  private static RunObserver ignoringObserver() {
+  private RunObserver ignoringObserver() {
     InvocationHandler ignore =
         (_, method, arguments) ->
             switch (method.getName()) {
               case "withChecks" -> arguments[2];
               case "onReadArrival" -> new RunObserver.ReadArrival(0, 0, 0, 0);
               case "onRollCall" -> (Consumer<Reply>) _ -> {};
+              case "onSendBulk" -> {
+                if (arguments[2] instanceof BulkMessage message && message.hasChunk()) {
+                  onSnapshotBytes.accept((Host) arguments[0], message.getChunk().getData().size());
+                }
+                yield null;
+              }
               default -> null;
             };
     return (RunObserver)
@@ -100,15 +126,26 @@ public final class BystanderCluster {
             RunObserver.class.getClassLoader(), new Class<?>[] {RunObserver.class}, ignore);
   }
 
+  /** Reports the sender and the size of each chunk of a snapshot. */
+  void onSnapshotBytes(ObjIntConsumer<Host> listener) {
+    onSnapshotBytes = listener;
+  }
+
   private StateMachine open(Host host, int group, String directory) {
     Costs cost = costs.apply(host.id());
-    return new KvStateMachine(
+    boolean isMvcc = host.world().isMvccGroup(group);
+    KvEngine engine =
         new WorkCosts(host, cost.recordNanos, cost.diskReadNanos)
             .engine(
                 new InMemoryEngine(host.disk(), directory),
                 Runnable::run,
                 CACHE_BYTES,
-                KvStateMachine.SCANNED_PREFIX),
+                isMvcc ? MvccStateMachine.SCANNED_PREFIX : KvStateMachine.SCANNED_PREFIX);
+    if (isMvcc) {
+      return new MvccStateMachine(engine, MvccSettings.DEFAULT);
+    }
+    return new KvStateMachine(
+        engine,
         new KvOptions(
             1, world.topology().slots().ranges(group), KvSettings.DEFAULT, () -> Levels.NEWEST));
   }
@@ -154,8 +191,21 @@ public final class BystanderCluster {
         .sum();
   }
 
+  /** Returns whether no replica has a step of cleanup that is due at once. */
+  public boolean isCleanedUp() {
+    return world.hosts().stream()
+        .flatMap(host -> host.groups().stream().map(host::stateMachine))
+        .flatMap(machine -> machine.wake().stream())
+        .allMatch(wake -> wake.atMillis() != 0);
+  }
+
   static KvRequest.Write put(ByteString key, long expiresAtMillis) {
-    Put.Builder put = Put.newBuilder().setKey(key).setValue(ByteString.copyFrom(new byte[100]));
+    return put(key, /* valueBytes= */ 100, expiresAtMillis);
+  }
+
+  static KvRequest.Write put(ByteString key, int valueBytes, long expiresAtMillis) {
+    Put.Builder put =
+        Put.newBuilder().setKey(key).setValue(ByteString.copyFrom(new byte[valueBytes]));
     return new KvRequest.Write(
         Command.newBuilder().setPut(put.setExpiresAtMillis(expiresAtMillis)));
   }
@@ -183,37 +233,19 @@ public final class BystanderCluster {
     }
   }
 
-  private void send(KvRequest request, Runnable then) {
-    var _ =
-        world
-            .balancers()
-            .getFirst()
-            .router()
-            .execute(request, CallOptions.DEFAULT)
-            .thenAccept(this::requireSuccess)
-            .thenRun(then);
+  /** Sends a request that must succeed. */
+  CompletableFuture<KvAnswer> send(KvRequest request) {
+    return world
+        .balancers()
+        .getFirst()
+        .router()
+        .execute(request, CallOptions.DEFAULT)
+        .whenComplete((answer, _) -> requireSuccess(answer));
   }
 
-  /** Sends a request every two milliseconds, whether or not the earlier ones are answered. */
-  void startBystander(Supplier<KvRequest> requests) {
-    isBystanderActive = true;
-    sendBystanderRequests(requests);
-  }
-
-  private void sendBystanderRequests(Supplier<KvRequest> requests) {
-    if (isBystanderActive) {
-      long sentNanos = now();
-      send(requests.get(), () -> latencies.add(now() - sentNanos));
-      world.timeline().after(2 * MILLI, () -> sendBystanderRequests(requests));
-    }
-  }
-
-  /** Stops the bystander, and returns a percentile of its latencies. */
-  long stopBystander(int percentile) {
-    isBystanderActive = false;
-    runFor(1_000 * MILLI);
-    latencies.sort(null);
-    return latencies.get(latencies.size() * percentile / 100);
+  <T> T await(CompletableFuture<T> request) {
+    runUntil("the request is answered", request::isDone);
+    return request.join();
   }
 
   /** Starts clients that each send their next request after a reply; returns a count of replies. */
@@ -227,12 +259,28 @@ public final class BystanderCluster {
 
   private void keepSending(long untilNanos, Supplier<KvRequest> requests, long[] replies) {
     if (now() < untilNanos) {
-      send(
-          requests.get(),
-          () -> {
-            replies[0]++;
-            keepSending(untilNanos, requests, replies);
-          });
+      var _ =
+          send(requests.get())
+              .thenRun(() -> {
+                replies[0]++;
+                keepSending(untilNanos, requests, replies);
+              });
+    }
+  }
+
+  /** Runs until background work is done, which must be within so long of its start. */
+  void awaitWork(BooleanSupplier isDone, long startNanos, long limitMillis) {
+    while (!isDone.getAsBoolean() && now() - startNanos <= limitMillis * MILLI) {
+      runFor(10 * MILLI);
+    }
+    requireAtMost("the work's duration", now() - startNanos, (double) limitMillis);
+  }
+
+  static void requireAtMost(String what, long nanos, double limitMillis) {
+    if ((double) nanos / MILLI > limitMillis) {
+      throw new Violation(
+          "clients do not notice maintenance",
+          "%s is %d µs, over %s ms".formatted(what, nanos / 1_000, limitMillis));
     }
   }
 

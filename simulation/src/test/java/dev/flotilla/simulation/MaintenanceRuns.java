@@ -1,64 +1,78 @@
 package dev.flotilla.simulation;
 
+import static dev.flotilla.simulation.BystanderCluster.Costs.SLOW_CPU;
+import static dev.flotilla.simulation.BystanderCluster.Costs.USUAL;
 import static dev.flotilla.simulation.BystanderCluster.MILLI;
 import static dev.flotilla.simulation.BystanderCluster.get;
 import static dev.flotilla.simulation.BystanderCluster.put;
+import static dev.flotilla.simulation.BystanderCluster.requireAtMost;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.simulation.BystanderCluster.Costs;
+import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.Violation;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
-import java.util.function.Supplier;
 
 /**
- * Runs that bound what a bystander feels of maintenance and of a slow disk, and how long the
- * maintenance takes, in simulated time. Each throws a {@link Violation} if a bound is exceeded.
+ * Runs that bound what a bystander feels of a mass expiry and of a slow disk, and how long the
+ * expiry takes, in simulated time. Each throws a {@link Violation} if a bound is exceeded.
  */
 public final class MaintenanceRuns {
-  /** A step of an expiry, which removes 64 keys, then takes about 2.5 ms. */
-  private static final Costs USUAL = new Costs(/* recordNanos= */ 10_000, /* diskReadNanos= */ 0);
-
-  private static final Costs SLOW_CPU = new Costs(50_000, 0);
   private static final Costs SLOW_DISK = new Costs(10_000, 2 * MILLI);
   private static final IntPredicate ALL_GROUPS = _ -> true;
-  private static final int BYSTANDER_KEYS = 30;
 
   private MaintenanceRuns() {}
 
   /** Without clients, an expiry runs at full speed, although clients have waited before. */
   public static void expiryAlone(long seed) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> USUAL);
-    List<ByteString> keys = cluster.keys("busy:", BYSTANDER_KEYS, ALL_GROUPS);
+    List<ByteString> keys = cluster.keys("busy:", Bystander.KEYS, ALL_GROUPS);
     SplittableRandom random = new SplittableRandom(seed);
     cluster.startClients(2_000, cluster.now() + 400 * MILLI, () -> put(any(keys, random), 0));
     cluster.runFor(1_000 * MILLI);
     loadExpiringKeys(cluster, 12_000, ALL_GROUPS);
-    requireAtMost("the expiry's duration", awaitExpiry(cluster), 800);
+    cluster.awaitWork(hasExpired(cluster), cluster.now(), 800);
   }
 
   /** All groups remove keys at once, on the threads that the bystander needs. */
   public static void expiryBesideBystander(long seed) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> USUAL);
-    Supplier<KvRequest> bystander = bystander(cluster, seed, ALL_GROUPS);
+    Bystander bystander = new Bystander(cluster, seed, ALL_GROUPS);
     loadExpiringKeys(cluster, 36_000, ALL_GROUPS);
-    cluster.startBystander(bystander);
-    requireAtMost("the expiry's duration", awaitExpiry(cluster), 5_000);
-    requireAtMost("the bystander's median", cluster.stopBystander(50), 3);
+    bystander.start(Bystander.USUAL_PER_SECOND, /* writePercent= */ 50);
+    bystander.stopWhen(hasExpired(cluster), 7_000).requirePercentile(50, 3);
+    bystander.requirePercentile(99, 15);
+  }
+
+  /** The expiry ends during the slow start, so most writes meet no step, and sweep nothing. */
+  public static void shortExpiryBesideWriter(long seed) {
+    BystanderCluster cluster = new BystanderCluster(seed, _ -> new Costs(20_000, 0));
+    Bystander bystander = new Bystander(cluster, seed, group -> group == 1);
+    long dueNanos = cluster.now() + 8_000 * MILLI;
+    cluster.load(
+        cluster.keys("session:", 2_000, group -> group == 1), HostClock.wallMillisAt(dueNanos));
+    cluster.runFor(dueNanos - 300 * MILLI - cluster.now());
+    bystander.start(Bystander.USUAL_PER_SECOND, /* writePercent= */ 100);
+    cluster.runFor(300 * MILLI);
+    bystander.restartMeasurement();
+    bystander.stopWhen(hasExpired(cluster), 2_500).requireMeanAndP99(1.7, 9);
   }
 
   /** The keys expire in group 1. Its slow follower leads the bystander's group. */
   public static void expiryWithSlowVoter(long seed) {
     BystanderCluster cluster = new BystanderCluster(seed, node -> node == 2 ? SLOW_CPU : USUAL);
-    Supplier<KvRequest> bystander = bystander(cluster, seed, group -> group == 2);
+    Bystander bystander = new Bystander(cluster, seed, group -> group == 2);
     loadExpiringKeys(cluster, 18_000, group -> group == 1);
-    cluster.startBystander(bystander);
-    awaitExpiry(cluster);
-    requireAtMost("the bystander's median", cluster.stopBystander(50), 15);
+    bystander.start(Bystander.USUAL_PER_SECOND, /* writePercent= */ 50);
+    bystander.stopWhen(hasExpired(cluster), 10_000).requirePercentile(50, 15);
+    bystander.requirePercentile(99, 300);
   }
 
   /**
@@ -66,15 +80,48 @@ public final class MaintenanceRuns {
    * send few requests because they wait.
    */
   public static void expiryUnderSaturation(long seed) {
+    underSaturation(seed, /* freeBytes= */ -1, 12_000, 30);
+  }
+
+  /** Little free space is a debt, for which the expiry gets up to half of the time. */
+  public static void expiryOnFillingDisk(long seed) {
+    underSaturation(seed, NodeOptions.Limits.DEFAULT.diskReserveBytes() * 3 / 2, 4_000, 50);
+  }
+
+  private static void underSaturation(
+      long seed, long freeBytes, long limitMillis, int millisPerHundred) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> new Costs(200_000, 0));
-    List<ByteString> keys = cluster.keys("busy:", BYSTANDER_KEYS, group -> group == 1);
+    cluster.world.host(1).setFreeBytes(freeBytes);
+    List<ByteString> keys = cluster.keys("busy:", Bystander.KEYS, group -> group == 1);
     cluster.load(keys, 0);
     long dueNanos = loadExpiringKeys(cluster, 1_280, group -> group == 1);
     SplittableRandom random = new SplittableRandom(seed);
     long[] replies = cluster.startClients(100, Long.MAX_VALUE, () -> get(any(keys, random)));
-    requireAtMost("the expiry's duration", awaitExpiry(cluster), 12_000);
+    cluster.awaitWork(hasExpired(cluster), dueNanos, limitMillis);
     requireAtMost(
-        "the time per hundred replies", 100 * (cluster.now() - dueNanos) / replies[0], 30);
+        "the time per hundred replies",
+        100 * (cluster.now() - dueNanos) / replies[0],
+        millisPerHundred);
+  }
+
+  /**
+   * Another program keeps stalling the leader, so the share stays at a floor of 1 %. The backlog's
+   * age is a debt, which raises that floor.
+   */
+  public static void expiryHeldBackForLong(long seed) {
+    BystanderCluster cluster = new BystanderCluster(seed, _ -> USUAL);
+    Host leader = cluster.world.host(1);
+    leader.runtime().budget().setFloorPercent(1);
+    Bystander bystander = new Bystander(cluster, seed, group -> group == 1);
+    loadExpiringKeys(cluster, 24_000, group -> group == 1);
+    keepStalling(leader);
+    bystander.start(/* perSecond= */ 100, /* writePercent= */ 0);
+    bystander.stopWhen(hasExpired(cluster), 60_000).requirePercentile(99, 30);
+  }
+
+  private static void keepStalling(Host host) {
+    host.pause(20 * MILLI);
+    host.world().afterMillis(40, () -> keepStalling(host));
   }
 
   public static void readsOnSlowDisk(long seed) {
@@ -88,31 +135,19 @@ public final class MaintenanceRuns {
 
   /** Clients use random keys, most of which no cache has, while the bystander reads its own. */
   private static void onSlowDisk(
-      long seed,
-      Function<ByteString, KvRequest> request,
-      long millisPerHundred,
-      long medianMillis) {
+      long seed, Function<ByteString, KvRequest> request, int millisPerHundred, int medianMillis) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> SLOW_DISK);
     List<ByteString> keys = cluster.keys("page:", 1 << 15, ALL_GROUPS);
-    List<ByteString> own = cluster.keys("mine:", BYSTANDER_KEYS, ALL_GROUPS);
-    cluster.load(own, 0);
+    Bystander bystander = new Bystander(cluster, seed, ALL_GROUPS);
     SplittableRandom random = new SplittableRandom(seed);
     long[] replies =
         cluster.startClients(
             32, cluster.now() + 1_000 * MILLI, () -> request.apply(any(keys, random)));
-    cluster.startBystander(() -> get(any(own, random)));
+    bystander.start(Bystander.USUAL_PER_SECOND, /* writePercent= */ 0);
     cluster.runFor(1_000 * MILLI);
     requireAtMost(
         "the time per hundred replies", 100 * 1_000 * MILLI / replies[0], millisPerHundred);
-    requireAtMost("the bystander's median", cluster.stopBystander(50), medianMillis);
-  }
-
-  private static Supplier<KvRequest> bystander(
-      BystanderCluster cluster, long seed, IntPredicate groups) {
-    List<ByteString> keys = cluster.keys("mine:", BYSTANDER_KEYS, groups);
-    cluster.load(keys, 0);
-    SplittableRandom random = new SplittableRandom(seed);
-    return () -> random.nextBoolean() ? get(any(keys, random)) : put(any(keys, random), 0);
+    bystander.stop().requirePercentile(50, medianMillis);
   }
 
   private static ByteString any(List<ByteString> keys, SplittableRandom random) {
@@ -127,20 +162,7 @@ public final class MaintenanceRuns {
     return dueNanos;
   }
 
-  private static long awaitExpiry(BystanderCluster cluster) {
-    long startNanos = cluster.now();
-    while (cluster.storedKeys() > BYSTANDER_KEYS) {
-      cluster.runFor(10 * MILLI);
-      requireAtMost("the expiry's duration", cluster.now() - startNanos, 30_000);
-    }
-    return cluster.now() - startNanos;
-  }
-
-  private static void requireAtMost(String what, long nanos, long limitMillis) {
-    if (nanos > limitMillis * MILLI) {
-      throw new Violation(
-          "clients do not notice maintenance",
-          "%s is %d µs, over %d ms".formatted(what, nanos / 1_000, limitMillis));
-    }
+  private static BooleanSupplier hasExpired(BystanderCluster cluster) {
+    return () -> cluster.storedKeys() <= Bystander.KEYS;
   }
 }

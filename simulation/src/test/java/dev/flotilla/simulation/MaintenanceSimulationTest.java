@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenarios.Profile;
+import dev.flotilla.simulation.redis.RedisWorkRuns;
 import java.util.List;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.BeforeAll;
@@ -32,6 +33,21 @@ final class MaintenanceSimulationTest {
         Named.of("an expiry beside a bystander", MaintenanceRuns::expiryBesideBystander),
         Named.of("an expiry with a slow voter", MaintenanceRuns::expiryWithSlowVoter),
         Named.of("an expiry under saturation", MaintenanceRuns::expiryUnderSaturation),
+        Named.of("a short expiry beside a writer", MaintenanceRuns::shortExpiryBesideWriter),
+        Named.of("an expiry on a filling disk", MaintenanceRuns::expiryOnFillingDisk),
+        Named.of("an expiry that is held back for long", MaintenanceRuns::expiryHeldBackForLong),
+        Named.of("a deleted collection", RedisWorkRuns::deletedCollection),
+        Named.of("a flush's sweep", RedisWorkRuns::flush),
+        Named.of("a large COPY", RedisWorkRuns::largeCopy),
+        Named.of("a large MSET", RedisWorkRuns::largeMset),
+        Named.of("an expiry of hash fields", RedisWorkRuns::fieldExpiry),
+        Named.of("a move", AdminWorkRuns::move),
+        Named.of("a move beside a small application", AdminWorkRuns::moveBesideSmallApplication),
+        Named.of("a move whose handover times out", AdminWorkRuns::moveAfterTimedOutHandover),
+        Named.of("a size scan", AdminWorkRuns::sizeScan),
+        Named.of("a new quota's count", AdminWorkRuns::quotaCount),
+        Named.of("a compaction of history", AdminWorkRuns::historyCompaction),
+        Named.of("a snapshot transfer", AdminWorkRuns::snapshotTransfer),
         Named.of("reads on a slow disk", MaintenanceRuns::readsOnSlowDisk),
         Named.of("writes on a slow disk", MaintenanceRuns::writesOnSlowDisk));
   }

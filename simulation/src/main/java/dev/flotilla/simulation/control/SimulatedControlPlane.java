@@ -110,6 +110,11 @@ public final class SimulatedControlPlane {
         MoveSettings.DEFAULT.freezeLimit());
   }
 
+  /** Replaces the random sizes of moves with those of a real cluster. */
+  public void useDefaultMoveSettings() {
+    moveSettings = MoveSettings.DEFAULT;
+  }
+
   /** Makes moves large, so that they finish while the clients are still active. */
   public void speedUpMoves() {
     MoveSettings defaults = MoveSettings.DEFAULT;

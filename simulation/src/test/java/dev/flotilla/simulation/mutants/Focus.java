@@ -2,6 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import static dev.flotilla.simulation.mutants.Sketch.Recurrence.every;
 
+import dev.flotilla.simulation.AdminWorkRuns;
 import dev.flotilla.simulation.BackpressureRuns;
 import dev.flotilla.simulation.CachedRuns;
 import dev.flotilla.simulation.ContendedRuns;
@@ -17,6 +18,7 @@ import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.redis.LargeValueRuns;
 import dev.flotilla.simulation.redis.OverloadRuns;
 import dev.flotilla.simulation.redis.PausedGroupRuns;
+import dev.flotilla.simulation.redis.RedisWorkRuns;
 import dev.flotilla.simulation.redis.SharedQueueRuns;
 import dev.flotilla.simulation.world.Violation;
 import java.util.function.LongConsumer;
@@ -389,6 +391,21 @@ enum Focus {
   EXPIRY_BESIDE_CLIENTS(new Bounds(MaintenanceRuns::expiryBesideBystander)),
   EXPIRY_WITH_SLOW_VOTER(new Bounds(MaintenanceRuns::expiryWithSlowVoter)),
   EXPIRY_UNDER_SATURATION(new Bounds(MaintenanceRuns::expiryUnderSaturation)),
+  SHORT_EXPIRY(new Bounds(MaintenanceRuns::shortExpiryBesideWriter)),
+  EXPIRY_ON_FILLING_DISK(new Bounds(MaintenanceRuns::expiryOnFillingDisk)),
+  EXPIRY_HELD_BACK(new Bounds(MaintenanceRuns::expiryHeldBackForLong)),
+  DELETED_COLLECTION(new Bounds(RedisWorkRuns::deletedCollection)),
+  FLUSH_SWEEP(new Bounds(RedisWorkRuns::flush)),
+  LARGE_COPY(new Bounds(RedisWorkRuns::largeCopy)),
+  LARGE_MSET(new Bounds(RedisWorkRuns::largeMset)),
+  MASS_FIELD_EXPIRY(new Bounds(RedisWorkRuns::fieldExpiry)),
+  MOVE_BESIDE_CLIENTS(new Bounds(AdminWorkRuns::move)),
+  MOVE_BESIDE_FEW_CLIENTS(new Bounds(AdminWorkRuns::moveBesideSmallApplication)),
+  TIMED_OUT_HANDOVER(new Bounds(AdminWorkRuns::moveAfterTimedOutHandover)),
+  SIZE_SCAN(new Bounds(AdminWorkRuns::sizeScan)),
+  QUOTA_COUNT(new Bounds(AdminWorkRuns::quotaCount)),
+  HISTORY_COMPACTION(new Bounds(AdminWorkRuns::historyCompaction)),
+  SNAPSHOT_TRANSFER(new Bounds(AdminWorkRuns::snapshotTransfer)),
   SLOW_DISK_READS(new Bounds(MaintenanceRuns::readsOnSlowDisk)),
   SLOW_DISK_WRITES(new Bounds(MaintenanceRuns::writesOnSlowDisk)),
 

@@ -12,6 +12,13 @@ final class MaintenanceMutants {
     return Mutant.of(name, "", what).in(focus).within(1);
   }
 
+  /** Returns a mutant whose leaders do not recognize a kind of step as background work. */
+  private static Mutant unpaced(
+      String work, Focus focus, String type, String original, String replacement) {
+    return of(work + "-unpaced", focus, "its steps are not background work")
+        .edit(type, original, replacement);
+  }
+
   static List<Mutant> all() {
     return List.of(
         of("share-never-falls", Focus.EXPIRY_BESIDE_CLIENTS, "waiting clients slow nothing down")
@@ -35,6 +42,84 @@ final class MaintenanceMutants {
                 "NodeBudget",
                 "if (wereLate || longestDelayNanos > INTERVAL_NANOS) {",
                 "if (requests < 30) { share = 1; hasClients = false; } else if (wereLate) {"),
+        of("no-slow-start", Focus.SHORT_EXPIRY, "new work begins at full speed")
+            .edit("NodeBudget", "hasClients && kind.leastShare == 0", "false"),
+        of("followed-steps-are-free", Focus.FLUSH_SWEEP, "a node pays only for the steps it leads")
+            .edit("ApplyTimes", "budget.recordFollowedStep(BackgroundKind.CLEANUP);", ""),
+        of("cleanup-yields-late", Focus.FLUSH_SWEEP, "cleanup gets the share of other work")
+            .edit("NodeBudget", "allowed *= allowed;", ""),
+        of("full-disk-is-no-debt", Focus.EXPIRY_ON_FILLING_DISK, "little space raises no floor")
+            .edit("ClientRequests", "context.disk.isLow(context.nowNanos) ? 1 : debt", "debt"),
+        of("age-is-no-debt", Focus.EXPIRY_HELD_BACK, "an old backlog raises no floor")
+            .edit("WakeSchedule", "Math.min(1, ageNanos / FULL_DEBT_NANOS)", "0")
+            .edit("NodeBudget", "(double) backlogNanos / FULL_DEBT_NANOS", "0"),
+        of("clients-sweep", Focus.SHORT_EXPIRY, "a client's entry removes expired keys")
+            .edit("SweepMode", "/* clientRecords= */ 0", "8"),
+        of("long-steps-of-parts", Focus.DELETED_COLLECTION, "a tick removes megabytes of pages")
+            .edit("PartStore", "mode != SweepMode.PACED", "true"),
+        of("long-steps-of-moves", Focus.MOVE_BESIDE_CLIENTS, "a move ignores clients")
+            .edit("ClientLoad", "return !isIgnored", "return false"),
+        of("long-steps-of-commands", Focus.LARGE_COPY, "a large command ignores small ones")
+            .edit(
+                "StepDelivery",
+                "environment.admission().hasSmallRequests() ? STEP_BYTES",
+                "false ? STEP_BYTES"),
+        of("few-clients-ignored", Focus.MOVE_BESIDE_FEW_CLIENTS, "a small load counts as none")
+            .edit("ClientLoad", "IDLE_PER_SECOND = 10;", "IDLE_PER_SECOND = 100;"),
+        of("large-command-without-floor", Focus.LARGE_MSET, "its client waits as if for cleanup")
+            .edit("BackgroundKind", "LARGE_COMMAND(0.25,", "LARGE_COMMAND(0,"),
+        unpaced(
+            "sweep",
+            Focus.DELETED_COLLECTION,
+            "BackgroundSteps",
+            ".getAfterIndex() == 0",
+            ".getAfterIndex() >= 0"),
+        unpaced(
+            "flush",
+            Focus.FLUSH_SWEEP,
+            "BackgroundSteps",
+            "Tick.parseFrom(in.readBytes()).getAfterIndex() == 0",
+            "Tick.parseFrom(in.readBytes()).getSweepFlushed()"),
+        unpaced(
+            "quota-count",
+            Focus.QUOTA_COUNT,
+            "BackgroundSteps",
+            "return BackgroundKind.CLEANUP;",
+            "return null;"),
+        unpaced(
+            "history",
+            Focus.HISTORY_COMPACTION,
+            "MvccStateMachine",
+            "? BackgroundKind.CLEANUP",
+            "? null"),
+        unpaced(
+            "field-expiry",
+            Focus.MASS_FIELD_EXPIRY,
+            "BackgroundSteps",
+            "BackgroundKind.FIELD_EXPIRY",
+            "null"),
+        unpaced(
+            "size-scan", Focus.SIZE_SCAN, "BackgroundSteps", "BackgroundKind.SIZE_SCAN", "null"),
+        unpaced(
+            "large-command",
+            Focus.LARGE_COPY,
+            "BackgroundSteps",
+            "BackgroundKind.LARGE_COMMAND",
+            "null"),
+        unpaced(
+            "move", Focus.MOVE_BESIDE_CLIENTS, "BackgroundSteps", "BackgroundKind.MOVE", "null"),
+        unpaced(
+            "second-copy",
+            Focus.TIMED_OUT_HANDOVER,
+            "CopyPhase",
+            "return !scanComplete &&",
+            "return move.getFailures() == 0 && !scanComplete &&"),
+        unpaced(
+            "snapshot",
+            Focus.SNAPSHOT_TRANSFER,
+            "OutgoingTransfer",
+            "context.backgroundBudget().spend(0, data.size())",
+            "0"),
         of("queries-not-prefetched", Focus.SLOW_DISK_READS, "queries read the disk in turn")
             .edit("QueryRunner", "call.awaitsPrefetch(handle.machine, wakeUp)", "false"),
         of("entries-not-prefetched", Focus.SLOW_DISK_WRITES, "writes read the disk in turn")

@@ -1,0 +1,210 @@
+package dev.flotilla.simulation;
+
+import static dev.flotilla.simulation.BystanderCluster.Costs.SLOW_CPU;
+import static dev.flotilla.simulation.BystanderCluster.Costs.USUAL;
+import static dev.flotilla.simulation.BystanderCluster.MILLI;
+import static dev.flotilla.simulation.BystanderCluster.put;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.control.RouterGroupCalls;
+import dev.flotilla.control.move.MoveSettings;
+import dev.flotilla.control.operations.ChangeOptions;
+import dev.flotilla.control.operations.ClusterOperations;
+import dev.flotilla.control.ring.Ring;
+import dev.flotilla.control.ring.RingGroup;
+import dev.flotilla.control.state.StateStore;
+import dev.flotilla.kv.KvStateMachine;
+import dev.flotilla.kv.state.Messages;
+import dev.flotilla.proto.kv.v1.MoveCommand;
+import dev.flotilla.proto.kv.v1.QuotaCommand;
+import dev.flotilla.proto.kv.v1.QuotaRule;
+import dev.flotilla.proto.kv.v1.SetQuotas;
+import dev.flotilla.proto.kv.v1.SizeStep;
+import dev.flotilla.proto.kv.v1.SizeSums;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.mvcc.v1.RequestOp;
+import dev.flotilla.simulation.control.SimulatedNodeCalls;
+import dev.flotilla.simulation.model.MvccRequests;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+
+/**
+ * Runs that bound what a {@link Bystander} feels of the work that operators cause, and how long the
+ * work takes. Each throws a {@link Violation} if a bound is exceeded.
+ */
+public final class AdminWorkRuns {
+  private static final long TIMEOUT_NANOS = 5_000 * MILLI;
+  private static final int MOVED_KEYS = 12_000;
+  private static final int SNAPSHOT_BYTES = 20 << 20;
+  private static final long NANOS_PER_SENT_BYTE = 25;
+
+  private AdminWorkRuns() {}
+
+  public static void move(long seed) {
+    BystanderCluster cluster = withFullSlot(seed);
+    Bystander bystander = Bystander.runningIn(cluster, seed);
+    bystander.stopWhen(startMove(cluster), 5_000).requireMeanAndP99(3, 25);
+  }
+
+  /** Each group gets 50 requests per second. */
+  public static void moveBesideSmallApplication(long seed) {
+    BystanderCluster cluster = withFullSlot(seed);
+    Bystander bystander =
+        new Bystander(cluster, seed, _ -> true).startAndWarmUp(/* perSecond= */ 150);
+    bystander.stopWhen(startMove(cluster), 3_500).requireMeanAndP99(3.5, 30);
+  }
+
+  /** The first freeze arrives too late, so the slot is copied again. */
+  public static void moveAfterTimedOutHandover(long seed) {
+    BystanderCluster cluster = withFullSlot(seed);
+    boolean[] wasDelayed = {false};
+    cluster.world.setRequestFilter((from, _, request, onReply, send) -> {
+      MoveCommand step = Messages.parse(MoveCommand.parser(), request.getCommand().toByteArray());
+      if (!wasDelayed[0] && request.getGroup() == 1 && step != null && step.hasFreeze()) {
+        wasDelayed[0] = true;
+        from.after(2 * MoveSettings.DEFAULT.freezeLimit().toNanos(), () -> send.accept(onReply));
+      } else {
+        send.accept(onReply);
+      }
+    });
+    Bystander bystander = Bystander.runningIn(cluster, seed);
+    BooleanSupplier hasMoved = startMove(cluster);
+    cluster.runUntil("the handover begins", () -> wasDelayed[0]);
+    bystander.restartMeasurement();
+    bystander.stopWhen(hasMoved, 7_000).requireMeanAndP99(2.5, 20);
+  }
+
+  /**
+   * Returns a cluster with many keys in the first slot that {@link #startMove} takes from group 1.
+   */
+  private static BystanderCluster withFullSlot(long seed) {
+    BystanderCluster cluster =
+        new BystanderCluster(seed, _ -> USUAL, Levels.NEWEST, List.of(Topology.METADATA_GROUP));
+    List<RingGroup> ring = new ArrayList<>(cluster.world.topology().ringGroups());
+    ring.set(2, new RingGroup(3, "g3", 2));
+    SlotTable after = Ring.table(ring, 1);
+    int slot =
+        slotsOf(cluster, 1).stream()
+            .filter(each -> after.groupOf(each) == 3)
+            .findFirst()
+            .orElseThrow();
+    int tag = 0;
+    while (Slots.of(ByteString.copyFromUtf8("{" + tag + "}")) != slot) {
+      tag++;
+    }
+    cluster.load(cluster.keys("{" + tag + "}", MOVED_KEYS, _ -> true), 0);
+    return cluster;
+  }
+
+  /** Doubles the weight of group 3. The result tells whether group 1 has deleted the full slot. */
+  private static BooleanSupplier startMove(BystanderCluster cluster) {
+    RouterProcess process = cluster.world.balancers().getFirst().process();
+    ClusterOperations operations =
+        new ClusterOperations(
+            StateStore.backedBy(process.metaStore()),
+            new SimulatedNodeCalls(cluster.world, process, status -> status),
+            () -> cluster.now() / MILLI);
+    cluster.await(operations.setWeight("g3", 2, ChangeOptions.DEFAULT));
+    KvStateMachine source = (KvStateMachine) cluster.world.host(1).stateMachine(/* group= */ 1);
+    return () -> source.stats().keys() <= Bystander.KEYS;
+  }
+
+  private static List<Integer> slotsOf(BystanderCluster cluster, int group) {
+    SlotTable table = cluster.world.topology().slots();
+    return IntStream.range(0, Slots.COUNT)
+        .filter(slot -> table.groupOf(slot) == group)
+        .boxed()
+        .toList();
+  }
+
+  /** One step of the scan is in flight at a time, as from a balancer. */
+  public static void sizeScan(long seed) {
+    BystanderCluster cluster = new BystanderCluster(seed, _ -> SLOW_CPU);
+    cluster.load(cluster.keys("page:", 6_000, group -> group == 1), 0);
+    Bystander bystander = Bystander.runningIn(cluster, seed);
+    List<Integer> slots = slotsOf(cluster, 1);
+    SizeSums sums = SizeSums.getDefaultInstance();
+    for (int done = 0; done < slots.size(); done += sums.getSlotsDone()) {
+      SizeStep.Builder step = SizeStep.newBuilder().addAllSlots(slots.subList(done, slots.size()));
+      KvRequest request = new KvRequest.Sizes(step.setResumeKey(sums.getResumeKey()).build());
+      sums = ((KvAnswer.KeySizes) cluster.await(cluster.send(request))).sums();
+    }
+    bystander.stopWhen(() -> true, 3_000).requireMeanAndP99(1.6, 10);
+  }
+
+  /** A group counts the keys of a new quota. */
+  public static void quotaCount(long seed) {
+    BystanderCluster cluster = new BystanderCluster(seed, _ -> USUAL);
+    cluster.load(cluster.keys("page:", 12_000, group -> group == 1), 0);
+    Bystander bystander = Bystander.runningIn(cluster, seed);
+    QuotaRule.Builder rule = QuotaRule.newBuilder().setPrefix(ByteString.copyFromUtf8("page:"));
+    SetQuotas.Builder quotas = SetQuotas.newBuilder().setRevision(1).addRules(rule);
+    RouterProcess node = cluster.world.host(1).openRouter(cluster.world.topology().layout());
+    command(cluster, node, 1, QuotaCommand.newBuilder().setSet(quotas).build());
+    bystander.stopWhen(cluster::isCleanedUp, 5_000).requireMeanAndP99(2, 10);
+  }
+
+  /** The group of the etcd API removes its history, on the threads that the bystander needs. */
+  public static void historyCompaction(long seed) {
+    BystanderCluster cluster =
+        new BystanderCluster(seed, _ -> USUAL, Levels.NEWEST, List.of(Topology.KEYSPACE));
+    RouterProcess balancer = cluster.world.balancers().getFirst().process();
+    RequestOp[] puts =
+        IntStream.range(0, 100)
+            .mapToObj(i -> MvccRequests.put("key" + i, "v"))
+            .toArray(RequestOp[]::new);
+    int revisions = 150;
+    for (int i = 0; i < revisions; i++) {
+      command(cluster, balancer, Topology.KEYSPACE, MvccRequests.txn(puts));
+    }
+    Bystander bystander = Bystander.runningIn(cluster, seed);
+    command(cluster, balancer, Topology.KEYSPACE, MvccRequests.compact(revisions));
+    bystander.stopWhen(cluster::isCleanedUp, 6_000).requireMeanAndP99(4, 45);
+  }
+
+  private static void command(
+      BystanderCluster cluster, RouterProcess from, int group, MessageLite command) {
+    cluster.await(
+        new RouterGroupCalls(from.router()).command(group, command.toByteString(), TIMEOUT_NANOS));
+  }
+
+  /**
+   * A replica returns after its log was compacted. Simulated threads do not compete for cores, so
+   * each chunk suspends its sender, as on a machine with one core. The receiver pays nothing.
+   */
+  public static void snapshotTransfer(long seed) {
+    BystanderCluster cluster = new BystanderCluster(seed, _ -> USUAL);
+    Host returning = cluster.world.host(3);
+    returning.kill();
+    int valueBytes = 32 << 10;
+    for (ByteString key : cluster.keys("file:", SNAPSHOT_BYTES / valueBytes, group -> group == 1)) {
+      cluster.await(cluster.send(put(key, valueBytes, 0)));
+    }
+    long[] busyUntilNanos = {0};
+    cluster.onSnapshotBytes((sender, bytes) -> {
+      busyUntilNanos[0] = Math.max(busyUntilNanos[0], cluster.now()) + bytes * NANOS_PER_SENT_BYTE;
+      // The other threads get a turn first, as an operating system would give them.
+      cluster.world.afterMillis(1, () -> sender.pause(busyUntilNanos[0] - cluster.now()));
+    });
+    Bystander bystander =
+        new Bystander(cluster, seed, group -> group == 1)
+            .startAndWarmUp(Bystander.USUAL_PER_SECOND);
+    long index = cluster.world.leaderStatus(1).lastIndex();
+    returning.start();
+    cluster.runUntil("a snapshot is sent", () -> busyUntilNanos[0] > 0);
+    bystander
+        .stopWhen(() -> returning.stateMachine(1).applied().index() >= index, 1_500)
+        .requireMeanAndP99(40, 200);
+  }
+}

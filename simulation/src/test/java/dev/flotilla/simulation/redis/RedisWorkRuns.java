@@ -1,0 +1,140 @@
+package dev.flotilla.simulation.redis;
+
+import static dev.flotilla.simulation.BystanderCluster.Costs.SLOW_CPU;
+import static dev.flotilla.simulation.BystanderCluster.Costs.USUAL;
+
+import dev.flotilla.kv.KvSettings;
+import dev.flotilla.kv.KvStateMachine;
+import dev.flotilla.proto.kv.v1.ListDueKeys;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.redis.view.ValueSizes;
+import dev.flotilla.simulation.Bystander;
+import dev.flotilla.simulation.BystanderCluster;
+import dev.flotilla.simulation.BystanderCluster.Costs;
+import dev.flotilla.simulation.world.HostClock;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.Violation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Runs that bound what a {@link Bystander} feels of the background work that Redis's commands
+ * cause, and how long the work takes. Each throws a {@link Violation} if a bound is exceeded.
+ */
+public final class RedisWorkRuns {
+  private static final int PIPELINE_COMMANDS = 500;
+
+  private final BystanderCluster cluster;
+  private final SimulatedRedisPort port;
+
+  private RedisWorkRuns(long seed, Costs costs) {
+    cluster = new BystanderCluster(seed, _ -> costs);
+    port =
+        new SimulatedRedisPort(
+            cluster.world,
+            cluster.world.balancers().getFirst().process(),
+            KvSettings.DEFAULT.maxValueBytes(),
+            ValueSizes.INLINE,
+            /* bypassesCache= */ false,
+            SimulatedRedisPort.JobMode.ORDINARY_WITHOUT_FAULTS,
+            new SplittableRandom(seed));
+  }
+
+  public static void deletedCollection(long seed) {
+    RedisWorkRuns run = withLargeList(seed);
+    Bystander bystander = Bystander.runningIn(run.cluster, seed);
+    run.call("DEL {a}list");
+    bystander.stopWhen(run.cluster::isCleanedUp, 3_500).requireMeanAndP99(1.5, 8);
+  }
+
+  public static void largeCopy(long seed) {
+    RedisWorkRuns run = withLargeList(seed);
+    Bystander bystander = Bystander.runningIn(run.cluster, seed);
+    run.sendSmallCommands();
+    run.call("COPY {a}list {a}copy");
+    bystander.stopWhen(run::hasNoLocks, 2_000).requireMeanAndP99(5, 50);
+  }
+
+  public static void largeMset(long seed) {
+    RedisWorkRuns run = new RedisWorkRuns(seed, USUAL);
+    Bystander bystander = Bystander.runningIn(run.cluster, seed);
+    run.sendSmallCommands();
+    run.call(
+        IntStream.range(0, 17_000)
+            .mapToObj(i -> " {a}" + i + " v")
+            .collect(Collectors.joining("", "MSET", "")));
+    bystander.stopWhen(run::hasNoLocks, 9_000).requireMeanAndP99(9, 90);
+  }
+
+  /** The balancer takes short steps only beside its own clients, and the bystander is not one. */
+  private void sendSmallCommands() {
+    port.connectLongLived(false)
+        .sendForLastReply(
+            List.of("INCR small"), _ -> cluster.world.afterMillis(20, this::sendSmallCommands));
+  }
+
+  private boolean hasNoLocks() {
+    return cluster.world.groups().stream()
+        .allMatch(group ->
+            cluster.world.host(group).stateMachine(group) instanceof KvStateMachine machine
+                && machine.stats().lockedKeys() == 0);
+  }
+
+  /** The list has 8 MB. Its records are pages, which cost more than small keys. */
+  private static RedisWorkRuns withLargeList(long seed) {
+    RedisWorkRuns run = new RedisWorkRuns(seed, SLOW_CPU);
+    run.callEach(5_000, _ -> "RPUSH {a}list ~a ~b ~c ~d");
+    return run;
+  }
+
+  public static void flush(long seed) {
+    RedisWorkRuns run = new RedisWorkRuns(seed, new Costs(40_000, 0));
+    run.callEach(6_000, i -> "SET {" + i / 20 + "}" + i + " v");
+    Bystander bystander = Bystander.runningIn(run.cluster, seed);
+    run.call("FLUSHDB");
+    run.cluster.runUntil("the sweep begins", () -> !run.cluster.isCleanedUp());
+    bystander.stopWhen(run.cluster::isCleanedUp, 9_000).requireMeanAndP99(1.6, 10);
+  }
+
+  public static void fieldExpiry(long seed) {
+    RedisWorkRuns run = new RedisWorkRuns(seed, new Costs(30_000, 0));
+    run.callEach(3_000, i -> "HSET {a}" + i + " kept v expiring v");
+    run.callEach(3_000, i -> "HEXPIRE {a}" + i + " 3 FIELDS 1 expiring");
+    Bystander bystander = Bystander.runningIn(run.cluster, seed);
+    run.port.startReclaimingExpiredFields();
+    bystander.stopWhen(run::hasNoExpiredFields, 2_500).requireMeanAndP99(1.6, 9);
+  }
+
+  private boolean hasNoExpiredFields() {
+    byte[] query =
+        Query.newBuilder().setDueKeys(ListDueKeys.newBuilder().setLimit(1)).build().toByteArray();
+    long millis = HostClock.wallMillisAt(cluster.now());
+    return cluster.world.groups().stream()
+        .map(group -> cluster.world.host(group).stateMachine(group).query(query, millis))
+        .map(result -> Protobufs.parse(QueryResult.parser(), result))
+        .allMatch(result -> result.getDueKeys().getKeysCount() == 0);
+  }
+
+  private void callEach(int count, IntFunction<String> line) {
+    for (int from = 0; from < count; from += PIPELINE_COMMANDS) {
+      call(
+          IntStream.range(from, Math.min(count, from + PIPELINE_COMMANDS))
+              .mapToObj(line)
+              .toArray(String[]::new));
+    }
+  }
+
+  private void call(String... lines) {
+    List<String> replies = new ArrayList<>();
+    port.connectLongLived(false).sendForLastReply(List.of(lines), replies::add);
+    cluster.runUntil("the commands are answered", () -> !replies.isEmpty());
+    if (replies.getFirst().startsWith("-")) {
+      throw new Violation("no request fails", replies.getFirst());
+    }
+  }
+}
