@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
@@ -98,7 +99,13 @@ final class EtcdCasesTest {
         }
         default -> {}
       }
+      boolean waitsForLock = step.has("as") && step.get("response").isEmpty();
+      long revisionBefore = waitsForLock ? storeRevision() : 0;
       RawCall call = send(method, step.get("path").stringValue(), step.get("request"));
+      if (waitsForLock) {
+        // The next step uses another connection, and must not overtake the waiter's write.
+        Awaitility.await().until(() -> storeRevision() > revisionBefore);
+      }
       if (step.has("as")) {
         calls.put(step.get("as").stringValue(), call);
         return compare(step, call);
@@ -114,6 +121,12 @@ final class EtcdCasesTest {
         return status != expected && !(status == 400 && expected == 412)
             ? "status " + status + " with " + text
             : placeholders.difference(step.get("response"), parse(text.toString()), "");
+      }
+    }
+
+    private long storeRevision() {
+      try (RawCall call = RawCall.post(etcd.port(), "/v3/kv/range", "{\"key\":\"AA==\"}")) {
+        return JSON.readTree(call.next()).at("/header/revision").asLong();
       }
     }
 
