@@ -215,6 +215,9 @@ enum Focus {
   /** Moves are aborted, their steps come late, and their decisions take long. */
   LATE_STEPS(new Script(MoveScenarios::lateSteps)),
 
+  /** Steps are replayed during many moves in a row. */
+  STEPS_OF_EARLIER_MOVES(new Script(MoveScenarios::stepsOfEarlierMoves)),
+
   /** Answers to clients are lost just before their slots move. */
   REROUTES(new Script(MoveScenarios::lostAnswers)),
 

@@ -69,7 +69,7 @@ final class MoveMutants {
                 "records.add(new SlotRecord(key, state.get(key)));",
                 "if (state.get(key) != null) { records.add(new SlotRecord(key, state.get(key))); }"),
         of("old-move-id-accepted", "a late step of an ended move begins it again")
-            .in(Focus.LATE_STEPS)
+            .in(Focus.STEPS_OF_EARLIER_MOVES)
             .edit(
                 "MoveExecutor",
                 "if (id <= outgoing.id()) { return outgoing.isInPhase(",

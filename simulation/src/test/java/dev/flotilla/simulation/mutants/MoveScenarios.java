@@ -65,6 +65,14 @@ final class MoveScenarios {
             atStep(Kind.ISOLATE_AT_STEP, 700, new StepTarget(MoveStep.DECIDE, false, Side.META))));
   }
 
+  /** Runs long enough for a replayed step to arrive after its group's next move has ended. */
+  static Scenario stepsOfEarlierMoves(long seed) {
+    int chaosMillis = 3 * CHAOS_MILLIS;
+    Fault trouble =
+        fault(Kind.STEP_TROUBLE).group(0).amount(20).lasting(chaosMillis).at(ADD_MILLIS);
+    return scenario(seed, 0, List.of(trouble), chaosMillis);
+  }
+
   static Scenario lostAnswers(long seed) {
     Fault lost =
         atStep(Kind.ANSWERS_LOST_AT_STEP, 400, new StepTarget(MoveStep.BEGIN, true, Side.SOURCE));
@@ -76,9 +84,14 @@ final class MoveScenarios {
   }
 
   private static Scenario scenario(long seed, int expiringPercent, List<Fault> chosen) {
+    return scenario(seed, expiringPercent, chosen, CHAOS_MILLIS);
+  }
+
+  private static Scenario scenario(
+      long seed, int expiringPercent, List<Fault> chosen, int chaosMillis) {
     List<Fault> faults = new ArrayList<>(chosen);
     faults.add(fault(Kind.ADD_GROUP).group(0).at(ADD_MILLIS));
-    faults.add(fault(Kind.REMOVE_GROUP).group(0).at(4_000));
+    faults.add(fault(Kind.REMOVE_GROUP).group(0).at(chaosMillis * 2 / 3));
     WorkloadPlan workload = new WorkloadPlan(8, 400, 16, 15, 20, 10, 30, 0, expiringPercent, 8);
     ClusterPlan drawn = Scenarios.generate(seed, Scenarios.Profile.ELASTIC).cluster();
     // The new group is placed on the empty nodes, so its clock is independent of the first group's.
@@ -96,6 +109,6 @@ final class MoveScenarios {
             drawn.maxWakeDelayNanos(),
             drawn.restartMillis());
     return new Scenario(
-        seed, Scenario.Store.KV_AND_MVCC, cluster, LINKS, workload, faults, CHAOS_MILLIS);
+        seed, Scenario.Store.KV_AND_MVCC, cluster, LINKS, workload, faults, chaosMillis);
   }
 }
