@@ -77,6 +77,12 @@ final class FlushSteps {
   private static final int SWEEP_BYTES = 256 << 10;
   private static final int RECORDS_PER_SEEK = 8;
 
+  /**
+   * The limit of a large flush's own step, which all replicas run at once and nothing paces. Its
+   * deletes reveal the watchers that later steps wait for; see {@link RecentWatches}.
+   */
+  private static final int FIRST_SWEEP_RECORDS = 32;
+
   /** The rate of watch messages that the sweeps of all groups share. */
   private static final int MESSAGES_PER_SECOND = 10_000;
 
@@ -200,14 +206,18 @@ final class FlushSteps {
 
   private void flush(int databases) {
     int withKeys = 0;
+    boolean isLarge = false;
+    boolean isRepeated = table.hasTombstones();
     for (int database : Databases.inMask(databases)) {
       BitSet slots = slotsWithKeys(database);
       withKeys |= slots.isEmpty() ? 0 : Databases.bit(database);
+      isLarge |= slots.cardinality() >= MAX_LISTED_SLOTS;
       table.addPending(database, slots);
     }
     state.databaseCounters().onFlushed(databases);
     state.watchHistory().beginFlush(databases);
-    sweep();
+    // A repeated flush takes a full step, because it has marked the swept slots again.
+    sweepUpTo(isLarge && !isRepeated ? FIRST_SWEEP_RECORDS : SWEEP_RECORDS);
     if (table.hasTombstones()) {
       // Clients that cache keys cannot wait for the sweep's events.
       for (int database : Databases.inMask(withKeys)) {
@@ -268,7 +278,11 @@ final class FlushSteps {
 
   /** Removes a limited number of flushed records, and returns whether any may remain. */
   boolean sweep() {
-    recordsLeft = SWEEP_RECORDS;
+    return sweepUpTo(SWEEP_RECORDS);
+  }
+
+  private boolean sweepUpTo(int maxRecords) {
+    recordsLeft = maxRecords;
     bytesLeft = SWEEP_BYTES;
     List<SweptRange> ranges = new ArrayList<>();
     // A slot has few keys, so an iterator for each would cost more than their removal.

@@ -53,12 +53,16 @@ public final class NodeBudget {
   /** Limits the steps of other leaders that one reservation pays for, so that no leader starves. */
   private static final int MAX_FOLLOWED_STEPS = 4;
 
+  /** The assumed cost of a step whose classes the JVM has yet to load and compile. */
+  private static final long COLD_STEP_NANOS = 40_000_000L;
+
   private static final class Work {
     long nextStepNanos;
     long averageStepNanos;
     long waitedNanos;
     long startedNanos;
     double debt;
+    boolean isCold;
 
     /** The steps of other leaders that the node has applied since its last reservation. */
     int followedSteps;
@@ -102,6 +106,14 @@ public final class NodeBudget {
   /** Sets the least share. A value of 100 disables pacing. */
   public synchronized void setFloorPercent(int percent) {
     floor = Math.clamp(percent, 1, 100) / 100.0;
+  }
+
+  /**
+   * Makes the first cleanup wait as if a slow step had just run. The entry that causes the cleanup
+   * is the first to execute its code, and clients must recover from that before more steps follow.
+   */
+  public synchronized void expectColdCode() {
+    work(BackgroundKind.CLEANUP).isCold = true;
   }
 
   /** Records how long a client's request has waited in the node's queues. */
@@ -173,6 +185,11 @@ public final class NodeBudget {
     double allowed = Math.min(Math.min(share(), votersShare), slowStartShare(kind));
     if (kind == BackgroundKind.CLEANUP) {
       allowed *= allowed; // nobody waits for cleanup, so it yields sooner than the other kinds
+    }
+    if (work.isCold) {
+      work.isCold = false;
+      cost = COLD_STEP_NANOS;
+      reserve(work, cost, Math.max(least, allowed));
     }
     long waitNanos = reserve(work, cost, Math.max(least, allowed));
     work.backlogNanos = Math.min(FULL_DEBT_NANOS, backlogNanos + waitNanos);

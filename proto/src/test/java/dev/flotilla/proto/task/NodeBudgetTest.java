@@ -123,6 +123,19 @@ class NodeBudgetTest {
   }
 
   @Test
+  void theFirstCleanupOfAProcessBeginsWithPausesBesideClients() {
+    budget.expectColdCode();
+    interval(/* promptRequests= */ 10, /* lateRequests= */ 0);
+    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(400L, 800L, 820L);
+  }
+
+  @Test
+  void theFirstCleanupOfAnIdleProcessDoesNotWait() {
+    budget.expectColdCode();
+    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsOnly(0L);
+  }
+
+  @Test
   void aLeaderObeysItsSlowestVoter() {
     assertThat(waitsInMillis(MOVE, 0.2, 0)).containsExactly(0L, 10L, 20L);
   }
