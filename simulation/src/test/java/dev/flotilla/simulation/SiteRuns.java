@@ -46,7 +46,7 @@ public final class SiteRuns {
             3,
             List.of("123", "123", "123"),
             fault(Kind.REMOVE_GROUP).at(5_000),
-            fault(Kind.SITE_DEATH).node(1).lasting(4_000).at(7_000))
+            fault(Kind.SITE_DEATH).node(1).lasting(4_000).at(10_000))
         .with(Scenario.Feature.TRANSACTIONS);
   }
 
