@@ -40,8 +40,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /**
- * Runs that bound what a {@link Bystander} feels of the work that operators cause, and how long the
- * work takes. Each throws a {@link Violation} if a bound is exceeded.
+ * Runs that bound what a {@link SimulatedBystander} feels of the work that operators cause, and how
+ * long the work takes. Each throws a {@link Violation} if a bound is exceeded.
  */
 public final class AdminWorkRuns {
   private static final long TIMEOUT_NANOS = 5_000 * MILLI;
@@ -53,15 +53,15 @@ public final class AdminWorkRuns {
 
   public static void move(long seed) {
     BystanderCluster cluster = withFullSlot(seed);
-    Bystander bystander = Bystander.runningIn(cluster, seed);
+    SimulatedBystander bystander = SimulatedBystander.runningIn(cluster, seed);
     bystander.stopWhen(startMove(cluster), 5_000).requireMeanAndP99(3, 25);
   }
 
   /** Each group gets 50 requests per second. */
   public static void moveBesideSmallApplication(long seed) {
     BystanderCluster cluster = withFullSlot(seed);
-    Bystander bystander =
-        new Bystander(cluster, seed, _ -> true).startAndWarmUp(/* perSecond= */ 150);
+    SimulatedBystander bystander =
+        new SimulatedBystander(cluster, seed, _ -> true).startAndWarmUp(/* perSecond= */ 150);
     bystander.stopWhen(startMove(cluster), 3_500).requireMeanAndP99(3.5, 30);
   }
 
@@ -78,7 +78,7 @@ public final class AdminWorkRuns {
         send.accept(onReply);
       }
     });
-    Bystander bystander = Bystander.runningIn(cluster, seed);
+    SimulatedBystander bystander = SimulatedBystander.runningIn(cluster, seed);
     BooleanSupplier hasMoved = startMove(cluster);
     cluster.runUntil("the handover begins", () -> wasDelayed[0]);
     bystander.restartMeasurement();
@@ -117,7 +117,7 @@ public final class AdminWorkRuns {
             () -> cluster.now() / MILLI);
     cluster.await(operations.setWeight("g3", 2, ChangeOptions.DEFAULT));
     KvStateMachine source = (KvStateMachine) cluster.world.host(1).stateMachine(/* group= */ 1);
-    return () -> source.stats().keys() <= Bystander.KEYS;
+    return () -> source.stats().keys() <= SimulatedBystander.KEYS;
   }
 
   private static List<Integer> slotsOf(BystanderCluster cluster, int group) {
@@ -132,7 +132,7 @@ public final class AdminWorkRuns {
   public static void sizeScan(long seed) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> SLOW_CPU);
     cluster.load(cluster.keys("page:", 6_000, group -> group == 1), 0);
-    Bystander bystander = Bystander.runningIn(cluster, seed);
+    SimulatedBystander bystander = SimulatedBystander.runningIn(cluster, seed);
     List<Integer> slots = slotsOf(cluster, 1);
     SizeSums sums = SizeSums.getDefaultInstance();
     for (int done = 0; done < slots.size(); done += sums.getSlotsDone()) {
@@ -147,7 +147,7 @@ public final class AdminWorkRuns {
   public static void quotaCount(long seed) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> USUAL);
     cluster.load(cluster.keys("page:", 12_000, group -> group == 1), 0);
-    Bystander bystander = Bystander.runningIn(cluster, seed);
+    SimulatedBystander bystander = SimulatedBystander.runningIn(cluster, seed);
     QuotaRule.Builder rule = QuotaRule.newBuilder().setPrefix(ByteString.copyFromUtf8("page:"));
     SetQuotas.Builder quotas = SetQuotas.newBuilder().setRevision(1).addRules(rule);
     RouterProcess node = cluster.world.host(1).openRouter(cluster.world.topology().layout());
@@ -168,7 +168,7 @@ public final class AdminWorkRuns {
     for (int i = 0; i < revisions; i++) {
       command(cluster, balancer, Topology.KEYSPACE, MvccRequests.txn(puts));
     }
-    Bystander bystander = Bystander.runningIn(cluster, seed);
+    SimulatedBystander bystander = SimulatedBystander.runningIn(cluster, seed);
     command(cluster, balancer, Topology.KEYSPACE, MvccRequests.compact(revisions));
     bystander.stopWhen(cluster::isCleanedUp, 6_000).requireMeanAndP99(4, 45);
   }
@@ -197,9 +197,9 @@ public final class AdminWorkRuns {
       // The other threads get a turn first, as an operating system would give them.
       cluster.world.afterMillis(1, () -> sender.pause(busyUntilNanos[0] - cluster.now()));
     });
-    Bystander bystander =
-        new Bystander(cluster, seed, group -> group == 1)
-            .startAndWarmUp(Bystander.USUAL_PER_SECOND);
+    SimulatedBystander bystander =
+        new SimulatedBystander(cluster, seed, group -> group == 1)
+            .startAndWarmUp(SimulatedBystander.USUAL_PER_SECOND);
     long index = cluster.world.leaderStatus(1).lastIndex();
     returning.start();
     cluster.runUntil("a snapshot is sent", () -> busyUntilNanos[0] > 0);

@@ -33,7 +33,7 @@ public final class MaintenanceRuns {
   /** Without clients, an expiry runs at full speed, although clients have waited before. */
   public static void expiryAlone(long seed) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> USUAL);
-    List<ByteString> keys = cluster.keys("busy:", Bystander.KEYS, ALL_GROUPS);
+    List<ByteString> keys = cluster.keys("busy:", SimulatedBystander.KEYS, ALL_GROUPS);
     SplittableRandom random = new SplittableRandom(seed);
     cluster.startClients(2_000, cluster.now() + 400 * MILLI, () -> put(any(keys, random), 0));
     cluster.runFor(1_000 * MILLI);
@@ -44,9 +44,9 @@ public final class MaintenanceRuns {
   /** All groups remove keys at once, on the threads that the bystander needs. */
   public static void expiryBesideBystander(long seed) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> USUAL);
-    Bystander bystander = new Bystander(cluster, seed, ALL_GROUPS);
+    SimulatedBystander bystander = new SimulatedBystander(cluster, seed, ALL_GROUPS);
     loadExpiringKeys(cluster, 36_000, ALL_GROUPS);
-    bystander.start(Bystander.USUAL_PER_SECOND, /* writePercent= */ 50);
+    bystander.start(SimulatedBystander.USUAL_PER_SECOND, /* writePercent= */ 50);
     bystander.stopWhen(hasExpired(cluster), 7_000).requirePercentile(50, 3);
     bystander.requirePercentile(99, 15);
   }
@@ -54,12 +54,12 @@ public final class MaintenanceRuns {
   /** The expiry ends during the slow start, so most writes meet no step, and sweep nothing. */
   public static void shortExpiryBesideWriter(long seed) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> new Costs(20_000, 0));
-    Bystander bystander = new Bystander(cluster, seed, group -> group == 1);
+    SimulatedBystander bystander = new SimulatedBystander(cluster, seed, group -> group == 1);
     long dueNanos = cluster.now() + 8_000 * MILLI;
     cluster.load(
         cluster.keys("session:", 2_000, group -> group == 1), HostClock.wallMillisAt(dueNanos));
     cluster.runFor(dueNanos - 300 * MILLI - cluster.now());
-    bystander.start(Bystander.USUAL_PER_SECOND, /* writePercent= */ 100);
+    bystander.start(SimulatedBystander.USUAL_PER_SECOND, /* writePercent= */ 100);
     cluster.runFor(300 * MILLI);
     bystander.restartMeasurement();
     bystander.stopWhen(hasExpired(cluster), 2_500).requireMeanAndP99(1.7, 9);
@@ -68,9 +68,9 @@ public final class MaintenanceRuns {
   /** The keys expire in group 1. Its slow follower leads the bystander's group. */
   public static void expiryWithSlowVoter(long seed) {
     BystanderCluster cluster = new BystanderCluster(seed, node -> node == 2 ? SLOW_CPU : USUAL);
-    Bystander bystander = new Bystander(cluster, seed, group -> group == 2);
+    SimulatedBystander bystander = new SimulatedBystander(cluster, seed, group -> group == 2);
     loadExpiringKeys(cluster, 18_000, group -> group == 1);
-    bystander.start(Bystander.USUAL_PER_SECOND, /* writePercent= */ 50);
+    bystander.start(SimulatedBystander.USUAL_PER_SECOND, /* writePercent= */ 50);
     bystander.stopWhen(hasExpired(cluster), 10_000).requirePercentile(50, 15);
     bystander.requirePercentile(99, 300);
   }
@@ -92,7 +92,7 @@ public final class MaintenanceRuns {
       long seed, long freeBytes, long limitMillis, int millisPerHundred) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> new Costs(200_000, 0));
     cluster.world.host(1).setFreeBytes(freeBytes);
-    List<ByteString> keys = cluster.keys("busy:", Bystander.KEYS, group -> group == 1);
+    List<ByteString> keys = cluster.keys("busy:", SimulatedBystander.KEYS, group -> group == 1);
     cluster.load(keys, 0);
     long dueNanos = loadExpiringKeys(cluster, 1_280, group -> group == 1);
     SplittableRandom random = new SplittableRandom(seed);
@@ -112,7 +112,7 @@ public final class MaintenanceRuns {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> USUAL);
     Host leader = cluster.world.host(1);
     leader.runtime().budget().setFloorPercent(1);
-    Bystander bystander = new Bystander(cluster, seed, group -> group == 1);
+    SimulatedBystander bystander = new SimulatedBystander(cluster, seed, group -> group == 1);
     loadExpiringKeys(cluster, 24_000, group -> group == 1);
     keepStalling(leader);
     bystander.start(/* perSecond= */ 100, /* writePercent= */ 0);
@@ -138,12 +138,12 @@ public final class MaintenanceRuns {
       long seed, Function<ByteString, KvRequest> request, int millisPerHundred, int medianMillis) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> SLOW_DISK);
     List<ByteString> keys = cluster.keys("page:", 1 << 15, ALL_GROUPS);
-    Bystander bystander = new Bystander(cluster, seed, ALL_GROUPS);
+    SimulatedBystander bystander = new SimulatedBystander(cluster, seed, ALL_GROUPS);
     SplittableRandom random = new SplittableRandom(seed);
     long[] replies =
         cluster.startClients(
             32, cluster.now() + 1_000 * MILLI, () -> request.apply(any(keys, random)));
-    bystander.start(Bystander.USUAL_PER_SECOND, /* writePercent= */ 0);
+    bystander.start(SimulatedBystander.USUAL_PER_SECOND, /* writePercent= */ 0);
     cluster.runFor(1_000 * MILLI);
     requireAtMost(
         "the time per hundred replies", 100 * 1_000 * MILLI / replies[0], millisPerHundred);
@@ -163,6 +163,6 @@ public final class MaintenanceRuns {
   }
 
   private static BooleanSupplier hasExpired(BystanderCluster cluster) {
-    return () -> cluster.storedKeys() <= Bystander.KEYS;
+    return () -> cluster.storedKeys() <= SimulatedBystander.KEYS;
   }
 }

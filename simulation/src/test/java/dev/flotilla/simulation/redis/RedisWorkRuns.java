@@ -9,9 +9,9 @@ import dev.flotilla.proto.kv.v1.ListDueKeys;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.redis.view.ValueSizes;
-import dev.flotilla.simulation.Bystander;
 import dev.flotilla.simulation.BystanderCluster;
 import dev.flotilla.simulation.BystanderCluster.Costs;
+import dev.flotilla.simulation.SimulatedBystander;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.Violation;
@@ -23,8 +23,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Runs that bound what a {@link Bystander} feels of the background work that Redis's commands
- * cause, and how long the work takes. Each throws a {@link Violation} if a bound is exceeded.
+ * Runs that bound what a {@link SimulatedBystander} feels of the background work that Redis's
+ * commands cause, and how long the work takes. Each throws a {@link Violation} if a bound is
+ * exceeded.
  */
 public final class RedisWorkRuns {
   private static final int PIPELINE_COMMANDS = 500;
@@ -47,14 +48,14 @@ public final class RedisWorkRuns {
 
   public static void deletedCollection(long seed) {
     RedisWorkRuns run = withLargeList(seed);
-    Bystander bystander = Bystander.runningIn(run.cluster, seed);
+    SimulatedBystander bystander = SimulatedBystander.runningIn(run.cluster, seed);
     run.call("DEL {a}list");
     bystander.stopWhen(run.cluster::isCleanedUp, 3_500).requireMeanAndP99(1.5, 8);
   }
 
   public static void largeCopy(long seed) {
     RedisWorkRuns run = withLargeList(seed);
-    Bystander bystander = Bystander.runningIn(run.cluster, seed);
+    SimulatedBystander bystander = SimulatedBystander.runningIn(run.cluster, seed);
     run.sendSmallCommands();
     run.call("COPY {a}list {a}copy");
     bystander.stopWhen(run::hasNoLocks, 2_000).requireMeanAndP99(5, 50);
@@ -62,7 +63,7 @@ public final class RedisWorkRuns {
 
   public static void largeMset(long seed) {
     RedisWorkRuns run = new RedisWorkRuns(seed, USUAL);
-    Bystander bystander = Bystander.runningIn(run.cluster, seed);
+    SimulatedBystander bystander = SimulatedBystander.runningIn(run.cluster, seed);
     run.sendSmallCommands();
     run.call(
         IntStream.range(0, 17_000)
@@ -95,7 +96,7 @@ public final class RedisWorkRuns {
   public static void flush(long seed) {
     RedisWorkRuns run = new RedisWorkRuns(seed, new Costs(40_000, 0));
     run.callEach(6_000, i -> "SET {" + i / 20 + "}" + i + " v");
-    Bystander bystander = Bystander.runningIn(run.cluster, seed);
+    SimulatedBystander bystander = SimulatedBystander.runningIn(run.cluster, seed);
     run.call("FLUSHDB");
     run.cluster.runUntil("the sweep begins", () -> !run.cluster.isCleanedUp());
     bystander.stopWhen(run.cluster::isCleanedUp, 9_000).requireMeanAndP99(1.6, 10);
@@ -105,7 +106,7 @@ public final class RedisWorkRuns {
     RedisWorkRuns run = new RedisWorkRuns(seed, new Costs(30_000, 0));
     run.callEach(3_000, i -> "HSET {a}" + i + " kept v expiring v");
     run.callEach(3_000, i -> "HEXPIRE {a}" + i + " 3 FIELDS 1 expiring");
-    Bystander bystander = Bystander.runningIn(run.cluster, seed);
+    SimulatedBystander bystander = SimulatedBystander.runningIn(run.cluster, seed);
     run.port.startReclaimingExpiredFields();
     bystander.stopWhen(run::hasNoExpiredFields, 2_500).requireMeanAndP99(1.6, 9);
   }

@@ -19,7 +19,7 @@ import java.util.function.IntPredicate;
  *
  * <p>Its p99 shows how long the steps of background work are, and its mean how often they run.
  */
-public final class Bystander {
+public final class SimulatedBystander {
   static final int KEYS = 30;
   static final int USUAL_PER_SECOND = 500;
 
@@ -31,7 +31,7 @@ public final class Bystander {
   private boolean isStopped;
 
   /** Writes the bystander's keys to the chosen groups. */
-  Bystander(BystanderCluster cluster, long seed, IntPredicate groups) {
+  SimulatedBystander(BystanderCluster cluster, long seed, IntPredicate groups) {
     this.cluster = cluster;
     keys = cluster.keys("mine:", KEYS, groups);
     random = new SplittableRandom(seed);
@@ -39,12 +39,12 @@ public final class Bystander {
   }
 
   /** Returns a bystander that has been reading and writing in all groups for a while. */
-  public static Bystander runningIn(BystanderCluster cluster, long seed) {
-    return new Bystander(cluster, seed, _ -> true).startAndWarmUp(USUAL_PER_SECOND);
+  public static SimulatedBystander runningIn(BystanderCluster cluster, long seed) {
+    return new SimulatedBystander(cluster, seed, _ -> true).startAndWarmUp(USUAL_PER_SECOND);
   }
 
   /** Lets the nodes forget the delays of earlier loads, and then notice the bystander. */
-  Bystander startAndWarmUp(int perSecond) {
+  SimulatedBystander startAndWarmUp(int perSecond) {
     cluster.runFor(5_000 * MILLI);
     start(perSecond, /* writePercent= */ 50);
     cluster.runFor(300 * MILLI);
@@ -73,12 +73,12 @@ public final class Bystander {
   }
 
   /** Runs until the work is done, which must be within so long of the measurement's start. */
-  public Bystander stopWhen(BooleanSupplier isDone, long limitMillis) {
+  public SimulatedBystander stopWhen(BooleanSupplier isDone, long limitMillis) {
     cluster.awaitWork(isDone, startNanos, limitMillis);
     return stop();
   }
 
-  Bystander stop() {
+  SimulatedBystander stop() {
     isStopped = true;
     cluster.runFor(1_000 * MILLI);
     latencies.sort(null);
