@@ -74,7 +74,9 @@ final class NodeThreads {
           }
         };
     String filesName = options.name() + "-files";
-    FileThread files = new FileThread(filesName, e -> onThreadFailure(reportOnce, filesName, e));
+    FileThread files =
+        new FileThread(
+            filesName, env.clock()::nanoTime, e -> onThreadFailure(reportOnce, filesName, e));
     NodeThreads node;
     try {
       NodeRuntime runtime = NodeRecovery.recover(options, env, replicas, reportOnce, files);

@@ -12,4 +12,9 @@ public interface BackgroundWork {
   BackgroundWork INLINE = Runnable::run;
 
   void submit(Runnable task);
+
+  /** Submits a task that may be delayed for as long as no ordinary task waits behind it. */
+  default void submitDeletion(Runnable task) {
+    submit(task);
+  }
 }

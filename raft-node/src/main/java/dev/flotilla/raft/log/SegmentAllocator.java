@@ -115,7 +115,7 @@ final class SegmentAllocator {
   void deleteAsync(Segment segment) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     lastDeletion = done;
-    background.submit(() -> {
+    background.submitDeletion(() -> {
       try {
         segment.file.close();
         disk.delete(segment.path);
@@ -145,6 +145,9 @@ final class SegmentAllocator {
 
   /** Waits for background work, and closes a segment that was never taken. */
   void close() throws IOException {
+    if (!lastDeletion.isDone()) {
+      background.submit(() -> {}); // ends the pauses between the deletions
+    }
     lastDeletion.join();
     CompletableFuture<Optional<Segment>> promise = nextSegment;
     if (promise != null) {
