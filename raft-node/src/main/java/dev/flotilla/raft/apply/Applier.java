@@ -50,7 +50,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   /** Limits how long replies and progress reports wait for the end of a pass. */
   private static final int MAX_TASKS_PER_PASS = 1_024;
 
-  /** The time without entries after which a state machine's deferred write is finished. */
+  /** The time without entries after which a state machine may wait for the disk. */
   private static final long IDLE_NANOS = 1_000_000_000L;
 
   private static final String STOPPED = "the node has stopped";
@@ -186,7 +186,10 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
       case ApplierWork.Prefetch prefetch -> prefetch(handle(prefetch.group()), prefetch.entries());
       case ApplierWork.Install install -> runInOrder(handle(install.group()), install);
       case ApplierWork.Checkpoint checkpoint -> checkpoint(handle(checkpoint.group()), checkpoint);
-      case ApplierWork.Flush flush -> flush(handle(flush.group()), flush.blocking());
+      case ApplierWork.Flush flush -> {
+        StateMachineHandle handle = handle(flush.group());
+        flush(handle, flush.forced() && clock.nanoTime() - handle.appliedNanos >= IDLE_NANOS);
+      }
       case ApplierWork.Status status -> status(status.status(), status.future());
       case ApplierWork.Inspect<?> visit -> visit.run(handle(visit.group()));
       case ApplierWork.Open open -> {

@@ -52,8 +52,11 @@ public sealed interface ApplierWork {
   /** Writes a checkpoint of the state into the directory {@code staging}. */
   record Checkpoint(int group, String staging) implements GroupWork {}
 
-  /** Makes the state durable. Unless it is {@code blocking}, this only starts a flush. */
-  record Flush(int group, boolean blocking) implements GroupWork {}
+  /**
+   * Starts to make the state durable. A {@code forced} flush also waits for that if the group is
+   * idle. A busy group's clients must not wait, so its next flush reports the result.
+   */
+  record Flush(int group, boolean forced) implements GroupWork {}
 
   /** Adds each replica's state hash and the corresponding applied index to a status message. */
   record Status(NodeStatus.Builder status, CompletableFuture<NodeStatus> future)
