@@ -171,7 +171,10 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
     } catch (StatusException e) {
       call.onError(e);
     }
-    return call.ended;
+    // A balancer evaluates the answers at length, and its event loops also serve clients.
+    return caller.getBalancer()
+        ? call.ended.thenApplyAsync(ended -> ended, Thread::startVirtualThread)
+        : call.ended;
   }
 
   @Override

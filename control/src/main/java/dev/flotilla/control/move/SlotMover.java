@@ -1,10 +1,8 @@
 package dev.flotilla.control.move;
 
-import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.planner.PlacementSettings;
-import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.GroupSpec;
@@ -53,11 +51,6 @@ public final class SlotMover {
    * the record of their failed move is being deleted from the cluster state.
    */
   private final SortedSet<Integer> suspended = new TreeSet<>();
-
-  /** The groups for which the cached slot assignment of the consistent-hash ring was computed. */
-  private List<RingGroup> cachedRingGroups = List.of();
-
-  private @Nullable SlotTable ring;
 
   /**
    * The first revision of the cluster state that this mover saw. A move's id is the revision at
@@ -123,7 +116,7 @@ public final class SlotMover {
     context
         .load()
         .setBackgroundPercent(PlacementSettings.of(state.placement()).backgroundPercent());
-    MisplacedSlots misplaced = new MisplacedSlots(state, ring(state));
+    MisplacedSlots misplaced = new MisplacedSlots(state, state.desiredSlots());
     if (running.isEmpty() && misplaced.sources().isEmpty()) {
       context.load().reset();
       context.rateEstimator().reset();
@@ -141,15 +134,6 @@ public final class SlotMover {
         start(source, last, misplaced.outgoingSlots(source));
       }
     }
-  }
-
-  private SlotTable ring(ClusterState state) {
-    List<RingGroup> groups = state.ringGroups();
-    if (ring == null || !cachedRingGroups.equals(groups)) {
-      cachedRingGroups = groups;
-      ring = state.desiredSlots();
-    }
-    return ring;
   }
 
   /**

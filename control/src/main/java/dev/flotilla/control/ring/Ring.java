@@ -12,6 +12,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The consistent-hash ring (Karger et al., 1997) that assigns slots to groups: a circle of 2^64
@@ -39,6 +40,11 @@ public final class Ring {
 
   private static final Hasher64 XXH3 = Hashing.xxh3_64();
 
+  private record Assignment(List<RingGroup> groups, List<Integer> owners) {}
+
+  /** Cached, because every revision of the cluster state asks for the same table during a move. */
+  private static volatile @Nullable Assignment lastAssignment;
+
   /** The group of each virtual node, by position. */
   private final NavigableMap<Long, Integer> owners = new TreeMap<>(Long::compareUnsigned);
 
@@ -57,9 +63,16 @@ public final class Ring {
 
   /** Returns the slot table that the ring of the given groups produces. */
   public static SlotTable table(List<RingGroup> groups, long epoch) {
-    Ring ring = new Ring(groups);
-    return SlotTable.ofOwners(
-        IntStream.range(0, Slots.COUNT).mapToObj(ring::groupOfSlot).toList(), epoch);
+    Assignment assignment = lastAssignment;
+    if (assignment == null || !assignment.groups.equals(groups)) {
+      Ring ring = new Ring(groups);
+      assignment =
+          new Assignment(
+              List.copyOf(groups),
+              IntStream.range(0, Slots.COUNT).mapToObj(ring::groupOfSlot).toList());
+      lastAssignment = assignment;
+    }
+    return SlotTable.ofOwners(assignment.owners, epoch);
   }
 
   private static void requireDistinct(List<RingGroup> groups) {
