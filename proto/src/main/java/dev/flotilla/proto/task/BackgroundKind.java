@@ -24,7 +24,7 @@ public enum BackgroundKind {
   /** Sending the files of snapshots and backups. */
   FILE_COPY(0, 0);
 
-  /** The share of the time below which this kind never falls. */
+  /** The least share of the time, whatever is configured. */
   final double leastShare;
 
   final long leastStepNanos;
@@ -32,6 +32,14 @@ public enum BackgroundKind {
   BackgroundKind(double leastShare, long leastStepNanos) {
     this.leastShare = leastShare;
     this.leastStepNanos = leastStepNanos;
+  }
+
+  /**
+   * Returns the share below which this kind never falls, given the configured one. Moves get up to
+   * a tenth more, because they read every record several times, and an operator waits for them.
+   */
+  double leastShareAbove(double floor) {
+    return this == MOVE ? floor + Math.min(floor, 0.1) : Math.max(floor, leastShare);
   }
 
   /** Returns the name in metrics. */

@@ -176,7 +176,7 @@ public final class NodeBudget {
     long idleNanos = Math.max(0, nanoTime.getAsLong() - work.nextStepNanos);
     long backlogNanos = idleNanos < MAX_WAIT_NANOS ? Math.max(0, work.backlogNanos - idleNanos) : 0;
     work.debt = Math.max(debt, (double) backlogNanos / FULL_DEBT_NANOS);
-    double least = Math.max(floor, Math.max(kind.leastShare, work.debt * FULL_DEBT_SHARE));
+    double least = Math.max(kind.leastShareAbove(floor), work.debt * FULL_DEBT_SHARE);
     long cost = Math.max(kind.leastStepNanos, work.averageStepNanos);
     // Urgent work does not give way to other leaders' steps.
     cost += Math.round(cost * work.followedSteps * Math.max(0, 1 - work.debt));

@@ -104,8 +104,16 @@ class NodeBudgetTest {
     assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 0L, 0L);
     overload();
     assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 20L, 40L);
-    assertThat(waitsInMillis(MOVE, 1, 0)).containsExactly(0L, 20L, 40L);
-    assertThat(budget.waitedNanos(MOVE)).isEqualTo(60 * MILLI);
+    assertThat(waitsInMillis(BackgroundKind.SIZE_SCAN, 1, 0)).containsExactly(0L, 20L, 40L);
+    assertThat(budget.waitedNanos(BackgroundKind.SIZE_SCAN)).isEqualTo(60 * MILLI);
+  }
+
+  @Test
+  void movesGetTwiceTheLeastShareButAtMostATenthMore() {
+    overload();
+    assertThat(waitsInMillis(MOVE, 1, 0)).containsExactly(0L, 10L, 20L);
+    assertThat(MOVE.leastShareAbove(0.01)).isEqualTo(0.02);
+    assertThat(MOVE.leastShareAbove(0.5)).isEqualTo(0.6);
   }
 
   @Test

@@ -35,7 +35,7 @@ abstract class StepDelivery<T> {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   /** The size of a step, which a group applies in a few milliseconds. */
-  private static final int STEP_BYTES = TxnLimits.LARGE_STEP_BYTES / 4;
+  private static final int STEP_BYTES = TxnLimits.LARGE_STEP_BYTES / 16;
 
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -114,14 +114,20 @@ abstract class StepDelivery<T> {
     endGroup();
   }
 
+  /** Larger steps take less CPU time and fewer round trips, but small requests wait behind each. */
+  private int stepBytes() {
+    if (!environment.admission().hasSmallRequests()) {
+      return TxnLimits.LARGE_STEP_BYTES;
+    }
+    return ClusterTimeouts.latencyAllowanceNanos(router) > 0 ? 4 * STEP_BYTES : STEP_BYTES;
+  }
+
   private void sendStep(List<T> queue, int from) {
     if (from == queue.size()) {
       endGroup();
       return;
     }
-    // Fewer and larger steps cost less CPU time, but small requests wait longer behind each.
-    int maxBytes =
-        environment.admission().hasSmallRequests() ? STEP_BYTES : TxnLimits.LARGE_STEP_BYTES;
+    int maxBytes = stepBytes();
     int to = from + 1;
     for (long bytes = bytesOf(queue.get(from));
         to < queue.size() && to - from < maxRecordsPerStep;

@@ -60,10 +60,7 @@ final class MaintenanceMutants {
         of("long-steps-of-moves", Focus.MOVE_BESIDE_CLIENTS, "a move ignores clients")
             .edit("ClientLoad", "return !isIgnored", "return false"),
         of("long-steps-of-commands", Focus.LARGE_COPY, "a large command ignores small ones")
-            .edit(
-                "StepDelivery",
-                "environment.admission().hasSmallRequests() ? STEP_BYTES",
-                "false ? STEP_BYTES"),
+            .edit("StepDelivery", "!environment.admission().hasSmallRequests()", "true"),
         of("few-clients-ignored", Focus.MOVE_BESIDE_FEW_CLIENTS, "a small load counts as none")
             .edit("ClientLoad", "IDLE_PER_SECOND = 10;", "IDLE_PER_SECOND = 100;"),
         of("large-command-without-floor", Focus.LARGE_MSET, "its client waits as if for cleanup")
