@@ -158,6 +158,10 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   @Override
   public CompletableFuture<?> prefetchQuery(byte[] query, boolean isRollCall) {
     checkUsable();
+    MoveQuery move = isRollCall ? null : Messages.parse(MoveQuery.parser(), query);
+    if (move != null && move.hasSurvey()) {
+      return moveQueries.prefetch(move);
+    }
     return engine()
         .prefetch(() ->
             // A roll call omits large values, but an ordinary query reads them.

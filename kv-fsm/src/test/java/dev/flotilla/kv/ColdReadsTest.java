@@ -11,10 +11,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.WriteBackEngine;
+import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.MoveQuery;
 import dev.flotilla.proto.kv.v1.PrepareFlush;
 import dev.flotilla.proto.kv.v1.ReadJournal;
+import dev.flotilla.proto.kv.v1.Survey;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.range.KeyInterval;
@@ -37,6 +40,7 @@ final class ColdReadsTest {
   private static final KvOptions OPTIONS = new KvOptions(1, List.of(KvReplica.ALL_SLOTS));
 
   private final Set<ByteBuffer> prefetched = new HashSet<>();
+  private final Set<Integer> prefetchedSlots = new HashSet<>();
   private final KvReplica cold =
       new KvReplica(
           new WriteBackEngine(
@@ -63,6 +67,8 @@ final class ColdReadsTest {
           } else if (method.getName().equals("warm")) {
             prefetched.add(ByteBuffer.wrap((byte[]) arguments[0]));
             readTogether++;
+          } else if (method.getName().equals("warmRange")) {
+            prefetchedSlots.add(KeyCodec.slotOf(((KvEngine.Range) arguments[0]).from()));
           }
           return method.invoke(engine, arguments);
         };
@@ -217,5 +223,24 @@ final class ColdReadsTest {
 
     assertThat(cold.machine.stateHash()).isEqualTo(plain.machine.stateHash());
     assertThat(readTogether).isGreaterThan(1_000);
+  }
+
+  @Test
+  void theFirstSurveyOfAMoveLoadsItsSlots() {
+    Survey survey = Survey.newBuilder().addSlots(3).addSlots(300).addSlots(Slots.COUNT - 1).build();
+    byte[] query = MoveQuery.newBuilder().setSurvey(survey).build().toByteArray();
+
+    assertThat(cold.machine.prefetchQuery(query, /* isRollCall= */ false)).isDone();
+
+    assertThat(prefetchedSlots).containsExactlyInAnyOrderElementsOf(survey.getSlotsList());
+  }
+
+  @Test
+  void aFollowerLoadsTheSlotsOfAMoveBeforeItTrimsThem() {
+    MoveSteps move = new MoveSteps(cold, plain, /* id= */ 5);
+    MoveSteps.ok(MoveSteps.send(cold, move.freeze()));
+    MoveSteps.ok(MoveSteps.send(cold, move.release()));
+
+    assertThat(prefetchedSlots).containsExactly(MoveSteps.SLOT);
   }
 }

@@ -81,12 +81,12 @@ final class BackgroundFlush implements Runnable {
   }
 
   /**
-   * Flushes the engine, unless the disk is full. Skipping the flush loses nothing, because the
-   * engine retains the write and the next flush includes it.
+   * Starts a flush of the engine, unless the disk is full. Skipping the flush loses nothing,
+   * because the engine retains the write and the next flush includes it.
    */
   private void flush(Runnable onDurable) {
     try {
-      engine.flush();
+      engine.flushAsync(onDurable);
     } catch (StateStorageException e) {
       if (DiskFullException.isCauseOf(e)) {
         LOG.warn("flush skipped, disk full: {}", e.getMessage());
@@ -94,7 +94,6 @@ final class BackgroundFlush implements Runnable {
       }
       throw e;
     }
-    onDurable.run();
   }
 
   /** Waits for the write, or runs it if no thread has started it. Throws if the engine failed. */

@@ -48,6 +48,20 @@ public interface KvEngine extends AutoCloseable {
     return 0;
   }
 
+  /** The keys in {@code [from, to)}. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Range(byte[] from, byte[] to) {}
+
+  /** Does what {@link #warm} does for the start of a range, and returns the bytes loaded. */
+  default int warmRange(Range range, int maxBytes) {
+    return 0;
+  }
+
+  /** Like {@link #prefetch}, for ranges that will be scanned soon and are probably not cached. */
+  default CompletableFuture<?> prefetchRanges(List<Range> ranges) {
+    return CompletableFuture.allOf();
+  }
+
   /** Returns whether {@link #prefetch} does anything. May be called from any thread. */
   default boolean readsAreSlow() {
     return false;
@@ -144,12 +158,16 @@ public interface KvEngine extends AutoCloseable {
 
   /**
    * Makes all previous writes durable, without blocking if possible. {@code onDurable} is then
-   * called on an arbitrary thread, but not if the disk is full.
+   * called on an arbitrary thread, at the latest by {@link #pollFlush}. It is not called if the
+   * disk is full.
    */
   default void flushAsync(Runnable onDurable) {
     flush();
     onDurable.run();
   }
+
+  /** Calls the callback of {@link #flushAsync} if its flush has ended unnoticed. Thread-safe. */
+  default void pollFlush() {}
 
   /**
    * Writes the current content into an existing, empty directory on the node's disk. On return, the

@@ -5,7 +5,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,14 @@ public final class ReadPool {
    */
   static final int HOLD_READS = 4096;
 
+  /** Only a few threads read ranges, which take much CPU time if the disk is fast. */
+  private static final int RANGE_THREADS = 2;
+
+  private static final int MAX_RANGE_BYTES = 8 << 20;
+
+  /** A query that waits for its ranges must not time out. */
+  private static final long MAX_RANGE_NANOS = 1_000_000_000L;
+
   private final Executor threads;
   private final LongSupplier nanoTime;
 
@@ -69,20 +79,45 @@ public final class ReadPool {
 
   /** Starts reading the records in parallel. The future never fails. */
   CompletableFuture<?> warm(KvEngine engine, List<byte[]> keys) {
+    return forEach(
+        keys,
+        key -> {
+          long startedNanos = nanoTime.getAsLong();
+          record(startedNanos, engine.warm(key));
+        });
+  }
+
+  /** Starts reading the first ranges, whether or not other reads are slow. Never fails. */
+  CompletableFuture<?> warmRanges(KvEngine engine, List<KvEngine.Range> ranges) {
+    long startedNanos = nanoTime.getAsLong();
+    return forEach(
+        IntStream.range(0, Math.min(RANGE_THREADS, ranges.size())).boxed().toList(),
+        first -> {
+          int bytesLeft = MAX_RANGE_BYTES / RANGE_THREADS;
+          for (int i = first;
+              i < ranges.size()
+                  && bytesLeft > 0
+                  && nanoTime.getAsLong() - startedNanos < MAX_RANGE_NANOS;
+              i += RANGE_THREADS) {
+            bytesLeft -= engine.warmRange(ranges.get(i), bytesLeft);
+          }
+        });
+  }
+
+  private <T> CompletableFuture<?> forEach(List<T> items, Consumer<T> read) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
-    AtomicInteger left = new AtomicInteger(keys.size() + 1);
+    AtomicInteger left = new AtomicInteger(items.size() + 1);
     Runnable countDown =
         () -> {
           if (left.decrementAndGet() == 0) {
             done.complete(true);
           }
         };
-    for (byte[] key : keys) {
+    for (T item : items) {
       try {
         threads.execute(() -> {
           try {
-            long startedNanos = nanoTime.getAsLong();
-            record(startedNanos, engine.warm(key));
+            read.accept(item);
           } finally {
             countDown.run();
           }

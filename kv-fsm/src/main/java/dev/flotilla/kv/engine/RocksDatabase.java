@@ -9,6 +9,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.Checkpoint;
@@ -20,6 +21,9 @@ import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+import org.rocksdb.SstFileManager;
 import org.rocksdb.WriteOptions;
 
 /**
@@ -68,6 +72,12 @@ final class RocksDatabase implements AutoCloseable {
 
   private static final long MAX_PENDING_COMPACTION_BYTES = 256L << 30;
 
+  /** Files that wait for their deletion may be this many times as large as the live ones. */
+  private static final double MAX_TRASH_RATIO = 4;
+
+  private static final long DELETION_STEP_BYTES = 4 << 20;
+
+  private static final int TYPICAL_KEY_BYTES = 32;
   private static final byte[] NO_BUFFER = {};
 
   private final Deque<AutoCloseable> handles = new ArrayDeque<>();
@@ -76,7 +86,11 @@ final class RocksDatabase implements AutoCloseable {
   private final WriteOptions unlogged;
   private final WriteOptions logged;
   private final FlushOptions flushOptions;
+  private final FlushOptions asyncFlushOptions;
   private final RocksDbLog log;
+
+  /** The callback of the flush that nobody waits for, or null. */
+  private volatile @Nullable Runnable flushCallback;
 
   /** Keeps the database open while {@link #warm} reads it. */
   private final ReadWriteLock closing = new ReentrantReadWriteLock();
@@ -93,6 +107,15 @@ final class RocksDatabase implements AutoCloseable {
     try {
       Options options =
           options(resources, staggerIndex).setCreateIfMissing(create).setErrorIfExists(create);
+      SstFileManager files =
+          register(
+              new SstFileManager(
+                  resources.env(),
+                  /* logger= */ null,
+                  /* rateBytesPerSec= */ 0,
+                  MAX_TRASH_RATIO,
+                  DELETION_STEP_BYTES));
+      options.setSstFileManager(files);
       db = register(RocksDB.open(options, directory.toString()));
       readOptions = register(new ReadOptions());
       log.onOpened();
@@ -102,7 +125,9 @@ final class RocksDatabase implements AutoCloseable {
       unlogged = register(new WriteOptions()).setDisableWAL(true).setNoSlowdown(true);
       logged = register(new WriteOptions()).setNoSlowdown(true);
       flushOptions = register(new FlushOptions()).setWaitForFlush(true).setAllowWriteStall(true);
-      reclaimer = register(new RocksDbReclaimer(db, directory));
+      asyncFlushOptions =
+          register(new FlushOptions()).setWaitForFlush(false).setAllowWriteStall(true);
+      reclaimer = register(new RocksDbReclaimer(db, files, directory));
       resources.reclaimers().add(reclaimer);
       handles.push(() -> resources.reclaimers().remove(reclaimer));
       opened = true;
@@ -126,11 +151,34 @@ final class RocksDatabase implements AutoCloseable {
 
   /** See {@link KvEngine#warm}. */
   int warm(byte[] key) {
+    return readIfOpen(() -> Math.max(0, db.get(readOptions, key, NO_BUFFER)));
+  }
+
+  int warmRange(KvEngine.Range range, int maxBytes) {
+    return readIfOpen(() -> {
+      try (Slice end = new Slice(range.to());
+          ReadOptions options = new ReadOptions().setIterateUpperBound(end);
+          RocksIterator records = db.newIterator(options)) {
+        byte[] firstByte = new byte[1]; // RocksDB returns the whole length
+        int bytes = 0;
+        for (records.seek(range.from()); records.isValid() && bytes < maxBytes; records.next()) {
+          bytes += TYPICAL_KEY_BYTES + records.value(firstByte);
+        }
+        return bytes;
+      }
+    });
+  }
+
+  private interface Read {
+    int bytes() throws RocksDBException;
+  }
+
+  private int readIfOpen(Read read) {
     if (!closing.readLock().tryLock()) {
       return 0;
     }
     try {
-      return db.isOwningHandle() ? Math.max(0, db.get(readOptions, key, NO_BUFFER)) : 0;
+      return db.isOwningHandle() ? read.bytes() : 0;
     } catch (RocksDBException _) {
       return 0;
     } finally {
@@ -149,6 +197,26 @@ final class RocksDatabase implements AutoCloseable {
   void flush() throws RocksDBException {
     db.flush(flushOptions);
     log.onFlushed();
+    pollFlush();
+  }
+
+  /** Lets later writes go on during the flush, unless the previous flush is still running. */
+  void flushAsync(Runnable onDurable) throws RocksDBException {
+    pollFlush();
+    if (flushCallback != null) {
+      flush();
+    }
+    db.flush(asyncFlushOptions);
+    flushCallback = onDurable;
+  }
+
+  /** RocksDB counts a memtable as immutable until its table is in the synced manifest. */
+  synchronized void pollFlush() throws RocksDBException {
+    Runnable onDurable = flushCallback;
+    if (onDurable != null && db.getLongProperty("rocksdb.num-immutable-mem-table") == 0) {
+      onDurable.run();
+      flushCallback = null;
+    }
   }
 
   void checkpoint(Path directory) throws RocksDBException {

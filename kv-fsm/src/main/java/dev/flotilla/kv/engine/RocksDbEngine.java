@@ -130,6 +130,11 @@ public final class RocksDbEngine implements KvEngine {
   }
 
   @Override
+  public int warmRange(Range range, int maxBytes) {
+    return database.warmRange(range, maxBytes);
+  }
+
+  @Override
   public void scan(byte[] from, byte @Nullable [] to, Visitor visitor) {
     checkOpen();
     if (to != null && Arrays.compareUnsigned(from, to) >= 0) {
@@ -281,6 +286,26 @@ public final class RocksDbEngine implements KvEngine {
     checkOpen();
     try {
       database.flush();
+    } catch (RocksDBException e) {
+      throw failed("cannot flush", e);
+    }
+  }
+
+  @Override
+  public void flushAsync(Runnable onDurable) {
+    checkOpen();
+    try {
+      database.flushAsync(onDurable);
+    } catch (RocksDBException e) {
+      throw failed("cannot flush", e);
+    }
+  }
+
+  @Override
+  public void pollFlush() {
+    checkOpen();
+    try {
+      database.pollFlush();
     } catch (RocksDBException e) {
       throw failed("cannot flush", e);
     }

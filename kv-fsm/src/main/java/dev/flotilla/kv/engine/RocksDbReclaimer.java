@@ -12,6 +12,7 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileManager;
 import org.rocksdb.TableProperties;
 
 /**
@@ -39,7 +40,19 @@ final class RocksDbReclaimer implements AutoCloseable {
   /** The approximate maximum that a compaction writes before RocksDB deletes its input files. */
   private static final long MAX_STEP_BYTES = 512L << 20;
 
+  /**
+   * A file system that discards freed blocks delays every fsync meanwhile, so obsolete files are
+   * deleted at this rate. A large database raises it, to keep up with its compactions.
+   */
+  private static final long DELETED_BYTES_PER_SECOND = 64 << 20;
+
+  private static final int SECONDS_TO_DELETE_ALL = 30;
+
+  /** A smaller database deletes at once, because RocksDB starts a thread for each paced one. */
+  static final long MIN_PACED_BYTES = 16 << 20;
+
   private final RocksDB db;
+  final SstFileManager files;
   private final Path directory;
   private final CompactRangeOptions options =
       new CompactRangeOptions()
@@ -72,7 +85,8 @@ final class RocksDbReclaimer implements AutoCloseable {
   private volatile long diskBytes;
   private volatile KvEngine.WriteStats writeStats = KvEngine.WriteStats.NONE;
 
-  RocksDbReclaimer(RocksDB db, Path directory) throws RocksDBException {
+  RocksDbReclaimer(RocksDB db, SstFileManager files, Path directory) throws RocksDBException {
+    this.files = files;
     this.db = db;
     this.directory = directory;
     // The space freed before startup is unknown, so assume a large record per tombstone.
@@ -149,6 +163,7 @@ final class RocksDbReclaimer implements AutoCloseable {
     long replacing = replacingBytes.get();
     List<LiveFileMetaData> tables = db.getLiveFilesMetaData();
     diskBytes = size(tables);
+    paceDeletions();
     // The written bytes are counted before compression, and diskBytes after it. So estimate the
     // garbage by applying the overwriting fraction of the writes to diskBytes.
     double share = (double) replacing / Math.max(1, recent);
@@ -168,6 +183,14 @@ final class RocksDbReclaimer implements AutoCloseable {
       completedRequests = seenRequests;
       cooldownRunsLeft = COOLDOWN_RUNS;
     }
+  }
+
+  private void paceDeletions() {
+    boolean hasRoom = directory.toFile().getUsableSpace() > diskBytes + 2 * MAX_STEP_BYTES;
+    files.setDeleteRateBytesPerSecond(
+        hasRoom && diskBytes >= MIN_PACED_BYTES && !isCompactionRequested()
+            ? Math.max(DELETED_BYTES_PER_SECOND, diskBytes / SECONDS_TO_DELETE_ALL)
+            : 0);
   }
 
   /** Returns the size of the files above the last level. Only their records can hide older ones. */

@@ -46,6 +46,9 @@ public final class WriteBackEngine implements KvEngine {
    */
   static final int MAX_UNWRITTEN_RECORDS = 262_144;
 
+  /** The same bound for writes that came with a cache miss each, which a restart would repeat. */
+  static final int MAX_UNWRITTEN_MISSES = 8_192;
+
   /**
    * The total memory divided by the limit for short-lived records. Before a scan or a batch, these
    * move to the active segment even if it is full, so they must fit into the spare capacity.
@@ -75,6 +78,9 @@ public final class WriteBackEngine implements KvEngine {
 
   /** The number of records buffered since the last write-back began. */
   private long unwrittenRecords;
+
+  /** The number of reads from the engine in that time. */
+  private long misses;
 
   /** The size of the dirty records that overwrite nothing; see {@link KvWrites#newBytes}. */
   private long newBytes;
@@ -139,6 +145,7 @@ public final class WriteBackEngine implements KvEngine {
     if (cached != null) {
       return KvEngine.isAbsent(cached) ? null : cached;
     }
+    misses++;
     byte[] stored = reads.read(engine, key);
     if (!isFrequentlyScanned(key)) {
       cacheClean(key, stored == null ? KvEngine.ABSENT : stored);
@@ -161,6 +168,11 @@ public final class WriteBackEngine implements KvEngine {
     List<byte[]> missing = all.stream().filter(key -> !cache.has(key)).toList();
     reads.recordCacheHits(all.size() - missing.size());
     return reads.warm(engine, missing);
+  }
+
+  @Override
+  public CompletableFuture<?> prefetchRanges(List<Range> ranges) {
+    return reads.warmRanges(engine, ranges);
   }
 
   private void cacheClean(byte[] key, byte[] value) {
@@ -210,6 +222,7 @@ public final class WriteBackEngine implements KvEngine {
   public boolean hasDeferredWrite() {
     return freedBytes >= FREED_BYTES_THRESHOLD
         || unwrittenRecords >= MAX_UNWRITTEN_RECORDS
+        || Math.min(unwrittenRecords, misses) >= MAX_UNWRITTEN_MISSES
         || flushCallback != null;
   }
 
@@ -320,7 +333,7 @@ public final class WriteBackEngine implements KvEngine {
 
   @Override
   public void flushAsync(Runnable onDurable) {
-    checkOpen();
+    pollFlush();
     releaseIfWritten();
     if (backgroundWrite != null && flushCallback == null) {
       // A background write is running, so leave this flush to the next one instead of waiting.
@@ -330,6 +343,12 @@ public final class WriteBackEngine implements KvEngine {
     awaitBackgroundWrite();
     flushCallback = onDurable;
     startBackgroundWrite();
+  }
+
+  @Override
+  public void pollFlush() {
+    checkOpen();
+    engine.pollFlush();
   }
 
   @Override
@@ -368,6 +387,7 @@ public final class WriteBackEngine implements KvEngine {
     freedBytes = 0;
     newBytes = 0;
     unwrittenRecords = 0;
+    misses = 0;
     tree = newTree();
     frozenTree = newTree();
     treeBytes = 0;
@@ -411,6 +431,7 @@ public final class WriteBackEngine implements KvEngine {
             checkpoint);
     backgroundWrite = started;
     unwrittenRecords = 0;
+    misses = 0;
     newBytes = 0;
     freedBytes = 0;
     flushCallback = null;

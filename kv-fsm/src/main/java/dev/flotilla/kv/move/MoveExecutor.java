@@ -130,6 +130,10 @@ public final class MoveExecutor {
     if (!outgoing.isInPhase(id, Phase.FROZEN)) {
       return id <= outgoing.id() ? outdatedStep() : refused("it has not frozen the slots");
     }
+    if (state.exporter() == null) {
+      // The slots are trimmed next, and only the replica that exported them has read them.
+      var _ = state.stagedWrites().prefetchAreas(outgoing.slots());
+    }
     state.releaseSlots(outgoing.slots(), release.getEpoch());
     setOutgoing(MoveState.of(id, Phase.RELEASED, outgoing.slots(), outgoing.frozenIndex()));
     state.setExporter(null);

@@ -20,6 +20,7 @@ import dev.flotilla.proto.kv.v1.SlotReport;
 import dev.flotilla.proto.kv.v1.SlotSize;
 import dev.flotilla.proto.kv.v1.Survey;
 import java.util.BitSet;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Answers the queries of a move. <i>Export</i> returns the next page of records, and after the
@@ -49,6 +50,14 @@ public final class MoveQueries {
           case OP_NOT_SET -> refused("no query this version knows");
         };
     return result.setClockMillis(nowMillis).setRequests(state.requestCount()).build();
+  }
+
+  /** Starts loading the slots if the query is the first to read them for a move. */
+  public CompletableFuture<?> prefetch(MoveQuery query) {
+    BitSet slots = MoveAnswers.slots(query.getSurvey().getSlotsList());
+    return slots != null && query.getMoveId() == 0 && query.getSurvey().getFrom().isEmpty()
+        ? state.stagedWrites().prefetchAreas(slots)
+        : CompletableFuture.allOf();
   }
 
   /** Returns the group's slots, its epoch, and its last move in each direction. */

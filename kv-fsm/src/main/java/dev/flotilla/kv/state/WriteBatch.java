@@ -4,14 +4,17 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.MergingIterator;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -131,6 +134,17 @@ public final class WriteBatch implements KvEngine.KvWrites {
         MergingIterator.range(areaOf(from), from, end).entrySet().iterator(),
         lower -> engine.scan(from, end, lower),
         visitor);
+  }
+
+  /** Starts loading whole areas; see {@link KvEngine#prefetchRanges}. */
+  public CompletableFuture<?> prefetchAreas(BitSet areas) {
+    return engine.prefetchRanges(
+        areas.stream()
+            .mapToObj(area ->
+                new KvEngine.Range(
+                    RecordKeys.allocateWithPrefix(area, 0),
+                    Objects.requireNonNull(RecordKeys.endOfPrefix(area))))
+            .toList());
   }
 
   /** See {@link KvEngine#scanSeries}. */

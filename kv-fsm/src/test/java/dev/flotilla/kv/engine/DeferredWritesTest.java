@@ -97,4 +97,16 @@ final class DeferredWritesTest {
 
     assertThatThrownBy(finish::run).isInstanceOf(CancellationException.class);
   }
+
+  @Test
+  void writesThatMissTheCacheAreWrittenBackSooner() {
+    try (KvEngine large = new WriteBackEngine(below, background::add, 8 << 20, 'k' << 8)) {
+      for (int i = 0; i < WriteBackEngine.MAX_UNWRITTEN_MISSES; i++) {
+        assertThat(background).isEmpty();
+        assertThat(large.get(bytes("a" + i))).isNull();
+        large.write(new KvBatch().put(bytes("a" + i), KEY));
+      }
+      assertThat(background).hasSize(1);
+    }
+  }
 }

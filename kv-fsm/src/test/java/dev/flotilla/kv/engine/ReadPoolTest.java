@@ -190,4 +190,16 @@ final class ReadPoolTest {
       assertThat(asked).isEmpty();
     }
   }
+
+  @Test
+  void aRangeIsLoadedUpToItsEndOrTheLimit() {
+    KvEngine.Range tenKeys = new KvEngine.Range(KEYS.get(10), KEYS.get(20));
+    KvEngine engine = rocksDb();
+    try (engine) {
+      fill(engine, 1);
+      assertThat(engine.warmRange(tenKeys, Integer.MAX_VALUE) / VALUE_BYTES).isEqualTo(10);
+      assertThat(engine.warmRange(tenKeys, 3 * VALUE_BYTES) / VALUE_BYTES).isEqualTo(3);
+    }
+    assertThat(engine.warmRange(tenKeys, Integer.MAX_VALUE)).isZero();
+  }
 }

@@ -56,6 +56,7 @@ final class TableWriteRateTest {
       engine.finishDeferredWrite();
 
       assertThat(resources.rateLimiter().getBytesPerSecond()).isEqualTo(UNLIMITED_BYTES_PER_SECOND);
+      engine.flush();
       assertThat(resources.rateLimiter().getTotalBytesThrough()).isPositive();
     }
   }
