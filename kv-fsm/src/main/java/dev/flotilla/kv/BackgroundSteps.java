@@ -4,11 +4,14 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.FindVictims;
 import dev.flotilla.proto.kv.v1.LargeStep;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QuotaCommand;
+import dev.flotilla.proto.kv.v1.QuotaQuery;
 import dev.flotilla.proto.kv.v1.Tick;
+import dev.flotilla.proto.operation.QuotaRules;
 import dev.flotilla.proto.task.BackgroundKind;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +35,9 @@ final class BackgroundSteps {
           return BackgroundKind.SIZE_SCAN;
         } else if (!isCommand && field == Query.DUE_KEYS_FIELD_NUMBER) {
           return BackgroundKind.FIELD_EXPIRY;
+        } else if (!isCommand && field == QuotaQuery.FIND_FIELD_NUMBER) {
+          int keys = FindVictims.parseFrom(in.readBytes()).getMaxKeys();
+          return keys <= QuotaRules.PACED_EVICTION_KEYS ? BackgroundKind.EVICTION : null;
         } else if (isCommand && field == QuotaCommand.COUNT_FIELD_NUMBER) {
           return BackgroundKind.CLEANUP;
         } else if (isCommand && field == Command.TICK_FIELD_NUMBER) {

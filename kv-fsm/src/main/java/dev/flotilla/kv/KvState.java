@@ -119,6 +119,11 @@ final class KvState extends MovableState implements QuotaGroup {
   }
 
   @Override
+  public SweepMode sweepMode() {
+    return slotTable.sweepMode();
+  }
+
+  @Override
   public int flushedDatabases(int slot) {
     return locks.flushes().tombstone(slot).databases();
   }

@@ -120,7 +120,15 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     sampler = state().slotSampler();
     records = state().openRecords(expiry());
     KeyValues keyValues = new KeyValues(state(), records);
-    quotas = new QuotaSteps(engine, state(), state(), state().quotas(), records, keyValues::evict);
+    quotas =
+        new QuotaSteps(
+            engine,
+            state(),
+            state(),
+            state().quotas(),
+            records,
+            keyValues::evict,
+            names -> prefetchRecords(() -> names.stream().map(KeyCodec::dataKey).toList()));
     flushes = new FlushSteps(state(), records);
     commands =
         new CommandExecutor(
@@ -333,7 +341,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     }
     byte[] quotaScanStep = quotas.nextScanStep();
     if (quotaScanStep != null) {
-      return Optional.of(new Wake(0, quotaScanStep));
+      return Optional.of(new Wake(0, mayPace() ? ENABLE_PACED_SWEEP : quotaScanStep));
     }
     Optional<Wake> expiryTick = wakeForSweep();
     // A step of the flush's sweep is a tick too, so it wins a tie.
@@ -343,10 +351,15 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
         .or(() -> expiryTick);
   }
 
+  private boolean mayPace() {
+    return options.featureLevel().getAsInt() >= Levels.V0_7
+        && sweepMode().isBefore(SweepMode.PACED);
+  }
+
   private Optional<Wake> wakeForSweep() {
     Optional<Wake> sweep = wakeForExpiry(KvStateMachine::tick);
     int level = options.featureLevel().getAsInt();
-    boolean mayPace = level >= Levels.V0_7 && sweepMode().isBefore(SweepMode.PACED);
+    boolean mayPace = mayPace();
     if (mayPace && records.parts().hasChanged()) {
       return Optional.of(new Wake(0, ENABLE_PACED_SWEEP)); // before a collection is deleted
     }
@@ -359,7 +372,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   protected SweepMode sweepMode() {
-    return state().slotTable().sweepMode();
+    return state().sweepMode();
   }
 
   private static byte[] encode(Tick.Builder tick) {

@@ -2,10 +2,12 @@ package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.quota.QuotaSteps;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QuotaCommand;
 import dev.flotilla.proto.kv.v1.ReadJournal;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.raft.fsm.CommittedEntry;
@@ -30,6 +32,9 @@ final class LikelyReads {
           add(command, keys);
           CommandOperation.of(command).nestedCommands(command).forEach(inner -> add(inner, keys));
           addSession(command, others);
+        }
+        if (!entry.fromClients() && QuotaSteps.parse(bytes) instanceof QuotaCommand step) {
+          step.getEvict().getVictimsList().forEach(victim -> add(victim.getKey(), keys));
         }
       }
     }

@@ -3,18 +3,22 @@ package dev.flotilla.mvcc;
 import dev.flotilla.proto.mvcc.v1.Status;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Compacts the history of the MVCC store. Reads below the compact revision fail immediately. Older
- * events and the values that they replaced are deleted incrementally, a limited number per entry.
+ * events and the values that they replaced are deleted incrementally, a batch at a time.
  */
 final class Compaction {
   /** The limit for {@link #raiseRevision}. No store can overflow from this revision. */
   private static final long MAX_RAISED_REVISION = 1L << 62;
 
   private final MvccState state;
+  private final Consumer<Supplier<List<byte[]>>> prefetch;
 
-  Compaction(MvccState state) {
+  Compaction(MvccState state, Consumer<Supplier<List<byte[]>>> prefetch) {
+    this.prefetch = prefetch;
     this.state = state;
   }
 
@@ -49,22 +53,36 @@ final class Compaction {
     }
   }
 
+  private record StoredEvent(byte[] key, byte[] record, VersionedStore.Change change) {
+    StoredEvent(byte[] key, byte[] record) {
+      this(key, record, VersionedStore.Change.parse(key, record));
+    }
+
+    /** Returns the storage key of the value that the change replaced. */
+    byte[] pastKey() {
+      return MvccKeys.past(change.key(), change.revision(), change.offset());
+    }
+  }
+
   /** Deletes the next batch of compacted history, starting where the previous batch ended. */
-  void removeNextBatch() {
+  void removeNextBatch(int limit, long maxBytes) {
     if (!state.hasHistoryToRemove()) {
       return;
     }
-    record StoredEvent(byte[] key, byte[] record) {}
     List<StoredEvent> events = new ArrayList<>();
-    int limit = state.settings().cleanupBatchSize();
     state.scanWithinPrefix(
         MvccKeys.event(state.removedRevision(), state.removedOffset()),
         MvccKeys.event(state.compactRevision(), 0),
         (key, record) -> events.add(new StoredEvent(key, record)) && events.size() < limit);
+    prefetch.accept(() -> events.stream().map(StoredEvent::pastKey).toList());
+    long bytes = 0;
     for (StoredEvent event : events) {
-      VersionedStore.Change change = VersionedStore.Change.parse(event.key(), event.record());
-      // The storage key of the value that this change replaced.
-      byte[] past = MvccKeys.past(change.key(), change.revision(), change.offset());
+      VersionedStore.Change change = event.change();
+      if (bytes >= maxBytes) {
+        state.setRemovedUpTo(change.revision(), change.offset());
+        return;
+      }
+      byte[] past = event.pastKey();
       if (change.delete()) {
         // Move a deferred delete's value to the history now, so that it can be removed.
         state.deferredDeletes().moveToHistory(change.key());
@@ -72,6 +90,7 @@ final class Compaction {
       byte[] replaced = state.get(past);
       if (replaced != null) {
         state.replace(past, replaced, null);
+        bytes += replaced.length;
       }
       state.replace(event.key(), event.record(), null);
     }

@@ -13,7 +13,7 @@ import java.util.Objects;
  * and might not fit into memory.
  *
  * <p>Such a value stays in the key's current record, which readers must ignore, and its past
- * (history) record is an empty placeholder. Each log entry moves some of the values.
+ * (history) record is an empty placeholder. Later log entries move the values in batches.
  */
 final class DeferredDeletes {
   private static final int FORMAT = 1;
@@ -22,7 +22,7 @@ final class DeferredDeletes {
   /** The lower bound of the storage keys of the markers. Each deferred delete has one marker. */
   private static final byte[] FIRST = MvccKeys.deferred(ByteString.EMPTY);
 
-  private static final int MAX_BATCH_BYTES = 2 << 20;
+  static final int MAX_BATCH_BYTES = 2 << 20;
 
   private final MvccState state;
 
@@ -77,14 +77,14 @@ final class DeferredDeletes {
     return value.length;
   }
 
-  void moveNextBatch() {
+  void moveNextBatch(int limit, int maxBytes) {
     if (!mayExist) {
       return;
     }
     int bytes = 0;
-    for (ByteString key : firstKeys(state.settings().cleanupBatchSize())) {
+    for (ByteString key : firstKeys(limit)) {
       bytes += moveToHistory(key);
-      if (bytes >= MAX_BATCH_BYTES) {
+      if (bytes >= maxBytes) {
         break;
       }
     }

@@ -7,6 +7,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.SessionTable;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.GrantLease;
@@ -76,6 +77,9 @@ final class MvccCommandExecutor {
     }
     if (fromClient && command.hasConfigure()) {
       return errorResult(Status.STATUS_INVALID, "clients may not change the settings");
+    }
+    if (!fromClient && command.hasTick() && command.getLevel() >= Levels.V0_7) {
+      state.enablePacing();
     }
     if (bytes.length > state.settings().maxCommandBytes()) {
       return errorResult(Status.STATUS_TOO_LARGE, "the command is too large");

@@ -31,6 +31,12 @@ final class MvccState extends ReplicatedState {
 
   private int removedOffset;
 
+  /** Whether cleanup runs in short steps. A tick of level 8 turns this on for good. */
+  private boolean paced;
+
+  /** The compact revision before the latest compaction. It is 0 unless cleanup is paced. */
+  private long previousCompactRevision;
+
   /** The counter from which lease ids are generated. */
   private long grantedLeases;
 
@@ -43,6 +49,7 @@ final class MvccState extends ReplicatedState {
   /** The number of changes in the revision that is being written. */
   private int changes;
 
+  private long totalChanges;
   private long savedRevision;
   private long savedHash;
 
@@ -65,6 +72,8 @@ final class MvccState extends ReplicatedState {
       compactRevision = removedRevision = grantedLeases = term = termStartMillis = 0;
       keyspaceHash = 0;
       removedOffset = 0;
+      paced = false;
+      previousCompactRevision = 0;
       return;
     }
     RecordReader reader = new RecordReader(record, FORMAT);
@@ -78,6 +87,8 @@ final class MvccState extends ReplicatedState {
     termStartMillis = reader.readNumber();
     keyspaceHash = reader.readFixedLong();
     settings = MvccSettings.readFrom(reader);
+    paced = !reader.atEnd();
+    previousCompactRevision = paced ? reader.readNumber() : 0;
   }
 
   @Override
@@ -95,6 +106,9 @@ final class MvccState extends ReplicatedState {
             .writeNumber(termStartMillis)
             .writeFixedLong(keyspaceHash);
     settings.writeTo(writer);
+    if (paced) {
+      writer.writeNumber(previousCompactRevision);
+    }
     return writer.toArray();
   }
 
@@ -129,6 +143,14 @@ final class MvccState extends ReplicatedState {
     settings = newSettings;
   }
 
+  boolean isPaced() {
+    return paced;
+  }
+
+  void enablePacing() {
+    paced = true;
+  }
+
   long revision() {
     return revision;
   }
@@ -151,7 +173,13 @@ final class MvccState extends ReplicatedState {
     if (changes == 0) {
       revision++;
     }
+    totalChanges++;
     return changes++;
+  }
+
+  /** Returns the changes that this instance has counted. Replicas agree only on differences. */
+  long totalChanges() {
+    return totalChanges;
   }
 
   void addToKeyspaceHash(long change) {
@@ -167,6 +195,7 @@ final class MvccState extends ReplicatedState {
   }
 
   void compact(long atRevision) {
+    previousCompactRevision = paced ? compactRevision : 0;
     compactRevision = atRevision;
   }
 
@@ -190,6 +219,11 @@ final class MvccState extends ReplicatedState {
 
   boolean hasHistoryToRemove() {
     return removedRevision < compactRevision;
+  }
+
+  /** Returns whether the removal of history is more than one compaction behind. */
+  boolean isRemovalOverdue() {
+    return removedRevision < previousCompactRevision;
   }
 
   long grantedLeases() {

@@ -7,6 +7,7 @@ import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.SessionTable;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Configure;
 import dev.flotilla.proto.mvcc.v1.Settings;
@@ -15,6 +16,7 @@ import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +34,23 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   /** The command that advances the replicated clock. The array is shared and must not change. */
   private static final byte[] TICK = encode(Tick.newBuilder());
 
+  private static final byte[] ENABLE_PACING =
+      Command.newBuilder()
+          .setTick(Tick.getDefaultInstance())
+          .setLevel(Levels.V0_7)
+          .build()
+          .toByteArray();
+
+  // The limits of a step of paced cleanup.
+  private static final int PACED_RECORDS = 128;
+  private static final int PACED_BYTES = 256 << 10;
+  private static final int PACED_LEASE_KEYS = 32;
+
+  /** Leases that are this late end in full batches, so that clients cannot outpace their expiry. */
+  private static final long OVERDUE_LEASE_MILLIS = 10_000;
+
   private final MvccSettings initialSettings;
+  private final IntSupplier featureLevel;
   private final SessionTable sessions;
   private final LeaseTable leases;
   private final Compaction compaction;
@@ -40,17 +58,26 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   private final MvccQueryExecutor queries;
   private volatile MvccStats stats;
 
-  /** How many keys of expired leases the current log entry may still delete. */
-  private int deletesLeft;
+  /** How many keys of expired leases the current log entry has deleted. */
+  private int expiredKeys;
+
+  private long changesBeforeEntry;
+
+  /** Loads a store that never proposes to pace its cleanup, but follows a log that does. */
+  public MvccStateMachine(KvEngine engine, MvccSettings initialSettings) {
+    this(engine, initialSettings, () -> 0);
+  }
 
   /**
    * Loads the state from the engine. Closing the state machine closes the engine.
    *
    * @param initialSettings the settings that the first leader proposes. Settings take effect only
    *     through the log. Later leaders propose only their {@code keepRevisions}
+   * @param featureLevel the cluster's level, which affects only what a leader proposes
    */
-  public MvccStateMachine(KvEngine engine, MvccSettings initialSettings) {
+  public MvccStateMachine(KvEngine engine, MvccSettings initialSettings, IntSupplier featureLevel) {
     super(engine, MvccState::new);
+    this.featureLevel = featureLevel;
     this.initialSettings = initialSettings;
     MvccState state = state();
     VersionedStore store = new VersionedStore(state);
@@ -58,7 +85,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
     RangeReader ranges = new RangeReader(state, keys);
     sessions = new SessionTable(state, expiry(), state::settings);
     leases = new LeaseTable(state, expiry(), store);
-    compaction = new Compaction(state);
+    compaction = new Compaction(state, this::prefetchRecords);
     Transactions transactions = new Transactions(state, store, leases, keys, ranges);
     commands =
         new MvccCommandExecutor(
@@ -73,9 +100,34 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   protected void beginEntry(CommittedEntry entry) {
     state().recordTermStart(entry.term(), entry.stampMillis());
     compaction.autoCompact();
-    compaction.removeNextBatch();
-    state().deferredDeletes().moveNextBatch();
-    deletesLeft = state().settings().cleanupBatchSize();
+    int batchSize = state().settings().cleanupBatchSize();
+    if (!state().isPaced()) {
+      compaction.removeNextBatch(batchSize, Long.MAX_VALUE);
+      state().deferredDeletes().moveNextBatch(batchSize, DeferredDeletes.MAX_BATCH_BYTES);
+    } else if (!entry.fromClients()) {
+      int records = Math.min(batchSize, PACED_RECORDS);
+      compaction.removeNextBatch(records, PACED_BYTES);
+      state().deferredDeletes().moveNextBatch(records, PACED_BYTES);
+    }
+    expiredKeys = 0;
+    changesBeforeEntry = state().totalChanges();
+  }
+
+  /** Keeps writers from outpacing the ticks: each then removes twice the events that it adds. */
+  @Override
+  protected void endEntry() {
+    long added = state().totalChanges() - changesBeforeEntry;
+    if (added > 0 && state().isRemovalOverdue()) {
+      int events = (int) Math.min(2 * added, state().settings().cleanupBatchSize());
+      compaction.removeNextBatch(events, Long.MAX_VALUE);
+    }
+  }
+
+  /** Clients' entries end leases too, because other clients may be waiting for a lease's lock. */
+  private int maxExpiredKeys(ExpiryIndex.DueEntry lease) {
+    int batchSize = state().settings().cleanupBatchSize();
+    boolean isOverdue = clockMillis() - lease.atMillis() >= OVERDUE_LEASE_MILLIS;
+    return state().isPaced() && !isOverdue ? Math.min(batchSize, PACED_LEASE_KEYS) : batchSize;
   }
 
   /** Handles a lease, or a client session for deduplicating retries, whose expiry time has come. */
@@ -84,8 +136,8 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
     switch (RecordKeys.area(due.recordKey())) {
       case MvccKeys.SESSION -> sessions.sweep(due);
       case MvccKeys.LEASE -> {
-        if (deletesLeft > 0) {
-          deletesLeft -= leases.sweep(due);
+        if (expiredKeys < maxExpiredKeys(due)) {
+          expiredKeys += leases.sweep(due);
         }
       }
       default -> throw new IllegalStateException("the expiry index names an unknown record");
@@ -151,6 +203,9 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
           state.settings().toProto().toBuilder()
               .setKeepRevisions(initialSettings.keepRevisions())
               .build());
+    }
+    if (!state.isPaced() && featureLevel.getAsInt() >= Levels.V0_7) {
+      return Optional.of(new Wake(0, ENABLE_PACING));
     }
     // Time without a leader must not count against leases, so their TTLs restart at a term's first
     // entry with a timestamp. The new leader's no-op has none, so a tick supplies that entry.

@@ -67,7 +67,8 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
     if (scenario.store() == Scenario.Store.MVCC || host.world().isMvccGroup(group)) {
       return new MvccStateMachine(
           engine(host, directory, MvccStateMachine.SCANNED_PREFIX),
-          group == Topology.METADATA_GROUP ? META_SETTINGS : mvccSettings(scenario.workload()));
+          group == Topology.METADATA_GROUP ? META_SETTINGS : mvccSettings(scenario.workload()),
+          () -> scenario.store() == Scenario.Store.MVCC ? featureLevel() : Levels.V0_6);
     }
     KvEngine engine = engine(host, directory, KvStateMachine.SCANNED_PREFIX);
     if (scenario.features().contains(Scenario.Feature.REDIS_KEY_COUNTS)

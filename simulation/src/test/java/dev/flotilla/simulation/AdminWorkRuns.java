@@ -152,7 +152,7 @@ public final class AdminWorkRuns {
     SetQuotas.Builder quotas = SetQuotas.newBuilder().setRevision(1).addRules(rule);
     RouterProcess node = cluster.world.host(1).openRouter(cluster.world.topology().layout());
     command(cluster, node, 1, QuotaCommand.newBuilder().setSet(quotas).build());
-    bystander.stopWhen(cluster::isCleanedUp, 5_000).requireMeanAndP99(2, 10);
+    bystander.stopWhen(cluster::isCleanedUp, 5_000).requireMeanAndP99(1.3, 4.5);
   }
 
   /** The group of the etcd API removes its history, on the threads that the bystander needs. */
@@ -170,7 +170,7 @@ public final class AdminWorkRuns {
     }
     SimulatedBystander bystander = SimulatedBystander.runningIn(cluster, seed);
     command(cluster, balancer, Topology.KEYSPACE, MvccRequests.compact(revisions));
-    bystander.stopWhen(cluster::isCleanedUp, 6_000).requireMeanAndP99(4, 45);
+    bystander.stopWhen(cluster::isCleanedUp, 6_000).requireMeanAndP99(1.8, 9);
   }
 
   private static void command(

@@ -142,7 +142,7 @@ public final class BystanderCluster {
                 CACHE_BYTES,
                 isMvcc ? MvccStateMachine.SCANNED_PREFIX : KvStateMachine.SCANNED_PREFIX);
     if (isMvcc) {
-      return new MvccStateMachine(engine, MvccSettings.DEFAULT);
+      return new MvccStateMachine(engine, MvccSettings.DEFAULT, () -> Levels.NEWEST);
     }
     return new KvStateMachine(
         engine,

@@ -47,6 +47,11 @@ final class MaintenanceSimulationTest {
         Named.of("a size scan", AdminWorkRuns::sizeScan),
         Named.of("a new quota's count", AdminWorkRuns::quotaCount),
         Named.of("a compaction of history", AdminWorkRuns::historyCompaction),
+        Named.of("an eviction after a quota is lowered", EvictionRuns::loweredQuota),
+        Named.of("a count and an eviction on a slow disk", EvictionRuns::newQuotaOnSlowDisk),
+        Named.of("an eviction beside a saturating writer", EvictionRuns::saturatingWriter),
+        Named.of("an eviction among adjacent hot keys", EvictionRuns::adjacentHotKeys),
+        Named.of("the steps of etcd's cleanup", MvccCleanupRuns::stepSizes),
         Named.of("a snapshot transfer", AdminWorkRuns::snapshotTransfer),
         Named.of("reads on a slow disk", MaintenanceRuns::readsOnSlowDisk),
         Named.of("writes on a slow disk", MaintenanceRuns::writesOnSlowDisk));

@@ -9,6 +9,7 @@ import dev.flotilla.proto.kv.v1.FindVictims;
 import dev.flotilla.proto.kv.v1.QuotaCommand;
 import dev.flotilla.proto.kv.v1.QuotaQuery;
 import dev.flotilla.proto.kv.v1.QuotaResult;
+import dev.flotilla.proto.operation.QuotaRules;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -21,9 +22,17 @@ import org.jspecify.annotations.Nullable;
  * Evicts keys from one group until it meets its goal (the number of bytes to keep) for each quota
  * (a limit on the bytes under a key prefix). One batch runs at a time, and the quotas are served
  * round-robin. All methods and callbacks run on the serial executor of the {@link QuotaEnforcer}.
+ *
+ * <p>Steps are short and yield to clients, however much there is to evict. Only while writers
+ * outpace them do they stop yielding, and double in each of the enforcer's rounds. They reach their
+ * maximum long before the quota would reject writes.
  */
 final class GroupEviction {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final int MAX_STEP_KEYS = 4_096;
+
+  /** After this time, steps also grow while usage is falling but still above where it began. */
+  private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /**
    * An eviction in progress.
@@ -32,8 +41,10 @@ final class GroupEviction {
    * @param sinceNanos the time since which the group has continuously exceeded its goals for the
    *     quota
    * @param initialBytes the group's usage at that time
+   * @param lastBytes the usage in the latest round
    */
-  private record EvictionTask(FindVictims search, long sinceNanos, long initialBytes) {}
+  private record EvictionTask(
+      FindVictims search, long sinceNanos, long initialBytes, long lastBytes) {}
 
   private record FinishedGoal(EvictionGoal goal, long atNanos) {}
 
@@ -47,6 +58,9 @@ final class GroupEviction {
   /** The most recently finished goal, by quota prefix. */
   private final Map<ByteString, FinishedGoal> finished = new HashMap<>();
 
+  /** The step size by quota prefix. It outlasts a task, because the writers usually do too. */
+  private final Map<ByteString, Integer> stepKeys = new HashMap<>();
+
   private boolean running;
 
   GroupEviction(int group, GroupCalls calls, RouterEnvironment.Ticker ticker) {
@@ -55,12 +69,29 @@ final class GroupEviction {
     this.calls = calls;
   }
 
-  /** Sets or replaces the goal for a quota, given the group's current usage. */
-  void setGoal(FindVictims search, long bytes) {
-    tasks.merge(
-        search.getGoal().getPrefix(),
-        new EvictionTask(search, ticker.nanoTime(), bytes),
-        (old, _) -> new EvictionTask(search, old.sinceNanos, old.initialBytes));
+  /**
+   * Sets or replaces the goal for a quota, given the group's current usage.
+   *
+   * @param isNearLimit whether the quota's excess is small enough to let it grow
+   */
+  void setGoal(FindVictims search, long bytes, boolean isNearLimit) {
+    ByteString prefix = search.getGoal().getPrefix();
+    EvictionTask old =
+        tasks.getOrDefault(prefix, new EvictionTask(search, ticker.nanoTime(), bytes, bytes));
+    tasks.put(prefix, new EvictionTask(search, old.sinceNanos, old.initialBytes, bytes));
+    if (isNearLimit) {
+      setStepKeys(prefix, stepKeys(prefix) / 2);
+    } else if (bytes > old.lastBytes || isFallingBehind(prefix, bytes, CATCH_UP_NANOS)) {
+      setStepKeys(prefix, stepKeys(prefix) * 2);
+    }
+  }
+
+  private int stepKeys(ByteString prefix) {
+    return stepKeys.getOrDefault(prefix, QuotaRules.PACED_EVICTION_KEYS);
+  }
+
+  private void setStepKeys(ByteString prefix, int keys) {
+    stepKeys.put(prefix, Math.clamp(keys, QuotaRules.PACED_EVICTION_KEYS, MAX_STEP_KEYS));
   }
 
   /** Returns the quota's goal if it is active or finished no earlier than the time, or null. */
@@ -80,6 +111,7 @@ final class GroupEviction {
   void cancelAll() {
     tasks.clear();
     finished.clear();
+    stepKeys.clear();
   }
 
   /** Returns whether the group has evicted for this long and yet has more bytes than at first. */
@@ -99,7 +131,8 @@ final class GroupEviction {
     Map.Entry<ByteString, EvictionTask> first = tasks.firstEntry();
     FindVictims search = first.getValue().search;
     tasks.putLast(first.getKey(), first.getValue());
-    ByteString query = QuotaQuery.newBuilder().setFind(search).build().toByteString();
+    FindVictims.Builder step = search.toBuilder().setMaxKeys(stepKeys(first.getKey()));
+    ByteString query = QuotaQuery.newBuilder().setFind(step).build().toByteString();
     var _ =
         QuotaUsageCollector.resultOf(calls.query(group, query, TIMEOUT_NANOS))
             .thenCompose(found -> evict(search.getGoal(), found))
@@ -128,6 +161,7 @@ final class GroupEviction {
     EvictionTask task = tasks.get(prefix);
     if (!result.get().getMore() && task != null && task.search.equals(search)) {
       tasks.remove(prefix);
+      setStepKeys(prefix, stepKeys(prefix) / 2);
       finished.put(prefix, new FinishedGoal(search.getGoal(), ticker.nanoTime()));
     }
     resume();

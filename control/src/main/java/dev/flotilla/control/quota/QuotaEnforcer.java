@@ -53,14 +53,6 @@ public final class QuotaEnforcer {
    */
   static final long MAX_EVICTION_LAG_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /**
-   * The number of keys per eviction batch. Small batches delay clients less, while large ones keep
-   * up with heavy writes.
-   */
-  private static final int NORMAL_BATCH_KEYS = 256;
-
-  private static final int URGENT_BATCH_KEYS = 4_096;
-
   private final StateStore store;
 
   private final GroupCalls calls;
@@ -280,16 +272,19 @@ public final class QuotaEnforcer {
             .max(Comparator.comparingLong(each -> each.getValue().evictableBytes(prefix)))
             .map(Map.Entry::getKey)
             .orElse(0);
-    int maxKeys = sum - capacity > capacity / 20 ? URGENT_BATCH_KEYS : NORMAL_BATCH_KEYS;
+    boolean isNearLimit = sum - capacity <= capacity / 20;
     divideGoal(prefix, measure, goal, allowance > 0, reports)
         .forEach((group, groupGoal) -> {
           long bytes = Objects.requireNonNull(reports.get(group)).evictableBytes(prefix);
-          FindVictims.Builder search =
-              FindVictims.newBuilder().setGoal(groupGoal).setMaxKeys(maxKeys);
+          FindVictims search =
+              FindVictims.newBuilder()
+                  .setGoal(groupGoal)
+                  .setRoundsUp(group == largest && allowance == 0)
+                  .build();
           if (bytes > groupGoal.getBytes()) {
             evictions
                 .computeIfAbsent(group, _ -> new GroupEviction(group, calls, environment.ticker()))
-                .setGoal(search.setRoundsUp(group == largest && allowance == 0).build(), bytes);
+                .setGoal(search, bytes, isNearLimit);
           }
         });
   }

@@ -7,6 +7,7 @@ import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.ReplicatedState;
+import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.CountKeys;
@@ -29,6 +30,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +43,9 @@ public final class QuotaSteps {
   private static final int MAX_SCAN_KEYS = 256;
 
   private static final int MAX_SCAN_BYTES = 4 << 20;
+
+  /** {@link SweepMode#PACED} divides both limits by this, to match a step of an expiry. */
+  private static final int PACED_DIVISOR = 4;
 
   /** Executes a write like a client's. The key must be served by this group and not be locked. */
   public interface Writer {
@@ -56,19 +61,24 @@ public final class QuotaSteps {
   private final RecordStore records;
   private final Writer writer;
 
+  /** Starts loading the records of the keys with these names. */
+  private final Consumer<List<ByteString>> prefetch;
+
   public QuotaSteps(
       KvEngine engine,
       ReplicatedState state,
       QuotaGroup group,
       QuotaLedger ledger,
       RecordStore records,
-      Writer writer) {
+      Writer writer,
+      Consumer<List<ByteString>> prefetch) {
     this.engine = engine;
     this.state = state;
     this.group = group;
     this.ledger = ledger;
     this.records = records;
     this.writer = writer;
+    this.prefetch = prefetch;
   }
 
   /** Parses a quota command, or returns null if this version does not know it. */
@@ -130,17 +140,20 @@ public final class QuotaSteps {
     if (!(nextScan() instanceof PendingScan(QuotaState quota, UsageCounter counter))) {
       return;
     }
+    int divisor = group.sweepMode() == SweepMode.PACED ? PACED_DIVISOR : 1;
+    int maxKeys = MAX_SCAN_KEYS / divisor;
     // Take the next keys under the quota's prefix from the group's sorted index of key names.
     List<ByteString> names = new ArrayList<>();
     state.scanWithinPrefix(
         KeyCodec.orderedIndexKey(ByteString.copyFrom(Objects.requireNonNull(counter.scanCursor))),
         quota.indexEnd(),
-        (key, _) -> names.add(KeyCodec.userKeyOfIndexKey(key)) && names.size() <= MAX_SCAN_KEYS);
+        (key, _) -> names.add(KeyCodec.userKeyOfIndexKey(key)) && names.size() <= maxKeys);
+    prefetch.accept(names);
     int next = 0;
     // Count each value's full size, even if this replica read only the record's metadata, because
     // all replicas must stop at the same key.
     for (long bytes = 0;
-        next < Math.min(names.size(), MAX_SCAN_KEYS) && bytes < MAX_SCAN_BYTES;
+        next < Math.min(names.size(), maxKeys) && bytes < MAX_SCAN_BYTES / divisor;
         next++) {
       byte[] key = KeyCodec.dataKey(names.get(next));
       DataRecord record = Objects.requireNonNull(records.stored(key));
@@ -227,7 +240,7 @@ public final class QuotaSteps {
               - find.getGoal().getBytes();
       if (excess > 0) {
         new VictimSearch(engine, group, records, ledger.accessTimes(), quota, find, excess)
-            .run(nowMillis, result);
+            .run(nowMillis, prefetch, result);
       }
     }
     return result.build();

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -108,7 +109,7 @@ final class VictimSearch {
     oldShare = Math.min(1, Math.scalb(needed, quota.failedSearches));
   }
 
-  void run(long nowMillis, QuotaResult.Builder result) {
+  void run(long nowMillis, Consumer<List<ByteString>> prefetch, QuotaResult.Builder result) {
     chooseAgeThreshold();
     long neededKeys =
         Math.ceilDiv(excessBytes, Math.max(1, evictable.bytes / Math.max(1, evictable.keys)));
@@ -117,6 +118,7 @@ final class VictimSearch {
     namesLeft = (long) SCANNED_NAMES_PER_VICTIM * maxKeys;
     boolean hasPersistentKeys = evictable.keys < quota.enforcedCounter().keys;
     boolean sawAll = collectNames(hasPersistentKeys ? maxKeys : wanted);
+    prefetch.accept(names);
     List<Candidate> candidates = readCandidates(nowMillis, wanted);
     if (candidates.isEmpty()) {
       quota.keysWithoutVictim += (long) SCANNED_NAMES_PER_VICTIM * maxKeys - namesLeft;
@@ -125,8 +127,9 @@ final class VictimSearch {
       result.setMore(oldShare < 1 || !sawAll);
       // A failed search makes the next one accept more recently used keys. If there are persistent
       // keys, this search may have met only those, so count a failure only once all keys have been
-      // examined.
-      if (sawAll || !hasPersistentKeys) {
+      // examined. Otherwise short searches add up, so that they can pass many adjacent hot keys.
+      long enoughKeys = Math.min(evictable.keys, SCANNED_NAMES_PER_VICTIM * MAX_KEYS);
+      if (sawAll || (!hasPersistentKeys && quota.keysWithoutVictim >= enoughKeys)) {
         quota.failedSearches += oldShare < 1 ? 1 : 0;
         quota.keysWithoutVictim = 0;
       }

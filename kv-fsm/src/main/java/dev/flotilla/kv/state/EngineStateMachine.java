@@ -70,6 +70,9 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   /** Called after the entry's timestamp has advanced the clock, before the sweep. */
   protected void beginEntry(CommittedEntry entry) {}
 
+  /** Called after the entry's commands. */
+  protected void endEntry() {}
+
   /** Returns the mode, which must depend only on the replicated state. */
   protected SweepMode sweepMode() {
     return SweepMode.IN_EVERY_ENTRY;
@@ -153,6 +156,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     for (byte[] command : entry.commands()) {
       results.add(execute(command, entry.fromClients()));
     }
+    endEntry();
     int added = (int) (expiry.additions() - additionsBefore);
     if (mode != SweepMode.IN_EVERY_ENTRY && entry.fromClients()) {
       // Removing more than the entry has added keeps writers from outpacing the sweep.

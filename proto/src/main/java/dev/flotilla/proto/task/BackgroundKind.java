@@ -15,6 +15,11 @@ public enum BackgroundKind {
    * the step's cost is estimated.
    */
   FIELD_EXPIRY(0, 5_000_000),
+  /**
+   * Evicting keys from a cache. Only the search for victims is held back, so that they are still
+   * unused when they are deleted. The cost of both is estimated.
+   */
+  EVICTION(0, 4_000_000),
   /** Measuring, copying, verifying and deleting the slots of a move. */
   MOVE(0, 0),
   /** Adding up the sizes of keys. */

@@ -89,7 +89,8 @@ final class StateMachines {
             case MVCC ->
                 new MvccStateMachine(
                     engine(group, directory, MvccStateMachine.SCANNED_PREFIX),
-                    group.isMeta() ? META_SETTINGS : keyspaceSettings);
+                    group.isMeta() ? META_SETTINGS : keyspaceSettings,
+                    featureLevel);
           };
       open.put(group.id(), machine);
       return machine;

@@ -6,8 +6,10 @@ import dev.flotilla.simulation.AdminWorkRuns;
 import dev.flotilla.simulation.BackpressureRuns;
 import dev.flotilla.simulation.CachedRuns;
 import dev.flotilla.simulation.ContendedRuns;
+import dev.flotilla.simulation.EvictionRuns;
 import dev.flotilla.simulation.LargeRuns;
 import dev.flotilla.simulation.MaintenanceRuns;
+import dev.flotilla.simulation.MvccCleanupRuns;
 import dev.flotilla.simulation.RunResult;
 import dev.flotilla.simulation.Scenario;
 import dev.flotilla.simulation.Scenarios;
@@ -408,6 +410,11 @@ enum Focus {
   SIZE_SCAN(new Bounds(AdminWorkRuns::sizeScan)),
   QUOTA_COUNT(new Bounds(AdminWorkRuns::quotaCount)),
   HISTORY_COMPACTION(new Bounds(AdminWorkRuns::historyCompaction)),
+  LOWERED_QUOTA(new Bounds(EvictionRuns::loweredQuota)),
+  QUOTA_ON_SLOW_DISK(new Bounds(EvictionRuns::newQuotaOnSlowDisk)),
+  SATURATED_CACHE(new Bounds(EvictionRuns::saturatingWriter)),
+  ADJACENT_HOT_KEYS(new Bounds(EvictionRuns::adjacentHotKeys)),
+  MVCC_CLEANUP(new Bounds(MvccCleanupRuns::stepSizes)),
   SNAPSHOT_TRANSFER(new Bounds(AdminWorkRuns::snapshotTransfer)),
   SLOW_DISK_READS(new Bounds(MaintenanceRuns::readsOnSlowDisk)),
   SLOW_DISK_WRITES(new Bounds(MaintenanceRuns::writesOnSlowDisk)),

@@ -117,6 +117,38 @@ final class MaintenanceMutants {
             "OutgoingTransfer",
             "context.backgroundBudget().spend(0, data.size())",
             "0"),
+        of("eviction-unpaced", Focus.LOWERED_QUOTA, "its steps are not background work")
+            .edit("BackgroundSteps", "BackgroundKind.EVICTION", "null"),
+        of("long-steps-of-eviction", Focus.LOWERED_QUOTA, "steps grow without writers")
+            .edit("GroupEviction", "bytes > old.lastBytes", "true"),
+        of("eviction-without-debt", Focus.SATURATED_CACHE, "writers outpace eviction")
+            .edit("GroupEviction", "bytes > old.lastBytes", "false"),
+        of("eviction-never-catches-up", Focus.SATURATED_CACHE, "any decline is enough")
+            .edit("GroupEviction", "isFallingBehind(prefix, bytes, CATCH_UP_NANOS)", "false"),
+        of("short-search-fails", Focus.ADJACENT_HOT_KEYS, "a few steps give up on old keys")
+            .edit("VictimSearch", "quota.keysWithoutVictim >= enoughKeys", "true"),
+        of("search-not-prefetched", Focus.QUOTA_ON_SLOW_DISK, "candidates are read in turn")
+            .edit("VictimSearch", "prefetch.accept(names);", ""),
+        of("count-not-prefetched", Focus.QUOTA_ON_SLOW_DISK, "counted keys are read in turn")
+            .edit("QuotaSteps", "prefetch.accept(names);", ""),
+        of("victims-not-prefetched", Focus.QUOTA_ON_SLOW_DISK, "followers read victims in turn")
+            .edit("LikelyReads", "!entry.fromClients() &&", "false &&"),
+        of("long-steps-of-counts", Focus.QUOTA_COUNT, "a step counts 256 keys")
+            .edit("QuotaSteps", "PACED_DIVISOR = 4", "PACED_DIVISOR = 1"),
+        of("long-steps-of-history", Focus.HISTORY_COMPACTION, "a tick removes 1,000 events")
+            .edit("MvccStateMachine", "PACED_RECORDS = 128", "PACED_RECORDS = 1_000"),
+        of("history-ignores-bytes", Focus.MVCC_CLEANUP, "a tick reads megabytes of values")
+            .edit("Compaction", "bytes >= maxBytes", "false"),
+        of("clients-remove-history", Focus.MVCC_CLEANUP, "a client's entry acts as a tick")
+            .edit("MvccStateMachine", "!entry.fromClients()", "true"),
+        of("history-without-debt", Focus.MVCC_CLEANUP, "writers outpace compaction")
+            .edit("MvccStateMachine", "state().isRemovalOverdue()", "false"),
+        of("long-steps-of-leases", Focus.MVCC_CLEANUP, "an entry ends hundreds of leases")
+            .edit("MvccStateMachine", "&& !isOverdue", "&& false"),
+        of("leases-without-debt", Focus.MVCC_CLEANUP, "grants outpace expiry")
+            .edit("MvccStateMachine", "&& !isOverdue", ""),
+        of("client-enables-pacing", Focus.MVCC_CLEANUP, "replicas of two releases diverge")
+            .edit("MvccCommandExecutor", "!fromClient && command.hasTick()", "command.hasTick()"),
         of("queries-not-prefetched", Focus.SLOW_DISK_READS, "queries read the disk in turn")
             .edit("QueryRunner", "call.awaitsPrefetch(handle.machine, wakeUp)", "false"),
         of("entries-not-prefetched", Focus.SLOW_DISK_WRITES, "writes read the disk in turn")
