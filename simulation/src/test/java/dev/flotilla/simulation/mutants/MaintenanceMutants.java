@@ -61,6 +61,12 @@ final class MaintenanceMutants {
             .edit("ClientLoad", "return !isIgnored", "return false"),
         of("long-steps-of-commands", Focus.LARGE_COPY, "a large command ignores small ones")
             .edit("StepDelivery", "!environment.admission().hasSmallRequests()", "true"),
+        of(
+                "moves-start-slowly",
+                Focus.MOVE_BESIDE_FEW_CLIENTS,
+                "a move gets no more time than cleanup at first")
+            .edit("NodeBudget", " && kind != BackgroundKind.MOVE", "")
+            .edit("BackgroundKind", "floor + Math.min(floor, 0.1)", "floor"),
         of("few-clients-ignored", Focus.MOVE_BESIDE_FEW_CLIENTS, "a small load counts as none")
             .edit("ClientLoad", "IDLE_PER_SECOND = 10;", "IDLE_PER_SECOND = 100;"),
         of("large-command-without-floor", Focus.LARGE_MSET, "its client waits as if for cleanup")
