@@ -187,7 +187,7 @@ public final class BalancerServer implements AutoCloseable {
     // Also poll the nodes for the layout, because the metadata group may be down or have moved.
     List<String> seeds = options.seeds();
     closers.push(new LayoutRefresh(router, seeds, network, environment)::close);
-    GrpcClusterAdmin admin = new GrpcClusterAdmin(network, /* balancer= */ true);
+    GrpcClusterAdmin admin = new GrpcClusterAdmin(network, Thread::startVirtualThread);
     closers.push(admin::close);
     // Heartbeats detect which nodes this balancer cannot reach. The reachable nodes pass that list
     // on to the cluster's failure detector.

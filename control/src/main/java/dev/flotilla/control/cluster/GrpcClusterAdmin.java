@@ -29,6 +29,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -37,16 +38,21 @@ import org.jspecify.annotations.Nullable;
 public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   private final ChannelCache channels;
   private final Network network;
+  private final @Nullable Executor balancerThreads;
 
   /** Describes this process to the nodes. */
   private final Program caller;
 
   public GrpcClusterAdmin(Network network) {
-    this(network, /* balancer= */ false);
+    this(network, /* balancerThreads= */ null);
   }
 
-  /** With {@code balancer}, nodes list this process among the cluster's balancers. */
-  public GrpcClusterAdmin(Network network, boolean balancer) {
+  /**
+   * With {@code balancerThreads}, nodes list this process among the cluster's balancers. Answers
+   * arrive on those threads, because evaluating them on an event loop would delay clients.
+   */
+  public GrpcClusterAdmin(Network network, @Nullable Executor balancerThreads) {
+    this.balancerThreads = balancerThreads;
     String version = GrpcClusterAdmin.class.getPackage().getImplementationVersion();
     this.channels = new ChannelCache(network);
     this.network = network;
@@ -54,7 +60,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
         Program.newBuilder()
             .setVersion(version == null ? "development" : version)
             .setNewestLevel(Levels.NEWEST)
-            .setBalancer(balancer)
+            .setBalancer(balancerThreads != null)
             .build();
   }
 
@@ -167,14 +173,12 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   private <T> CompletableFuture<Call<T>> call(
       String address, Deadline deadline, Call<T> call, BiConsumer<AdminStub, Call<T>> method) {
     try {
-      method.accept(AdminGrpc.newStub(channels.channelTo(address)).withDeadline(deadline), call);
+      AdminStub stub = AdminGrpc.newStub(channels.channelTo(address)).withDeadline(deadline);
+      method.accept(balancerThreads == null ? stub : stub.withExecutor(balancerThreads), call);
     } catch (StatusException e) {
       call.onError(e);
     }
-    // A balancer evaluates the answers at length, and its event loops also serve clients.
-    return caller.getBalancer()
-        ? call.ended.thenApplyAsync(ended -> ended, Thread::startVirtualThread)
-        : call.ended;
+    return call.ended;
   }
 
   @Override

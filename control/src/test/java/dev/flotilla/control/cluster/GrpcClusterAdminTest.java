@@ -16,7 +16,7 @@ final class GrpcClusterAdminTest {
   void aBalancerEvaluatesAnswersOutsideItsEventLoops() throws Exception {
     try (ServerSocket node = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         Network network = new Network(/* threads= */ 1);
-        GrpcClusterAdmin admin = new GrpcClusterAdmin(network, /* balancer= */ true)) {
+        GrpcClusterAdmin admin = new GrpcClusterAdmin(network, Thread::startVirtualThread)) {
       CompletableFuture<Thread> evaluator =
           admin
               .status(

@@ -49,7 +49,6 @@ public interface KvEngine extends AutoCloseable {
   }
 
   /** The keys in {@code [from, to)}. */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
   record Range(byte[] from, byte[] to) {}
 
   /** Does what {@link #warm} does for the start of a range, and returns the bytes loaded. */

@@ -20,7 +20,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadPool {
   /** A pool that is never needed. */
-  public static final ReadPool NONE = new ReadPool(Runnable::run, () -> 0);
+  public static final ReadPool NONE =
+      new ReadPool(
+          _ -> {
+            throw new RejectedExecutionException();
+          },
+          () -> 0);
 
   /** A longer read has waited for the disk. One from the page cache can take half as long. */
   static final long SLOW_NANOS = 300_000;

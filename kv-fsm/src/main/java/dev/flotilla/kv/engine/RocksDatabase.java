@@ -72,8 +72,8 @@ final class RocksDatabase implements AutoCloseable {
 
   private static final long MAX_PENDING_COMPACTION_BYTES = 256L << 30;
 
-  /** Files that wait for their deletion may be this many times as large as the live ones. */
-  private static final double MAX_TRASH_RATIO = 4;
+  /** Files that wait for their deletion may be this fraction of all files. */
+  private static final double MAX_TRASH_RATIO = 0.8;
 
   private static final long DELETION_STEP_BYTES = 4 << 20;
 

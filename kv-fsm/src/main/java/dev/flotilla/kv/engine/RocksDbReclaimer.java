@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.LiveFileMetaData;
@@ -47,6 +48,8 @@ final class RocksDbReclaimer implements AutoCloseable {
   private static final long DELETED_BYTES_PER_SECOND = 64 << 20;
 
   private static final int SECONDS_TO_DELETE_ALL = 30;
+  private static final long DELETION_POLL_NANOS = 50_000_000L;
+  private static final int MAX_DELETION_POLLS = 200;
 
   /** A smaller database deletes at once, because RocksDB starts a thread for each paced one. */
   static final long MIN_PACED_BYTES = 16 << 20;
@@ -176,6 +179,7 @@ final class RocksDbReclaimer implements AutoCloseable {
     boolean worthIt = freed + replaced >= Math.max(MIN_GARBAGE_BYTES, diskBytes / GARBAGE_DIVISOR);
     if ((worthIt || seenRequests > completedRequests) && hasSpaceFor(diskBytes - freed)) {
       db.compactRange(db.getDefaultColumnFamily(), null, null, options);
+      awaitDeletions();
       freedBytes.addAndGet(-freed);
       recentBytes.addAndGet(-recent);
       replacingBytes.addAndGet(-replacing);
@@ -191,6 +195,17 @@ final class RocksDbReclaimer implements AutoCloseable {
         hasRoom && diskBytes >= MIN_PACED_BYTES && !isCompactionRequested()
             ? Math.max(DELETED_BYTES_PER_SECOND, diskBytes / SECONDS_TO_DELETE_ALL)
             : 0);
+  }
+
+  /** Waits for a compaction's inputs to be deleted, because the next one counts on their space. */
+  private void awaitDeletions() {
+    for (int left = MAX_DELETION_POLLS;
+        left > 0
+            && !closed.get()
+            && files.getTrackedFiles().keySet().stream().anyMatch(name -> name.endsWith(".trash"));
+        left--) {
+      LockSupport.parkNanos(DELETION_POLL_NANOS);
+    }
   }
 
   /** Returns the size of the files above the last level. Only their records can hide older ones. */

@@ -55,9 +55,8 @@ public final class MoveQueries {
   /** Starts loading the slots if the query is the first to read them for a move. */
   public CompletableFuture<?> prefetch(MoveQuery query) {
     BitSet slots = MoveAnswers.slots(query.getSurvey().getSlotsList());
-    return slots != null && query.getMoveId() == 0 && query.getSurvey().getFrom().isEmpty()
-        ? state.stagedWrites().prefetchAreas(slots)
-        : CompletableFuture.allOf();
+    boolean isFirst = query.getMoveId() == 0 && query.getSurvey().getFrom().isEmpty();
+    return state.stagedWrites().prefetchAreas(isFirst && slots != null ? slots : new BitSet());
   }
 
   /** Returns the group's slots, its epoch, and its last move in each direction. */

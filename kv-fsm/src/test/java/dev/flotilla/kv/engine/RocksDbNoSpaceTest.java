@@ -99,6 +99,25 @@ class RocksDbNoSpaceTest {
     }
   }
 
+  @Test
+  void aBackgroundFlushThatFindsNoRoomIsReportedOnlyAfterItsRetry() throws Exception {
+    Path filler = root.resolve("filler");
+    boolean[] isDurable = {false};
+    try (KvEngine engine = new RocksDbEngine(root, "state", resources)) {
+      write(engine);
+      fill(filler);
+      engine.flushAsync(() -> isDurable[0] = true);
+      assertThatThrownBy(engine::flush).isInstanceOf(EngineException.class);
+      engine.pollFlush();
+      assertThat(isDurable[0]).isFalse();
+
+      Files.delete(filler);
+      awaitWrite(engine);
+      engine.flush();
+      assertThat(isDurable[0]).isTrue();
+    }
+  }
+
   /** Closing does not wait for disk space, and flushed data survives. */
   @Test
   void aStoreWithoutRoomCanBeClosed() throws Exception {

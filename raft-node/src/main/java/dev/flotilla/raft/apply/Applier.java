@@ -188,7 +188,8 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
       case ApplierWork.Checkpoint checkpoint -> checkpoint(handle(checkpoint.group()), checkpoint);
       case ApplierWork.Flush flush -> {
         StateMachineHandle handle = handle(flush.group());
-        flush(handle, flush.forced() && clock.nanoTime() - handle.appliedNanos >= IDLE_NANOS);
+        boolean isIdle = clock.nanoTime() - handle.appliedNanos >= IDLE_NANOS;
+        flush(handle, flush.urgent() || (flush.forced() && isIdle));
       }
       case ApplierWork.Status status -> status(status.status(), status.future());
       case ApplierWork.Inspect<?> visit -> visit.run(handle(visit.group()));

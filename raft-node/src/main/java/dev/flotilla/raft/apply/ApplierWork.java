@@ -54,9 +54,10 @@ public sealed interface ApplierWork {
 
   /**
    * Starts to make the state durable. A {@code forced} flush also waits for that if the group is
-   * idle. A busy group's clients must not wait, so its next flush reports the result.
+   * idle. A busy group's clients must not wait, so its next flush reports the result, unless disk
+   * space is so short that the flush is {@code urgent}.
    */
-  record Flush(int group, boolean forced) implements GroupWork {}
+  record Flush(int group, boolean forced, boolean urgent) implements GroupWork {}
 
   /** Adds each replica's state hash and the corresponding applied index to a status message. */
   record Status(NodeStatus.Builder status, CompletableFuture<NodeStatus> future)

@@ -403,7 +403,7 @@ public final class NodeLoop {
         .forEach(replica -> replica.compaction.dropBackupRetentionIfNeeded(size - limit));
     Optional<Integer> holder = wal.groupHoldingOldestSegment();
     if (holder.isPresent() && replicas.containsKey(holder.get())) {
-      replica(holder.get()).compaction.startNow(size > limit);
+      replica(holder.get()).compaction.startNow(size > limit, size - limit > limit / 4);
     }
   }
 

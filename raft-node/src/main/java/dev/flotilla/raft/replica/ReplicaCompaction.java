@@ -78,7 +78,7 @@ public final class ReplicaCompaction {
 
   public void startIfDue() {
     if (policy.isDue(context.nowNanos)) {
-      start(/* force= */ false, /* isOverLimit= */ false);
+      start(/* force= */ false, /* isOverLimit= */ false, /* isFarOverLimit= */ false);
     }
   }
 
@@ -86,7 +86,7 @@ public final class ReplicaCompaction {
    * Forces a compaction, as when the shared log is too large and this group's entries keep its
    * oldest segment from being deleted (hazard H53 in docs/internals/hazards.md).
    */
-  public void startNow(boolean isOverLimit) {
+  public void startNow(boolean isOverLimit, boolean isFarOverLimit) {
     // An earlier forced compaction may still be waiting for a follower to receive a snapshot, and
     // another one would wait too. The exceptions are that disk space is low, or that the shared log
     // has since exceeded its size limit: onFlushed then stops retaining entries for the follower.
@@ -95,7 +95,7 @@ public final class ReplicaCompaction {
             && policy.isForcedCompactionPending(groupLog)
             && !context.disk.isLow(context.nowNanos);
     if (!waitsForFollower && policy.retainedAfter(archivedIndex()) > groupLog.base().index()) {
-      start(/* force= */ true, isOverLimit);
+      start(/* force= */ true, isOverLimit, isFarOverLimit);
     }
   }
 
@@ -106,7 +106,7 @@ public final class ReplicaCompaction {
   public void startIfSnapshotIsStale() {
     long applied = applyQueue.applied().index();
     if (context.snapshots.exchange().store(replica.group).hasUnusedBefore(applied)) {
-      startNow(/* isOverLimit= */ false);
+      startNow(/* isOverLimit= */ false, /* isFarOverLimit= */ false);
     }
   }
 
@@ -124,11 +124,12 @@ public final class ReplicaCompaction {
   }
 
   /** Asks the applier to flush the state machine, and continues in {@link #onFlushed}. */
-  private void start(boolean force, boolean isOverLimit) {
+  private void start(boolean force, boolean isOverLimit, boolean isFarOverLimit) {
     if (replica.failure() == null && policy.mayFlush(context.nowNanos)) {
       wasOverLimit = isOverLimit;
       policy.beginFlush(force);
-      context.applier.submit(new ApplierWork.Flush(replica.group, force));
+      boolean urgent = force && (isFarOverLimit || context.disk.isLow(context.nowNanos));
+      context.applier.submit(new ApplierWork.Flush(replica.group, force, urgent));
     }
   }
 }

@@ -45,7 +45,7 @@ final class ForcedFlushTest {
   }
 
   @Test
-  void theFlushBlocksOnlyAfterASecondWithoutEntries() throws IOException {
+  void theFlushBlocksOnlyIfUrgentOrAfterASecondWithoutEntries() throws IOException {
     var handle = new StateMachineHandle(GROUP, "g1", recordingMachine(), new GroupMetrics(() -> 0));
     Applier applier =
         new Applier(
@@ -58,12 +58,17 @@ final class ForcedFlushTest {
     Entry entry = new Entry(1, 1, EntryKind.COMMAND, 0, frame);
     applier.submit(new ApplierWork.Apply(GROUP, List.of(entry), List.of(), entry.sizeBytes()));
 
-    applier.submit(new ApplierWork.Flush(GROUP, /* forced= */ true));
+    applier.submit(new ApplierWork.Flush(GROUP, /* forced= */ true, /* urgent= */ false));
     applier.pass();
     assertThat(calls).contains("flushAsync").doesNotContain("flush");
 
+    applier.submit(new ApplierWork.Flush(GROUP, /* forced= */ true, /* urgent= */ true));
+    applier.pass();
+    assertThat(calls).contains("flush");
+
+    calls.clear();
     clock.advanceNanos(1_000_000_000L);
-    applier.submit(new ApplierWork.Flush(GROUP, /* forced= */ true));
+    applier.submit(new ApplierWork.Flush(GROUP, /* forced= */ true, /* urgent= */ false));
     applier.pass();
     assertThat(calls).contains("flush");
   }
