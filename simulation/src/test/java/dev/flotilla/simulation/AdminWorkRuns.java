@@ -62,7 +62,19 @@ public final class AdminWorkRuns {
     BystanderCluster cluster = withFullSlot(seed);
     SimulatedBystander bystander =
         new SimulatedBystander(cluster, seed, _ -> true).startAndWarmUp(/* perSecond= */ 150);
-    bystander.stopWhen(startMove(cluster), 3_500).requireMeanAndP99(3.5, 30);
+    bystander.stopWhen(startMove(cluster), 2_150).requireMeanAndP99(3.5, 30);
+  }
+
+  /** Clients always wait, so the move gets only its least share. */
+  public static void moveUnderSaturation(long seed) {
+    BystanderCluster cluster = withFullSlot(seed, SLOW_CPU, MOVED_KEYS / 4);
+    List<ByteString> keys = cluster.keys("mine:", SimulatedBystander.KEYS, group -> group == 1);
+    int[] sent = {0};
+    cluster.startClients(
+        /* clients= */ 100,
+        Long.MAX_VALUE,
+        () -> BystanderCluster.put(keys.get(sent[0]++ % keys.size()), 0));
+    cluster.awaitWork(startMove(cluster), cluster.now(), 4_800);
   }
 
   /** The first freeze arrives too late, so the slot is copied again. */
@@ -89,8 +101,12 @@ public final class AdminWorkRuns {
    * Returns a cluster with many keys in the first slot that {@link #startMove} takes from group 1.
    */
   private static BystanderCluster withFullSlot(long seed) {
+    return withFullSlot(seed, USUAL, MOVED_KEYS);
+  }
+
+  private static BystanderCluster withFullSlot(long seed, BystanderCluster.Costs costs, int keys) {
     BystanderCluster cluster =
-        new BystanderCluster(seed, _ -> USUAL, Levels.NEWEST, List.of(Topology.METADATA_GROUP));
+        new BystanderCluster(seed, _ -> costs, Levels.NEWEST, List.of(Topology.METADATA_GROUP));
     List<RingGroup> ring = new ArrayList<>(cluster.world.topology().ringGroups());
     ring.set(2, new RingGroup(3, "g3", 2));
     SlotTable after = Ring.table(ring, 1);
@@ -103,7 +119,7 @@ public final class AdminWorkRuns {
     while (Slots.of(ByteString.copyFromUtf8("{" + tag + "}")) != slot) {
       tag++;
     }
-    cluster.load(cluster.keys("{" + tag + "}", MOVED_KEYS, _ -> true), 0);
+    cluster.load(cluster.keys("{" + tag + "}", keys, _ -> true), 0);
     return cluster;
   }
 

@@ -88,6 +88,19 @@ public final class MaintenanceRuns {
     underSaturation(seed, NodeOptions.Limits.DEFAULT.diskReserveBytes() * 3 / 2, 4_000, 50);
   }
 
+  /** Urgent steps do not give way to those of the other two leaders. */
+  public static void expiryOnAllFillingDisks(long seed) {
+    BystanderCluster cluster = new BystanderCluster(seed, _ -> new Costs(200_000, 0));
+    long freeBytes = NodeOptions.Limits.DEFAULT.diskReserveBytes() * 3 / 2;
+    cluster.world.hosts().forEach(host -> host.setFreeBytes(freeBytes));
+    List<ByteString> keys = cluster.keys("busy:", SimulatedBystander.KEYS, _ -> true);
+    cluster.load(keys, 0);
+    long dueNanos = loadExpiringKeys(cluster, 3_000, _ -> true);
+    SplittableRandom random = new SplittableRandom(seed);
+    cluster.startClients(/* clients= */ 30, Long.MAX_VALUE, () -> get(any(keys, random)));
+    cluster.awaitWork(hasExpired(cluster), dueNanos, 3_600);
+  }
+
   private static void underSaturation(
       long seed, long freeBytes, long limitMillis, int millisPerHundred) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> new Costs(200_000, 0));

@@ -405,6 +405,8 @@ enum Focus {
   LARGE_MSET(new Bounds(RedisWorkRuns::largeMset)),
   MASS_FIELD_EXPIRY(new Bounds(RedisWorkRuns::fieldExpiry)),
   MOVE_BESIDE_CLIENTS(new Bounds(AdminWorkRuns::move)),
+  MOVE_UNDER_SATURATION(new Bounds(AdminWorkRuns::moveUnderSaturation)),
+  EXPIRY_ON_ALL_FILLING_DISKS(new Bounds(MaintenanceRuns::expiryOnAllFillingDisks)),
   MOVE_BESIDE_FEW_CLIENTS(new Bounds(AdminWorkRuns::moveBesideSmallApplication)),
   TIMED_OUT_HANDOVER(new Bounds(AdminWorkRuns::moveAfterTimedOutHandover)),
   SIZE_SCAN(new Bounds(AdminWorkRuns::sizeScan)),

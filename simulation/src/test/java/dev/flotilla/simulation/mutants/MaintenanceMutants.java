@@ -61,12 +61,15 @@ final class MaintenanceMutants {
             .edit("ClientLoad", "return !isIgnored", "return false"),
         of("long-steps-of-commands", Focus.LARGE_COPY, "a large command ignores small ones")
             .edit("StepDelivery", "!environment.admission().hasSmallRequests()", "true"),
-        of(
-                "moves-start-slowly",
-                Focus.MOVE_BESIDE_FEW_CLIENTS,
-                "a move gets no more time than cleanup at first")
-            .edit("NodeBudget", " && kind != BackgroundKind.MOVE", "")
+        of("moves-start-slowly", Focus.MOVE_BESIDE_FEW_CLIENTS, "a move begins at the least share")
+            .edit("NodeBudget", " && kind != BackgroundKind.MOVE", ""),
+        of("moves-without-floor", Focus.MOVE_UNDER_SATURATION, "a move gets no more than cleanup")
             .edit("BackgroundKind", "floor + Math.min(floor, 0.1)", "floor"),
+        of(
+                "urgent-cleanup-yields",
+                Focus.EXPIRY_ON_ALL_FILLING_DISKS,
+                "it waits for other leaders' steps")
+            .edit("NodeBudget", "Math.max(0, 1 - work.debt)", "1.0"),
         of("few-clients-ignored", Focus.MOVE_BESIDE_FEW_CLIENTS, "a small load counts as none")
             .edit("ClientLoad", "IDLE_PER_SECOND = 10;", "IDLE_PER_SECOND = 100;"),
         of("large-command-without-floor", Focus.LARGE_MSET, "its client waits as if for cleanup")

@@ -58,7 +58,7 @@ public final class RedisWorkRuns {
     SimulatedBystander bystander = SimulatedBystander.runningIn(run.cluster, seed);
     run.sendSmallCommands();
     run.call("COPY {a}list {a}copy");
-    bystander.stopWhen(run::hasNoLocks, 2_000).requireMeanAndP99(5, 50);
+    bystander.stopWhen(run::hasNoLocks, 2_000).requireMeanAndP99(4, 50);
   }
 
   public static void largeMset(long seed) {
