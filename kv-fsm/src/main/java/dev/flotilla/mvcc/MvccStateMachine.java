@@ -218,7 +218,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   }
 
   /**
-   * Returns {@link BackgroundKind#CLEANUP} for a tick that continues a backlog. Every entry ends
+   * Returns {@link BackgroundKind#HISTORY} for a tick that continues a backlog. Every entry ends
    * the leases that are due, so holding the tick back delays only leases that expire en masse.
    */
   @Override
@@ -228,7 +228,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
             ? Messages.parse(Command.parser(), request.toByteArray())
             : null;
     return command != null && command.getTick().getAfterIndex() != 0
-        ? BackgroundKind.CLEANUP
+        ? BackgroundKind.HISTORY
         : null;
   }
 

@@ -8,8 +8,10 @@ import java.util.Locale;
  * other clients wait for them.
  */
 public enum BackgroundKind {
-  /** Removing expired keys, deleted collections and old history, and counting a new quota. */
+  /** Removing expired keys and deleted collections, and counting a new quota. */
   CLEANUP(0, 0),
+  /** Removing an MVCC store's history and leases. Physical compactions and locks wait for it. */
+  HISTORY(0.5, 0),
   /**
    * Removing expired hash fields. A step only lists the hashes, and a balancer then writes them, so
    * the step's cost is estimated.

@@ -96,7 +96,7 @@ final class MaintenanceMutants {
             "history",
             Focus.HISTORY_COMPACTION,
             "MvccStateMachine",
-            "? BackgroundKind.CLEANUP",
+            "? BackgroundKind.HISTORY",
             "? null"),
         unpaced(
             "field-expiry",
