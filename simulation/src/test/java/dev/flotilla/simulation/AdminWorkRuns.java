@@ -186,7 +186,7 @@ public final class AdminWorkRuns {
     }
     SimulatedBystander bystander = SimulatedBystander.runningIn(cluster, seed);
     command(cluster, balancer, Topology.KEYSPACE, MvccRequests.compact(revisions));
-    bystander.stopWhen(cluster::isCleanedUp, 6_000).requireMeanAndP99(1.8, 9);
+    bystander.stopWhen(cluster::isCleanedUp, 1_400).requireMeanAndP99(3.5, 12);
   }
 
   private static void command(

@@ -146,6 +146,8 @@ final class MaintenanceMutants {
             .edit("QuotaSteps", "PACED_DIVISOR = 4", "PACED_DIVISOR = 1"),
         of("long-steps-of-history", Focus.HISTORY_COMPACTION, "a tick removes 1,000 events")
             .edit("MvccStateMachine", "PACED_RECORDS = 128", "PACED_RECORDS = 1_000"),
+        of("history-without-floor", Focus.HISTORY_COMPACTION, "it yields as much as cleanup")
+            .edit("BackgroundKind", "HISTORY(0.5,", "HISTORY(0,"),
         of("history-ignores-bytes", Focus.MVCC_CLEANUP, "a tick reads megabytes of values")
             .edit("Compaction", "bytes >= maxBytes", "false"),
         of("clients-remove-history", Focus.MVCC_CLEANUP, "a client's entry acts as a tick")
