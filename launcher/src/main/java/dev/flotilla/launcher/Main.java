@@ -4,7 +4,7 @@ import dev.flotilla.launcher.commands.CommandTree;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.CheckedOutput;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.server.node.CompilerPriority;
+import dev.flotilla.server.node.ThreadPriorities;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -32,10 +32,9 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
-    // Lower the OS priority of the JIT compiler's threads before anything else. With an AOT cache,
-    // they already compete for the CPU when main starts.
-    if (Boolean.getBoolean("flotilla.lowerCompiler")) {
-      CompilerPriority.lower();
+    // This comes first, because with an AOT cache the JIT compiler is busy when main starts.
+    if (Boolean.getBoolean("flotilla.lowerPriorities")) {
+      ThreadPriorities.start();
     }
     // Scripts parse the output, and some locales format numbers with non-ASCII digits.
     Locale.setDefault(Locale.ROOT);

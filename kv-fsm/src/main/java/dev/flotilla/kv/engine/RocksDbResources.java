@@ -89,8 +89,8 @@ public final class RocksDbResources implements AutoCloseable {
     env = Env.getDefault();
     env.setBackgroundThreads(options.flushThreads(), Priority.HIGH);
     env.setBackgroundThreads(options.compactionThreads(), Priority.LOW);
-    // Compaction threads keep the normal CPU priority. With a lower one they would starve on a busy
-    // machine, until RocksDB stalls the writes of all replicas simultaneously.
+    // Env.lowerThreadPoolCPUPriority goes too far: compactions would starve on a busy machine,
+    // until RocksDB stalls the writes of all replicas simultaneously.
     cache = new LRUCache(options.cacheBytes(), shardBits(options), false, INDEX_SHARE);
     writeBufferManager = new WriteBufferManager(options.memtableBytes(), cache);
   }

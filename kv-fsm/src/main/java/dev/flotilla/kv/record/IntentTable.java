@@ -27,6 +27,9 @@ public final class IntentTable {
 
   IntentTable(ReplicatedState state) {
     this.state = state;
+    // Attempt.hashCode needs it, and all replicas would stall to load it at the first large
+    // command.
+    var _ = Attempt.getDescriptor();
   }
 
   void clear() {

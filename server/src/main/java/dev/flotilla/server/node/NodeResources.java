@@ -17,7 +17,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -32,6 +31,7 @@ import org.slf4j.LoggerFactory;
  * Resources that the nodes of one process share: event loops, and the storage engines' memory and
  * threads. Must be closed after the last node has stopped.
  *
+ * @param readers the threads of {@code reads}
  * @param flushes runs the background flushes of the write-back caches
  * @param reclaims reclaims the disk space of deleted records
  * @param largeValues the recently written large values, from which watch events get theirs
@@ -40,6 +40,7 @@ public record NodeResources(
     Network network,
     RocksDbResources engines,
     ReadPool reads,
+    ExecutorService readers,
     ExecutorService flushes,
     ExecutorService reclaims,
     NodeMemory memory,
@@ -100,10 +101,12 @@ public record NodeResources(
       }
     }
     RocksDbResources engines = new RocksDbResources(size.rocksDbOptions(), bootId());
+    ExecutorService readers = startReaders();
     return new NodeResources(
         new Network(size.eventLoops(nodes.size()), size.networkBufferBytes()),
         engines,
-        new ReadPool(readers(), System::nanoTime),
+        new ReadPool(readers, System::nanoTime),
+        readers,
         flushes(size.flushThreads(), replicas + MAX_ADDED_REPLICAS),
         reclaims(engines, nodes.getFirst().id()),
         memory,
@@ -121,17 +124,17 @@ public record NodeResources(
     }
   }
 
-  /** Creates the threads of the read pool, which exist only while they are used. */
-  private static Executor readers() {
+  /** Starts the read pool's threads now, because an apply thread would wait for each start. */
+  private static ExecutorService startReaders() {
     ThreadPoolExecutor threads =
         new ThreadPoolExecutor(
             READ_THREADS,
             READ_THREADS,
-            1,
-            TimeUnit.MINUTES,
+            0,
+            TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(MAX_QUEUED_READS),
             Thread.ofPlatform().daemon().name("state-reader").factory());
-    threads.allowCoreThreadTimeOut(true);
+    threads.prestartAllCoreThreads();
     return threads;
   }
 
@@ -188,6 +191,7 @@ public record NodeResources(
   @Override
   public void close() {
     network.close();
+    readers.close();
     flushes.close();
     reclaims.close();
     engines.close();
