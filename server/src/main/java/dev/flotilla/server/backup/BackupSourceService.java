@@ -44,6 +44,11 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   /** Limits the concurrent calls, each of which may keep a page of log entries in memory. */
   private static final int MAX_CALLS = 16;
 
+  /**
+   * A byte counts twice, because the agent, which also hashes it, often runs on a node's machine.
+   */
+  private static final long COST_PER_BYTE = 2;
+
   private static final int MAX_AUDITED_OPERATIONS = 256;
 
   private final NodeHandler node;
@@ -137,7 +142,7 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
         reply,
         () ->
             readThrottled(
-                range.getLength(),
+                COST_PER_BYTE * range.getLength(),
                 () -> FileBytes.newBuilder().setData(checkpoints.read(range)).build()));
   }
 
