@@ -38,6 +38,9 @@ final class QueryExecutor {
   private static final String OUTDATED_CLIENT_MESSAGE =
       "slots have moved between groups, which this client cannot follow; update the client jar";
 
+  /** How long a group counts as busy after a request other than a listing. */
+  private static final long BUSY_MILLIS = 200;
+
   private final KvEngine engine;
   private final KvState state;
   private final RecordStore records;
@@ -46,6 +49,9 @@ final class QueryExecutor {
   private final QuotaSteps quotas;
 
   private final CountQueries counts;
+
+  private long requestsAfterListing;
+  private long busyUntilMillis;
 
   QueryExecutor(
       KvEngine engine,
@@ -120,7 +126,11 @@ final class QueryExecutor {
 
   /** Lists a page of keys: slot by slot if the query names slots, and otherwise in key order. */
   private QueryResult list(Query query, long nowMillis) {
+    if (state.requestCount() != requestsAfterListing) {
+      busyUntilMillis = nowMillis + BUSY_MILLIS;
+    }
     state.countRequest();
+    requestsAfterListing = state.requestCount();
     ByteString end = query.getList().getTo();
     KeyLock flush =
         records
@@ -136,7 +146,8 @@ final class QueryExecutor {
     }
     return state.slotMigrations().hasEverMoved() && !query.getList().getFollowsMoves()
         ? invalid(nowMillis, OUTDATED_CLIENT_MESSAGE)
-        : new KeyListing(engine, state, records, query, nowMillis).run();
+        : new KeyListing(engine, state, records, query, nowMillis, nowMillis < busyUntilMillis)
+            .run();
   }
 
   private dev.flotilla.proto.mvcc.v1.QueryResult.Builder events(ReadEvents query, long nowMillis) {
