@@ -40,9 +40,21 @@ final class MisplacedSlots {
     }
   }
 
-  /** Returns the groups that own misplaced slots, starting with those that are being removed. */
+  /**
+   * Returns the groups that own misplaced slots, starting with those that are being removed, and
+   * then with those that own the most. A source that is left to the end would be slow, because it
+   * cannot copy while it deletes.
+   */
   List<Integer> sources() {
-    return slots.keySet().stream().sorted(Comparator.comparing(id -> !isDraining(id))).toList();
+    return slots.keySet().stream()
+        .sorted(
+            Comparator.<Integer, Boolean>comparing(id -> !isDraining(id))
+                .thenComparing(id -> -count(id)))
+        .toList();
+  }
+
+  private int count(int source) {
+    return outgoingSlots(source).values().stream().mapToInt(List::size).sum();
   }
 
   private boolean isDraining(int group) {

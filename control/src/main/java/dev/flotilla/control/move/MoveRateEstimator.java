@@ -13,7 +13,8 @@ import java.util.function.LongSupplier;
  * sizes each move to take a few seconds, so that the remaining time can be estimated early.
  */
 final class MoveRateEstimator {
-  private static final long TARGET_DURATION_NANOS = TimeUnit.SECONDS.toNanos(3);
+  /** On busy cores, starting and handing over a move of any size takes most of a second. */
+  private static final long TARGET_DURATION_NANOS = TimeUnit.SECONDS.toNanos(6);
 
   /**
    * The round trips added to a move's target duration. Even the smallest move has about twenty

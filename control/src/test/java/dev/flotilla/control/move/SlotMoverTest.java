@@ -124,6 +124,27 @@ class SlotMoverTest {
   }
 
   @Test
+  void theSourcesOfANewGroupFinishTogether() {
+    scene.settings =
+        new MoveSettings(
+            /* maxSlots= */ 64,
+            1 << 20,
+            /* parallelMoves= */ 1,
+            1 << 20,
+            100,
+            1_000,
+            1 << 20,
+            Duration.ofMillis(300));
+    scene.setBackgroundPercent(100);
+    scene.setWeight(3, 1);
+    scene.drive();
+    scene.settle();
+    assertThat(scene.completed.reversed().subList(0, 2))
+        .extracting(Move::getSource)
+        .containsExactlyInAnyOrder(1, 2);
+  }
+
+  @Test
   void aMoveStaysWithinItsSizeUnlessItIsOneLargerSlot() {
     scene.settings = settings(20_000, 4_096);
     scene.setWeight(3, 1);
@@ -151,7 +172,7 @@ class SlotMoverTest {
   @Test
   void aMoveIsBackgroundWorkExceptWhileSlotsAreFrozen() {
     scene.setWeight(3, 1);
-    fill(scene.movingTag(), 100, 100);
+    scene.movingTags(10).forEach(tag -> fill(tag, 10, 100)); // in both sources
     // The first handover times out, because the request after its freeze is lost.
     AtomicInteger freezes = new AtomicInteger();
     scene.afterStep = step -> freezes.addAndGet(step.hasFreeze() ? 1 : 0);
