@@ -54,6 +54,11 @@ public final class AdminWorkRuns {
   public static void move(long seed) {
     BystanderCluster cluster = withFullSlot(seed);
     SimulatedBystander bystander = SimulatedBystander.runningIn(cluster, seed);
+    cluster.requireNeverHeldBack(bytes ->
+        Messages.parse(MoveCommand.parser(), bytes) instanceof MoveCommand step
+            && (step.hasFreeze()
+                || step.getImportPage().getPage().hasSeal()
+                || step.hasActivate()));
     bystander.stopWhen(startMove(cluster), 5_000).requireMeanAndP99(3, 25);
   }
 

@@ -44,6 +44,7 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -124,6 +125,20 @@ public final class BystanderCluster {
     return (RunObserver)
         Proxy.newProxyInstance(
             RunObserver.class.getClassLoader(), new Class<?>[] {RunObserver.class}, ignore);
+  }
+
+  /** Reports a violation if a leader would hold back a command for which other clients wait. */
+  public void requireNeverHeldBack(Predicate<byte[]> isAwaited) {
+    world.setRequestFilter((_, _, request, onReply, send) -> {
+      ByteString command = request.getCommand();
+      if (IDS.contains(request.getGroup())
+          && isAwaited.test(command.toByteArray())
+          && world.host(1).stateMachine(1).backgroundKind(command, /* isCommand= */ true) != null) {
+        world.report(
+            new Violation("clients do not notice maintenance", "an awaited step is paced"));
+      }
+      send.accept(onReply);
+    });
   }
 
   /** Reports the sender and the size of each chunk of a snapshot. */

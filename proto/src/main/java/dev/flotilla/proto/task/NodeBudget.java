@@ -35,7 +35,7 @@ public final class NodeBudget {
   /** A single late request may be one of the cluster's own, which come about once a second. */
   private static final int MIN_LATE_REQUESTS = 2;
 
-  /** The share of a kind whose debt is 1. Clients keep the other half. */
+  /** The share of a kind whose debt is 1. */
   private static final double FULL_DEBT_SHARE = 0.5;
 
   /** A longer step was stalled, as by garbage collection, and says nothing about the next one. */
@@ -52,6 +52,9 @@ public final class NodeBudget {
 
   /** Limits the steps of other leaders that one reservation pays for, so that no leader starves. */
   private static final int MAX_FOLLOWED_STEPS = 4;
+
+  /** A follower's step takes a core, but none of its group's clients are queued behind it. */
+  private static final double FOLLOWED_STEP_WEIGHT = 0.5;
 
   /** The assumed cost of a step whose classes the JVM has yet to load and compile. */
   private static final long COLD_STEP_NANOS = 40_000_000L;
@@ -179,7 +182,8 @@ public final class NodeBudget {
     double least = Math.max(kind.leastShareAbove(floor), work.debt * FULL_DEBT_SHARE);
     long cost = Math.max(kind.leastStepNanos, work.averageStepNanos);
     // Urgent work does not give way to other leaders' steps.
-    cost += Math.round(cost * work.followedSteps * Math.max(0, 1 - work.debt));
+    cost +=
+        Math.round(cost * FOLLOWED_STEP_WEIGHT * work.followedSteps * Math.max(0, 1 - work.debt));
     work.followedSteps = 0;
     work.startedNanos = idleNanos < MAX_WAIT_NANOS ? work.startedNanos : nanoTime.getAsLong();
     double allowed = Math.min(Math.min(share(), votersShare), slowStartShare(kind));

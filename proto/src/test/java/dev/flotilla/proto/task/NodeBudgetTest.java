@@ -51,12 +51,12 @@ class NodeBudgetTest {
     overload();
     budget.recordFollowedStep(CLEANUP);
     budget.recordFollowedStep(CLEANUP);
-    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 60L, 80L);
+    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 40L, 60L);
     overload();
     for (int i = 0; i < 1_000; i++) {
       budget.recordFollowedStep(CLEANUP);
     }
-    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 100L, 120L);
+    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 60L, 80L);
   }
 
   @Test

@@ -16,6 +16,7 @@ import dev.flotilla.simulation.Scenarios;
 import dev.flotilla.simulation.ScriptedRuns;
 import dev.flotilla.simulation.Simulation;
 import dev.flotilla.simulation.SiteRuns;
+import dev.flotilla.simulation.WriteBackRuns;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.redis.LargeValueRuns;
 import dev.flotilla.simulation.redis.OverloadRuns;
@@ -418,6 +419,10 @@ enum Focus {
   ADJACENT_HOT_KEYS(new Bounds(EvictionRuns::adjacentHotKeys)),
   MVCC_CLEANUP(new Bounds(MvccCleanupRuns::stepSizes)),
   SNAPSHOT_TRANSFER(new Bounds(AdminWorkRuns::snapshotTransfer)),
+  FIRST_EXPIRY(new Bounds(MaintenanceRuns::firstExpiryOfProcess)),
+  KEYS_BESIDE_CLIENTS(new Bounds(RedisWorkRuns::keys)),
+  REPLAYED_WRITES(new Bounds(WriteBackRuns::replay)),
+  HAND_OFFS(new Bounds(WriteBackRuns::handOffs)),
   SLOW_DISK_READS(new Bounds(MaintenanceRuns::readsOnSlowDisk)),
   SLOW_DISK_WRITES(new Bounds(MaintenanceRuns::writesOnSlowDisk)),
 

@@ -160,6 +160,28 @@ final class MaintenanceMutants {
             .edit("MvccStateMachine", "&& !isOverdue", ""),
         of("client-enables-pacing", Focus.MVCC_CLEANUP, "replicas of two releases diverge")
             .edit("MvccCommandExecutor", "!fromClient && command.hasTick()", "command.hasTick()"),
+        of("freeze-is-paced", Focus.MOVE_BESIDE_CLIENTS, "a handover waits for its turn")
+            .edit("CopyPhase", ".setFreeze(freeze)", ".setFreeze(freeze).setBackground(true)"),
+        of("unlocking-is-paced", Focus.LARGE_COPY, "keys stay locked while a step is held back")
+            .edit(
+                "BackgroundSteps",
+                "field == QuotaCommand.COUNT_FIELD_NUMBER",
+                "field == Command.RESOLVE_FIELD_NUMBER"),
+        of("cold-code-ignored", Focus.FIRST_EXPIRY, "a new process does not pause")
+            .edit("NodeBudget", "if (work.isCold) {", "if (false) {"),
+        of("long-steps-of-listings", Focus.KEYS_BESIDE_CLIENTS, "a listing ignores clients")
+            .edit("QueryExecutor", "nowMillis < busyUntilMillis", "false"),
+        of("overwrites-replayed", Focus.REPLAYED_WRITES, "only a full cache is written back")
+            .edit("WriteBackEngine", "unwrittenRecords >= MAX_UNWRITTEN_RECORDS", "false"),
+        of("misses-replayed", Focus.REPLAYED_WRITES, "reads from the disk count as no work")
+            .edit("WriteBackEngine", "misses++;", ""),
+        of("pool-never-bypassed", Focus.HAND_OFFS, "fast reads change threads")
+            .edit("ReadPool", "return readsLeft > 0;", "return true;"),
+        of("checkpoint-blocks", Focus.HAND_OFFS, "the apply thread writes back for a checkpoint")
+            .edit(
+                "WriteBackEngine",
+                "return startBackgroundWrite(directory)",
+                "writeAll(); return startBackgroundWrite(directory)"),
         of("queries-not-prefetched", Focus.SLOW_DISK_READS, "queries read the disk in turn")
             .edit("QueryRunner", "call.awaitsPrefetch(handle.machine, wakeUp)", "false"),
         of("entries-not-prefetched", Focus.SLOW_DISK_WRITES, "writes read the disk in turn")

@@ -5,6 +5,8 @@ import static dev.flotilla.simulation.BystanderCluster.Costs.USUAL;
 
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.kv.KvStateMachine;
+import dev.flotilla.kv.state.Messages;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.ListDueKeys;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
@@ -57,6 +59,8 @@ public final class RedisWorkRuns {
     RedisWorkRuns run = withLargeList(seed);
     SimulatedBystander bystander = SimulatedBystander.runningIn(run.cluster, seed);
     run.sendSmallCommands();
+    run.cluster.requireNeverHeldBack(bytes ->
+        Messages.parse(Command.parser(), bytes) instanceof Command step && step.hasResolve());
     run.call("COPY {a}list {a}copy");
     bystander.stopWhen(run::hasNoLocks, 2_000).requireMeanAndP99(4, 50);
   }
@@ -100,6 +104,15 @@ public final class RedisWorkRuns {
     run.call("FLUSHDB");
     run.cluster.runUntil("the sweep begins", () -> !run.cluster.isCleanedUp());
     bystander.stopWhen(run.cluster::isCleanedUp, 9_000).requireMeanAndP99(1.6, 10);
+  }
+
+  /** A listing is a client's read and is not paced, but each of its pages is short. */
+  public static void keys(long seed) {
+    RedisWorkRuns run = new RedisWorkRuns(seed, SLOW_CPU);
+    run.callEach(30_000, i -> "SET {a}" + i + " v");
+    SimulatedBystander bystander = SimulatedBystander.runningIn(run.cluster, seed);
+    run.call("KEYS *absent*");
+    bystander.stopWhen(() -> true, 1_000).requireMeanAndP99(8, 20);
   }
 
   public static void fieldExpiry(long seed) {

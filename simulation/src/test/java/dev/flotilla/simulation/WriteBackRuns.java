@@ -1,0 +1,96 @@
+package dev.flotilla.simulation;
+
+import dev.flotilla.kv.KvStateMachine;
+import dev.flotilla.kv.engine.InMemoryEngine;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.engine.ReadPool;
+import dev.flotilla.kv.engine.WriteBackEngine;
+import dev.flotilla.simulation.BystanderCluster.Costs;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.Violation;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.function.BiConsumer;
+
+/**
+ * Runs that bound what a write-back cache leaves to a restart and to other threads. Each throws a
+ * {@link Violation} if a bound is exceeded.
+ */
+public final class WriteBackRuns {
+  /** The cache never fills, which would also cause a write-back. */
+  private static final int CACHE_BYTES = 16 << 20;
+
+  private static final byte[] COUNTER = {0, 0};
+
+  private final Queue<Runnable> otherThreads = new ArrayDeque<>();
+  private final KvEngine store;
+  private final KvEngine cache;
+
+  private record Count(int writes) implements KvEngine.KvWrites {
+    @Override
+    public boolean isEmpty() {
+      return false;
+    }
+
+    @Override
+    public void replay(BiConsumer<byte[], byte[]> sink) {
+      sink.accept(COUNTER, bytesOf(writes));
+    }
+  }
+
+  private WriteBackRuns(long seed) {
+    Host host = new BystanderCluster(seed, _ -> Costs.USUAL).world.host(1);
+    store = new InMemoryEngine(host.disk(), "store");
+    ReadPool reads = new ReadPool(otherThreads::add, host.clock()::nanoTime);
+    cache =
+        new WriteBackEngine(
+            store, otherThreads::add, reads, CACHE_BYTES, KvStateMachine.SCANNED_PREFIX);
+  }
+
+  /** A restart executes again what the store lacks, which takes longer if each write reads. */
+  public static void replay(long seed) {
+    new WriteBackRuns(seed).requireStoredWithin(/* maxWrites= */ 300_000, /* reads= */ false);
+    new WriteBackRuns(seed).requireStoredWithin(/* maxWrites= */ 10_000, /* reads= */ true);
+  }
+
+  private void requireStoredWithin(int maxWrites, boolean reads) {
+    for (int writes = 1; writes <= 2 * maxWrites; writes++) {
+      if (reads) {
+        var _ = cache.get(bytesOf(writes));
+      }
+      cache.write(new Count(writes));
+      while (!otherThreads.isEmpty()) {
+        otherThreads.remove().run();
+      }
+      require(writes - storedWrites() <= maxWrites, "a restart would repeat too many writes");
+    }
+  }
+
+  /** A checkpoint is handed to another thread, and a read from a fast disk is not. */
+  public static void handOffs(long seed) {
+    WriteBackRuns run = new WriteBackRuns(seed);
+    var _ = run.cache.get(bytesOf(1));
+    var _ = run.cache.prefetch(() -> List.of(bytesOf(2)));
+    require(run.otherThreads.isEmpty(), "a fast read waits for the pool");
+    run.cache.write(new Count(1));
+    var _ = run.cache.startCheckpoint("checkpoint");
+    require(run.storedWrites() == 0, "the apply thread writes a checkpoint's records");
+  }
+
+  private int storedWrites() {
+    byte[] count = store.get(COUNTER);
+    return count == null ? 0 : ByteBuffer.wrap(count).getInt();
+  }
+
+  private static byte[] bytesOf(int number) {
+    return ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
+  }
+
+  private static void require(boolean holds, String otherwise) {
+    if (!holds) {
+      throw new Violation("clients do not notice maintenance", otherwise);
+    }
+  }
+}
