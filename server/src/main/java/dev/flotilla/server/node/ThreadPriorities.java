@@ -1,7 +1,7 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.proto.task.Tasks;
 import java.io.IOException;
-import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Executors;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -53,32 +54,29 @@ public final class ThreadPriorities {
   public static void start() {
     Path self = Path.of("/proc/self");
     if (Files.isDirectory(self)) {
-      Thread.ofPlatform().daemon().name("priorities").start(new ThreadPriorities(self)::run);
+      Tasks.PROCESS
+          .named("thread-priorities")
+          .repeat(
+              Executors.newSingleThreadScheduledExecutor(
+                  Thread.ofPlatform().daemon().name("priorities").factory()),
+              Duration.ZERO,
+              INTERVAL,
+              new ThreadPriorities(self)::reniceNewThreads);
     }
   }
 
-  private void run() {
-    try {
-      while (true) {
-        reniceNewThreads();
-        Thread.sleep(INTERVAL);
-      }
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  private void reniceNewThreads() throws InterruptedException {
-    try {
-      for (List<String> command : nextCommands()) {
+  private void reniceNewThreads() throws IOException, InterruptedException {
+    for (List<String> command : nextCommands()) {
+      try {
         new ProcessBuilder(command)
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start()
             .waitFor();
+      } catch (IOException e) {
+        // A minimal system has no renice, which is no fault.
+        LoggerFactory.getLogger(ThreadPriorities.class).debug("new threads keep their priority", e);
       }
-    } catch (IOException | DirectoryIteratorException e) {
-      LoggerFactory.getLogger(ThreadPriorities.class).debug("new threads keep their priority", e);
     }
   }
 
