@@ -94,9 +94,16 @@ final class TxnDeadline {
   }
 
   CompletableFuture<GroupAnswer> send(StepRequest step) {
-    if (deadlineNanos - router.now() > 0) {
-      return router.execute(
-          step, deadlineNanos, inDoubt ? RetryPolicy.UNTIL_DEADLINE : retryPolicy);
+    long sentNanos = router.now();
+    if (deadlineNanos - sentNanos > 0) {
+      return router
+          .execute(step, deadlineNanos, inDoubt ? RetryPolicy.UNTIL_DEADLINE : retryPolicy)
+          .thenApply(answer -> {
+            if (answer instanceof StepAnswer done && done.isOk()) {
+              retryPolicy.onStepSucceeded(done.group(), router.now() - sentNanos);
+            }
+            return answer;
+          });
     }
     int group = step.group(router.slots());
     return CompletableFuture.completedFuture(

@@ -45,6 +45,9 @@ public interface RetryPolicy {
   /** Reports a group that has not prepared within {@link #prepareTimeoutNanos}. */
   default void onPrepareTimeout(int group) {}
 
+  /** Reports how long a group took for a successful step of a transaction, even a late one. */
+  default void onStepSucceeded(int group, long tookNanos) {}
+
   /** Called for each attempt after the first. */
   default void onRetry() {}
 
