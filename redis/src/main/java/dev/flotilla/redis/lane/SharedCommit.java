@@ -17,11 +17,9 @@ import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A group commit: combines the commits of several batches of Redis commands into one transaction,
@@ -38,6 +36,7 @@ final class SharedCommit implements RetryPolicy {
       int[] opGroups,
       BitSet groups,
       long bytes,
+      long createdNanos,
       CompletableFuture<KvAnswer> answer) {
     static Member of(LaneContext context, LaneBatch batch, List<Command> ops, long bytes) {
       int[] opGroups = new int[ops.size()];
@@ -46,7 +45,8 @@ final class SharedCommit implements RetryPolicy {
         opGroups[i] = context.groupOf(CommandOperation.of(ops.get(i)).key(ops.get(i)));
         groups.set(opGroups[i]);
       }
-      return new Member(batch, ops, opGroups, groups, bytes, new CompletableFuture<>());
+      return new Member(
+          batch, ops, opGroups, groups, bytes, context.nanoTime(), new CompletableFuture<>());
     }
 
     Stream<ByteString> keys() {
@@ -71,8 +71,10 @@ final class SharedCommit implements RetryPolicy {
   /** The operation that is swapped with the first, because the first one's group is the primary. */
   private int primaryOp;
 
-  /** The policy, if the transaction has groups that some of its batches do not need. */
-  private @Nullable SharingPolicy mixedGroupsPolicy;
+  private final SharingPolicy policy;
+
+  /** The wait for Prepares, or 0 for no limit if all batches need all groups. */
+  private long prepareTimeoutNanos;
 
   /** Whether the batches have their responses, so that a late Prepare no longer concerns them. */
   private volatile boolean hasEnded;
@@ -85,6 +87,10 @@ final class SharedCommit implements RetryPolicy {
 
   /** Whether an attempt may have taken effect, so that failing fast would hide the outcome. */
   private volatile boolean wasInDoubt;
+
+  private SharedCommit(SharingPolicy policy) {
+    this.policy = policy;
+  }
 
   private CallOptions callOptions() {
     long timeoutNanos = 0;
@@ -118,26 +124,27 @@ final class SharedCommit implements RetryPolicy {
       LaneContext context, SharingPolicy policy, SharingPolicy.Sharers sharers) {
     // A larger transaction would not return the revisions that the batches cache.
     int maxOps = Math.min(context.commandsPerCommit(), TxnLimits.MAX_STORED_RESULTS);
-    SharedCommit shared = new SharedCommit();
+    SharedCommit shared = new SharedCommit(policy);
     for (Member member : sharers.members()) {
       if (!shared.members.isEmpty() && !shared.accepts(member, maxOps)) {
-        shared.sendTransaction(context, policy, sharers.primaryGroup());
-        shared = new SharedCommit();
+        shared.sendTransaction(context, sharers.primaryGroup());
+        shared = new SharedCommit(policy);
       }
       shared.add(member);
     }
-    shared.sendTransaction(context, policy, sharers.primaryGroup());
+    shared.sendTransaction(context, sharers.primaryGroup());
   }
 
-  private void sendTransaction(LaneContext context, SharingPolicy policy, int primaryGroup) {
+  private void sendTransaction(LaneContext context, int primaryGroup) {
     failsFast = members.size() > 1;
-    mixedGroupsPolicy =
-        members.stream().allMatch(each -> each.groups.equals(groups)) ? null : policy;
+    if (!members.stream().allMatch(each -> each.groups.equals(groups))) {
+      long queuedNanos = context.nanoTime() - members.getFirst().createdNanos;
+      prepareTimeoutNanos = policy.prepareTimeoutNanos(groups, queuedNanos);
+    }
     while (failsFast && members.getFirst().opGroups[primaryOp] != primaryGroup) {
       primaryOp++;
     }
     Collections.swap(ops, 0, primaryOp);
-    long startNanos = context.nanoTime();
     // The lanes already order commits that share keys, so "ordered" tells the router not to queue
     // them again. A shared transaction uses the first batch's reservation owner.
     KvRequest request = KvRequest.Txn.ordered(ops, members.getFirst().batch.reservations.owner);
@@ -147,9 +154,7 @@ final class SharedCommit implements RetryPolicy {
             .execute(request, callOptions())
             .thenAccept(answer -> {
               hasEnded = true;
-              if (answer instanceof KvAnswer.Committed) {
-                policy.recordCommit(groups, context.nanoTime() - startNanos);
-              } else if (failsFast) {
+              if (failsFast && !(answer instanceof KvAnswer.Committed)) {
                 policy.recordFailure(answer, context.nanoTime());
               }
               completeMembers(unswap(answer));
@@ -249,12 +254,17 @@ final class SharedCommit implements RetryPolicy {
 
   @Override
   public long prepareTimeoutNanos() {
-    return mixedGroupsPolicy == null ? 0 : mixedGroupsPolicy.prepareTimeoutNanos();
+    return prepareTimeoutNanos;
   }
 
   @Override
   public void onPrepareTimeout(int group) {
-    Objects.requireNonNull(mixedGroupsPolicy).recordLate(group);
+    policy.recordLate(group);
+  }
+
+  @Override
+  public void onStepSucceeded(int group, long tookNanos) {
+    policy.recordStep(group, groups, tookNanos);
   }
 
   @Override

@@ -6,6 +6,7 @@ import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.redis.lane.SharedCommit.Member;
 import dev.flotilla.redis.runtime.EngineErrors;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,14 +22,23 @@ import java.util.concurrent.TimeUnit;
  *       cannot be withdrawn.
  *   <li>If another group refuses or is slow to prepare, the transaction aborts, and each batch
  *       retries alone.
- *   <li>Until that group commits quickly again, batches that need it share only with batches that
+ *   <li>Until that group answers quickly again, batches that need it share only with batches that
  *       need exactly the same groups.
  * </ol>
  *
  * <p>Thread-safe.
  */
 final class SharingPolicy {
-  private static final long MIN_PREPARE_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long PREPARE_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  /** A pause may add 100 ms. The queue and the Prepares get this much, and the retry the rest. */
+  private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(80);
+
+  /** A Prepare is never late before it has taken this many times as long as a usual step. */
+  private static final int LATE_FACTOR = 3;
+
+  /** The factor under a load that rules out so short a wait, and at which aborts cost the most. */
+  private static final int BUSY_LATE_FACTOR = 4;
 
   /** How long only blind writes share after a rejection, since one conflict aborts all batches. */
   private static final long SUSPENSION_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -46,7 +56,9 @@ final class SharingPolicy {
 
   // Guarded by this.
   private final BitSet lateGroups = new BitSet();
-  private long usualCommitNanos;
+
+  /** The moving average of each group's time for a Prepare or Commit, by group id. */
+  private long[] usualStepNanos = new long[0];
 
   private volatile long suspendedUntilNanos;
 
@@ -93,17 +105,36 @@ final class SharingPolicy {
     return best;
   }
 
-  /** Returns the wait for Prepares. It follows the load, or a busy cluster would keep aborting. */
-  synchronized long prepareTimeoutNanos() {
-    return Math.max(MIN_PREPARE_TIMEOUT_NANOS, 2 * usualCommitNanos);
+  /**
+   * Returns the wait for the Prepares of a transaction that has spent {@code queuedNanos} in the
+   * queue. It follows the load, or a busy cluster would keep aborting. Load slows all groups down
+   * and a pause only some, so the fastest group decides.
+   */
+  synchronized long prepareTimeoutNanos(BitSet groups, long queuedNanos) {
+    if (usualStepNanos.length < groups.length()) {
+      usualStepNanos = Arrays.copyOf(usualStepNanos, groups.length());
+    }
+    long usualNanos = groups.stream().mapToLong(group -> usualStepNanos[group]).min().orElse(0);
+    if (LATE_FACTOR * usualNanos > MAX_WAIT_NANOS) {
+      return BUSY_LATE_FACTOR * usualNanos;
+    }
+    long leastNanos =
+        Math.clamp(MAX_WAIT_NANOS - queuedNanos, PREPARE_TIMEOUT_NANOS / 2, PREPARE_TIMEOUT_NANOS);
+    return Math.max(leastNanos, LATE_FACTOR * usualNanos);
   }
 
-  synchronized void recordCommit(BitSet groups, long tookNanos) {
-    if (tookNanos < prepareTimeoutNanos()) {
-      lateGroups.andNot(groups);
+  /** Records a successful step in one of a transaction's {@code groups}. */
+  synchronized void recordStep(int group, BitSet groups, long tookNanos) {
+    // A single group has none to be compared with, and a slot may have moved to another group.
+    if (groups.cardinality() == 1 || !groups.get(group)) {
+      return;
     }
-    // The cap keeps the commits that have outlasted a failover from deciding the mean.
-    usualCommitNanos += (Math.min(tookNanos, 2 * prepareTimeoutNanos()) - usualCommitNanos) / 8;
+    long timeoutNanos = prepareTimeoutNanos(groups, 0);
+    if (tookNanos < timeoutNanos) {
+      lateGroups.clear(group);
+    }
+    // The cap keeps the steps that have outlasted a pause from deciding the average.
+    usualStepNanos[group] += (Math.min(tookNanos, timeoutNanos) - usualStepNanos[group]) / 8;
   }
 
   synchronized void recordLate(int group) {
