@@ -6,6 +6,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.redis.OverloadRuns;
 import dev.flotilla.simulation.redis.PausedGroupRuns;
+import dev.flotilla.simulation.redis.RepeatedPauseRuns;
+import dev.flotilla.simulation.redis.SharingRuns;
 import java.util.List;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.BeforeAll;
@@ -31,6 +33,8 @@ final class OverloadSimulationTest {
         Named.of("a patient crowd", OverloadRuns::patientCrowd),
         Named.of("a bulk load", OverloadRuns::bulkLoad),
         Named.of("a paused leader", PausedGroupRuns::pauseEachGroup),
+        Named.of("one pause after another", RepeatedPauseRuns::pauseAtEachStep),
+        Named.of("shared commits", _ -> SharingRuns.checkEachRule()),
         Named.of("a slow leader", BackpressureRuns::slowLeader),
         Named.of("slow followers", BackpressureRuns::slowFollowers));
   }

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * Decorates the router (which sends each request to its group's leader) to shorten the timeout of
@@ -27,13 +28,15 @@ import java.util.function.Consumer;
  * @param unavailable the stored keys whose writes fail as if their group had no leader
  * @param onLargeStep observes each request of a large transaction, which uses two-phase locking
  *     under a lease
+ * @param wanRtt supplies {@link #wanRttNanos}
  */
 record FaultInjectingRouter(
     KvService router,
     SplittableRandom random,
     int shortTimeoutPercent,
     Set<ByteString> unavailable,
-    Consumer<StepRequest> onLargeStep)
+    Consumer<StepRequest> onLargeStep,
+    LongSupplier wanRtt)
     implements KvService {
   private static final int MAX_SHORT_TIMEOUT_NANOS = 10_000_000;
   private static final int MAX_SHORT_LEASE_MILLIS = 30;
@@ -89,6 +92,11 @@ record FaultInjectingRouter(
       }
     }
     return router.executeStep(step, maybeShortenTimeout(options));
+  }
+
+  @Override
+  public long wanRttNanos() {
+    return wanRtt.getAsLong();
   }
 
   /** Returns the router's slot table and group members. */

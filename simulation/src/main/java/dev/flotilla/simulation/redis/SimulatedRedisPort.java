@@ -82,6 +82,9 @@ final class SimulatedRedisPort {
   /** The balancer's simulated process, with its connections and timers. */
   final RouterProcess process;
 
+  /** The round trip to other sites that the engine is told of. */
+  long wanRttNanos;
+
   private final boolean hasFaults;
   private final boolean usesLargeValues;
   private final World world;
@@ -154,7 +157,8 @@ final class SimulatedRedisPort {
                 // The percentage of requests that get a short timeout.
                 hasFaults ? 5 * random.nextInt(3) : 0,
                 unwritableKeys,
-                this::onLargeStep),
+                this::onLargeStep,
+                () -> wanRttNanos),
             cache,
             RedisCommands.builder().build(),
             environment,

@@ -23,6 +23,7 @@ import dev.flotilla.simulation.redis.OverloadRuns;
 import dev.flotilla.simulation.redis.PausedGroupRuns;
 import dev.flotilla.simulation.redis.RedisWorkRuns;
 import dev.flotilla.simulation.redis.SharedQueueRuns;
+import dev.flotilla.simulation.redis.SharingRuns;
 import dev.flotilla.simulation.world.Violation;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
@@ -430,6 +431,7 @@ enum Focus {
   PATIENT_CROWD(new Bounds(OverloadRuns::patientCrowd)),
   BULK_LOAD(new Bounds(OverloadRuns::bulkLoad)),
   PAUSED_GROUP(new Bounds(PausedGroupRuns::pauseEachGroup)),
+  SHARING_RULES(new Bounds(SharingRuns::checkOneRule)),
   SHARED_QUEUE(new Bounds(SharedQueueRuns::setFromAllLoops)),
   SLOW_LEADER(new Bounds(BackpressureRuns::slowLeader)),
   SLOW_FOLLOWERS(new Bounds(BackpressureRuns::slowFollowers));

@@ -37,6 +37,45 @@ final class GroupCommitMutants {
             .edit("TxnAttempt", "latePrepares.put(part, answer);", ""),
         of("batch-sent-by-each-loop", Focus.SHARED_QUEUE, "two event loops send the same batch")
             .edit("GroupCommit", "if (take(batch)) {", "if (take(batch) || true) {"),
+        scripted("timeout-of-slowest-group", "a pause lengthens the next one's timeout")
+            .edit("SharingPolicy", ".min().orElse(0)", ".max().orElse(0)"),
+        scripted("single-group-step-counted", "a paused group is compared with itself")
+            .edit("SharingPolicy", "groups.cardinality() == 1", "false"),
+        scripted("stalled-step-counted", "one stall decides a group's usual time")
+            .edit("SharingPolicy", "Math.min(tookNanos, timeoutNanos)", "tookNanos"),
+        scripted("queue-wait-ignored", "the waits in the queue and for Prepares add up")
+            .edit("SharingPolicy", "MAX_WAIT_NANOS - queuedNanos", "MAX_WAIT_NANOS"),
+        scripted("waiting-replies-unread", "a stalled balancer blames its groups")
+            .edit("TxnDeadline", "after(waitNanos / 5, ()", "after(0, ()"),
+        scripted("timeout-ignores-load", "a busy cluster keeps aborting")
+            .edit("SharingPolicy", "Math.max(leastNanos, LATE_FACTOR * usualNanos)", "leastNanos"),
+        scripted("saturated-timeout-short", "a saturated cluster aborts early")
+            .edit("SharingPolicy", "return BUSY_LATE_FACTOR", "return LATE_FACTOR"),
+        scripted("slow-group-rejoins", "any answer ends a group's exclusion")
+            .edit("SharingPolicy", "tookNanos < timeoutNanos", "true"),
+        scripted("late-group-never-rejoins", "a group that was late once stays apart")
+            .edit("SharingPolicy", "lateGroups.clear(group);", ""),
+        scripted("refusing-group-shared-again", "a full disk keeps aborting others")
+            .edit("SharingPolicy", "recordLate(failed.group());", ""),
+        scripted("distant-groups-shared", "a batch awaits another's distant group")
+            .edit("SharingPolicy", "isDistant || member", "member"),
+        scripted("primary-of-first-batch", "the primary is a group that few batches need")
+            .edit("SharingPolicy", "counts[group] > counts[best]", "false"),
+        scripted("commit-size-fixed", "more groups get smaller shares of a commit")
+            .edit("LaneContext", "256L * router.slots().groupCount() / 3", "256L"),
+        scripted("shared-results-swapped", "a batch caches another key's revision")
+            .edit("SharedCommit", "Collections.swap(results, 0, primaryOp);", ""),
+        scripted("queued-timeouts-merged", "a write gets the longest timeout in the queue")
+            .edit("CombinedWrites", "computeIfAbsent(seconds,", "computeIfAbsent(0L,"),
+        scripted("batch-awaits-first-loop", "only the first writer's event loop sends")
+            .edit("GroupCommit", "!batch.asked.contains(executor)", "batch.asked.isEmpty()"),
+        scripted("abandoned-write-retried", "a batch retries a write that was given up")
+            .edit("CombinedWrites", "!votes.contains(false)", "votes.contains(true)"),
+        scripted("batch-in-doubt-abandoned", "one caller leaves the others in doubt")
+            .edit(
+                "CombinedWrites",
+                "inDoubt ? votes.contains(true)",
+                "inDoubt ? !votes.contains(false)"),
         // This mutant also proves that the runs have enough writes in flight to make a group commit
         // wait.
         of("waiting-write-dropped", Focus.SHARED_COMMITS, "a write that has waited is never sent")
@@ -44,6 +83,10 @@ final class GroupCommitMutants {
                 "GroupCommit",
                 "batch.timeout.cancel();",
                 "batch.timeout.cancel(); batch.writes.removeFirst();"));
+  }
+
+  private static Mutant scripted(String name, String what) {
+    return of(name, Focus.SHARING_RULES, what);
   }
 
   private static Mutant of(String name, Focus focus, String what) {
