@@ -3,15 +3,21 @@ package dev.flotilla.bench.redis;
 import static dev.flotilla.bench.protocol.RespProtocol.ascii;
 import static dev.flotilla.bench.redis.BulkCommands.text;
 
+import dev.flotilla.bench.client.SystemDrivers;
 import dev.flotilla.bench.driver.LoadOperation;
 import dev.flotilla.bench.load.Dataset;
+import dev.flotilla.bench.load.LoadRun;
+import dev.flotilla.bench.load.OperationSource;
 import dev.flotilla.bench.protocol.FormProtocol;
 import dev.flotilla.bench.protocol.Protocol;
+import dev.flotilla.bench.protocol.RespConnection;
 import dev.flotilla.bench.protocol.RespProtocol;
 import dev.flotilla.bench.protocol.RespTransactions;
 import dev.flotilla.bench.testbed.RunLog;
 import dev.flotilla.bench.testbed.Scale;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -19,6 +25,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
+import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
 
 /**
  * Creates the Redis benchmark's workloads that repeat a single command, and preloads the data that
@@ -208,12 +216,42 @@ final class CommandLoads {
     preloadedPorts.add(port);
   }
 
+  /** Preloads with single SETs. A large MSET over dozens of groups may time out on cold JVMs. */
+  void fillStringsOneByOne(int port) throws IOException, InterruptedException {
+    InetSocketAddress server = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
+    new LoadRun(_ -> {}, System::nanoTime)
+        .load(
+            new RespProtocol(1, /* waitsForDisks= */ false).drivers(server, SystemDrivers.TIMEOUT),
+            /* threads= */ 1,
+            OperationSource.everyKey(strings, /* seed= */ 1));
+    preloadedPorts.add(port);
+  }
+
+  /** Reads every string through each port, so that the balancers cache them. */
+  void fillCaches(List<Integer> ports) throws IOException {
+    List<List<List<String>>> pipelines =
+        IntStream.range(0, strings.initialCount())
+            .mapToObj(number -> List.of("GET", text(strings.key(number))))
+            .gather(Gatherers.windowFixed(BulkCommands.ELEMENTS_PER_COMMAND))
+            .toList();
+    for (int port : ports) {
+      try (RespConnection connection = new RespConnection(port)) {
+        for (List<List<String>> pipeline : pipelines) {
+          connection.sendAll(pipeline);
+          for (int i = 0; i < pipeline.size(); i++) {
+            connection.readReply();
+          }
+        }
+      }
+    }
+  }
+
   private CommandLoop loop(
       int port, Protocol<?> protocol, Function<SplittableRandom, LoadOperation> operations) {
     return new CommandLoop(List.of(port), Scale.CLIENTS, protocol, operations, log);
   }
 
-  private static Function<SplittableRandom, LoadOperation> writes(Dataset data) {
+  static Function<SplittableRandom, LoadOperation> writes(Dataset data) {
     return random -> data.set(random.nextInt(data.initialCount()), random);
   }
 

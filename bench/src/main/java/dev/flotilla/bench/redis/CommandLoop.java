@@ -51,10 +51,8 @@ public record CommandLoop(
         .forEach((code, all) ->
             log.print("%d failed with %s: %s", all.count(), code, all.first().sample()));
     Reading reading = LocalLoadClient.toReading(result, leadIn);
-    // Count each command of a pipeline.
-    int depth = protocol instanceof RespProtocol resp ? resp.depth() : 1;
     return new Reading(
-        reading.perSecond() * depth,
+        reading.perSecond() * depth(),
         reading.seconds(),
         leadIn,
         reading.p50Millis(),
@@ -63,8 +61,27 @@ public record CommandLoop(
         reading.details());
   }
 
+  /** Returns how many operations a request counts as: one for each command of a pipeline. */
+  int depth() {
+    return protocol instanceof RespProtocol resp ? resp.depth() : 1;
+  }
+
   CommandLoop withOneConnection() {
-    return new CommandLoop(ports, 1, protocol, operations, log);
+    return through(ports, 1);
+  }
+
+  CommandLoop through(List<Integer> newPorts, int newConnections) {
+    return new CommandLoop(newPorts, newConnections, protocol, operations, log);
+  }
+
+  /** Returns a copy that counts each request that it sends. */
+  CommandLoop counting(AtomicLong sent) {
+    Function<SplittableRandom, LoadOperation> counted =
+        random -> {
+          sent.incrementAndGet();
+          return operations.apply(random);
+        };
+    return new CommandLoop(ports, connections, protocol, counted, log);
   }
 
   private OperationSource source(AtomicLong failures) {

@@ -120,6 +120,14 @@ public final class RedisServers {
     public Servers start(BenchEnvironment environment, Processes processes)
         throws IOException, InterruptedException {
       List<String> addresses = Loopback.addresses(environment.basePort() + kind.portOffset, 2);
+      Process balancer = spawn(environment, processes, addresses);
+      awaitReady(balancer, "the second balancer", () -> LocalHttp.isReady(addresses.getLast()));
+      return new Servers("", addresses, List.of(balancer.pid()));
+    }
+
+    /** Starts the process on a Redis and an HTTP address, without waiting for it. */
+    Process spawn(BenchEnvironment environment, Processes processes, List<String> addresses)
+        throws IOException {
       List<String> command =
           environment.flotilla(
               "balancer",
@@ -130,9 +138,7 @@ public final class RedisServers {
       if (closesStalePort) {
         command.add("--set=balancer.redis-stale=");
       }
-      Process balancer = processes.start("balancer", command, variables);
-      awaitReady(balancer, "the second balancer", () -> LocalHttp.isReady(addresses.getLast()));
-      return new Servers("", addresses, List.of(balancer.pid()));
+      return processes.start("balancer", command, variables);
     }
   }
 

@@ -51,6 +51,8 @@ public enum Experiment {
   /** Measures the CPU cost of clients that wait in BLPOP or XREADGROUP. */
   REDIS_BLOCKED("an idle cluster"),
   REDIS_FAILOVER("writes during a failover"),
+  SCALE_GROUPS("commands by balancers and groups"),
+  SCALE_DISKS("SETs of 16 KiB"),
   BYSTANDER("a small application during maintenance"),
   BEYOND_LOADING("keys that are loaded or restored"),
   /** Measures requests during a backup, a node replacement and the addition of a group. */

@@ -4,6 +4,7 @@ import dev.flotilla.bench.beyond.BeyondBenchmark;
 import dev.flotilla.bench.redis.BystanderBenchmark;
 import dev.flotilla.bench.redis.MigrationBenchmark;
 import dev.flotilla.bench.redis.RedisBenchmark;
+import dev.flotilla.bench.redis.ScaleBenchmark;
 import dev.flotilla.bench.targets.TargetsBenchmark;
 import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.transactions.TransactionsBenchmark;
@@ -43,6 +44,7 @@ public final class RunnerMain {
         .addSubcommand(new RedisBenchmark(workspace))
         .addSubcommand(new BystanderBenchmark(workspace))
         .addSubcommand(new MigrationBenchmark(workspace))
+        .addSubcommand(new ScaleBenchmark(workspace))
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setOverwrittenOptionsAllowed(true)
         .setUsageHelpWidth(USAGE_WIDTH)

@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Limits the memory of processes with Linux cgroups (v1 or v2), as a container does. */
+/**
+ * Limits the memory or disk writes of processes with Linux cgroups (v1 or v2), as a container does.
+ */
 public final class ControlGroups implements AutoCloseable {
   private static final Path MOUNT = Path.of("/sys/fs/cgroup");
 
@@ -41,6 +43,26 @@ public final class ControlGroups implements AutoCloseable {
                 cgroup.resolve("cgroup.procs").toString()));
     confined.addAll(command);
     return confined;
+  }
+
+  /**
+   * Limits the rate at which a running process writes to the disk that holds a directory. In v1 the
+   * limit covers only what the process syncs itself, and not the kernel's background writeback.
+   */
+  public void limitWrites(long pid, Path directory, long bytesPerSecond) throws IOException {
+    Path device = Path.of(Files.getFileStore(directory).name());
+    if (!device.startsWith("/dev")) {
+      throw new IOException(directory + " is not on a block device, so writes cannot be limited");
+    }
+    Path block = Path.of("/sys/class/block").resolve(device.toRealPath().getFileName());
+    // The kernel throttles only whole disks.
+    String numberFile = Files.exists(block.resolve("partition")) ? "../dev" : "dev";
+    String disk = Files.readString(block.resolve(numberFile)).strip();
+    Path cgroup = create("blkio");
+    Files.writeString(
+        cgroup.resolve(isVersion2 ? "io.max" : "blkio.throttle.write_bps_device"),
+        disk + (isVersion2 ? " wbps=" : " ") + bytesPerSecond);
+    Files.writeString(cgroup.resolve("cgroup.procs"), Long.toString(pid));
   }
 
   private synchronized Path create(String controller) throws IOException {

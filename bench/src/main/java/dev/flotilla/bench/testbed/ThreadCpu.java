@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Reads the CPU time of named threads from Linux's {@code /proc}. */
-final class ThreadCpu {
+public final class ThreadCpu {
   private ThreadCpu() {}
 
   /** Returns the CPU time of the processes' live threads whose names have one of the prefixes. */
-  static long nanos(Path proc, List<Long> pids, String... prefixes) {
+  public static long nanos(Path proc, List<Long> pids, String... prefixes) {
     return pids.stream().mapToLong(pid -> ofProcess(proc.resolve(pid.toString()), prefixes)).sum();
   }
 

@@ -25,6 +25,7 @@ final class RunnerMainTest {
       strings = {
         "--only size,COST --render --quick --rounds 3 --memory 4GiB --base-port 1 --against x",
         "beyond --only compare,maintenance --times 0.5 --rate 100 --duration 2m --loaded x",
+        "scale --only groups,disks --groups 3,12 --disk-mib 4 --quick --warmup 2m",
         "transactions --only writes,transfers --rivals etcd --nodes 9 --keys 100 --timeout 5s",
         "redis --only set,incr-two,sizes --alone --cluster x --members 1000 --collection hash"
       })
@@ -59,6 +60,8 @@ final class RunnerMainTest {
           redis --rivals garnet      | --rivals knows valkey, kvrocks and none
           redis --only failover --cluster x | failover kills nodes
           redis --against a --against b --against c | at most twice
+          scale --groups 3,0         | --groups: at least 1
+          scale --disk-mib 0         | --disk-mib: at least 1
           redis --rounds 0           | --rounds: at least 1
           """)
   void aWrongOptionIsAUsageError(String arguments, String message) {
