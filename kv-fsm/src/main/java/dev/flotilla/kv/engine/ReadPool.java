@@ -7,6 +7,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,11 @@ public final class ReadPool {
    * load that mostly hits the cache would turn it off again and again.
    */
   static final int HOLD_READS = 4096;
+
+  /** For a key in the write-back cache, the pool wastes this fraction of a fast read's cost. */
+  private static final double HIT_WEIGHT = 1.0 / 16;
+
+  private static final int MAX_KEYS_PER_TASK = 8;
 
   /** Only a few threads read ranges, which take much CPU time if the disk is fast. */
   private static final int RANGE_THREADS = 2;
@@ -84,11 +90,15 @@ public final class ReadPool {
 
   /** Starts reading the records in parallel. The future never fails. */
   CompletableFuture<?> warm(KvEngine engine, List<byte[]> keys) {
+    // Waking a thread costs more than a fast read, so only the slow reads need one each.
+    int keysPerTask = (int) Math.clamp(1 / (2 * slowFraction), 1, MAX_KEYS_PER_TASK);
     return forEach(
-        keys,
-        key -> {
-          long startedNanos = nanoTime.getAsLong();
-          record(startedNanos, engine.warm(key));
+        keys.stream().gather(Gatherers.windowFixed(keysPerTask)).toList(),
+        task -> {
+          for (byte[] key : task) {
+            long startedNanos = nanoTime.getAsLong();
+            record(startedNanos, engine.warm(key));
+          }
         });
   }
 
@@ -136,11 +146,15 @@ public final class ReadPool {
   }
 
   /**
-   * Counts keys that needed no read. Once all keys are cached, no fast read would turn the pool
-   * off. Hits say nothing about the disk, so the next read can turn it on again.
+   * Counts keys that needed no read. The pool does not pay if nearly all keys are cached, however
+   * slow the few other reads are.
    */
-  void recordCacheHits(int hits) {
-    readsLeft = Math.max(0, readsLeft - hits);
+  void recordCacheHits(long hits) {
+    double before = slowFraction;
+    if (before > WEIGHT / 2) {
+      slowFraction = before / (1 + hits * HIT_WEIGHT * WEIGHT);
+    }
+    readsLeft = (int) Math.max(0, readsLeft - hits);
   }
 
   private void record(long startedNanos, int bytes) {

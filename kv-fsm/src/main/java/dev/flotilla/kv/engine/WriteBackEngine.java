@@ -82,6 +82,8 @@ public final class WriteBackEngine implements KvEngine {
   /** The number of reads from the engine in that time. */
   private long misses;
 
+  private long hitsSinceMiss;
+
   /** The size of the dirty records that overwrite nothing; see {@link KvWrites#newBytes}. */
   private long newBytes;
 
@@ -143,9 +145,15 @@ public final class WriteBackEngine implements KvEngine {
       cached = isFrequentlyScanned(key) ? getFromTrees(key) : cache.get(key);
     }
     if (cached != null) {
+      hitsSinceMiss++;
       return KvEngine.isAbsent(cached) ? null : cached;
     }
     misses++;
+    if (!reads.isNeeded()) {
+      // While the pool is needed, prefetch() reports the hits.
+      reads.recordCacheHits(hitsSinceMiss);
+    }
+    hitsSinceMiss = 0;
     byte[] stored = reads.read(engine, key);
     if (!isFrequentlyScanned(key)) {
       cacheClean(key, stored == null ? KvEngine.ABSENT : stored);

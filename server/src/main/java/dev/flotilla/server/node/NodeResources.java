@@ -55,7 +55,7 @@ public record NodeResources(
   /** The number of parallel reads, which is about what a network disk needs for its full rate. */
   private static final int READ_THREADS = 32;
 
-  private static final int MAX_QUEUED_READS = 8_192;
+  private static final int MAX_QUEUED_READ_TASKS = 8_192;
 
   private static final int LARGE_VALUES_HEAP_DIVISOR = 8;
   private static final long MAX_LARGE_VALUES_BYTES = 128 << 20;
@@ -132,7 +132,7 @@ public record NodeResources(
             READ_THREADS,
             0,
             TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(MAX_QUEUED_READS),
+            new LinkedBlockingQueue<>(MAX_QUEUED_READ_TASKS),
             Thread.ofPlatform().daemon().name("state-reader").factory());
     threads.prestartAllCoreThreads();
     return threads;
