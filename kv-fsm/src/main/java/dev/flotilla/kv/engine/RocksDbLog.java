@@ -27,7 +27,9 @@ final class RocksDbLog {
   private static final long MIN_FREE_BYTES = 1L << 30;
 
   private static final int LARGE_BATCH_BYTES = 256 << 10;
-  private static final int LARGE_RECORD_BYTES = 2 << 10;
+
+  /** The average for each write. It is low enough for the pages of large collections. */
+  private static final int LARGE_RECORD_BYTES = 768;
 
   /** So many small records may bypass the log only because an earlier batch has. */
   static final int MAX_BYPASSING_RECORDS = 32_768;

@@ -1,8 +1,5 @@
 package dev.flotilla.kv.engine;
 
-import com.dynatrace.hash4j.hashing.Hasher64;
-import com.dynatrace.hash4j.hashing.Hashing;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.BiConsumer;
@@ -22,8 +19,11 @@ final class ShortLivedRecords {
   private static final int NO_PREFIX = -1;
 
   private final long maxBytes;
-  private final Map<Key, byte[]> records = new LinkedHashMap<>();
+  private final Map<HashedKey, byte[]> records = new LinkedHashMap<>();
   private long bytes;
+
+  /** A bit for the length of each key, modulo 64. Locks have few lengths, so it saves lookups. */
+  private long keyLengths;
 
   /** The highest two-byte key prefix added since the records were last cleared. */
   private int maxPrefix = NO_PREFIX;
@@ -37,23 +37,28 @@ final class ShortLivedRecords {
     if (bytes + sizeOf(key, value) > maxBytes) {
       return false;
     }
-    records.put(new Key(key), value);
+    records.put(new HashedKey(key), value);
     bytes += sizeOf(key, value);
+    keyLengths |= 1L << key.length;
     maxPrefix = Math.max(maxPrefix, CacheRecord.prefix(key));
     return true;
   }
 
   byte @Nullable [] get(byte[] key) {
-    return records.isEmpty() ? null : records.get(new Key(key));
+    return !mayHave(key) ? null : records.get(new HashedKey(key));
   }
 
   /** Removes a record, and returns whether it was present. */
   boolean remove(byte[] key) {
-    byte[] value = records.isEmpty() ? null : records.remove(new Key(key));
+    byte[] value = !mayHave(key) ? null : records.remove(new HashedKey(key));
     if (value != null) {
       bytes -= sizeOf(key, value);
     }
     return value != null;
+  }
+
+  private boolean mayHave(byte[] key) {
+    return !records.isEmpty() && (keyLengths & (1L << key.length)) != 0;
   }
 
   boolean isEmpty() {
@@ -73,28 +78,11 @@ final class ShortLivedRecords {
   void clear() {
     records.clear();
     bytes = 0;
+    keyLengths = 0;
     maxPrefix = NO_PREFIX;
   }
 
   private static long sizeOf(byte[] key, byte[] value) {
     return (long) ENTRY_BYTES + key.length + value.length;
-  }
-
-  /**
-   * A byte array as a map key. {@code ByteBuffer} is not used because it hashes byte by byte, and
-   * every read and write does a lookup.
-   */
-  private record Key(byte[] array) {
-    private static final Hasher64 XXH3 = Hashing.xxh3_64();
-
-    @Override
-    public boolean equals(@Nullable Object other) {
-      return other instanceof Key key && Arrays.equals(array, key.array);
-    }
-
-    @Override
-    public int hashCode() {
-      return XXH3.hashBytesToInt(array);
-    }
   }
 }

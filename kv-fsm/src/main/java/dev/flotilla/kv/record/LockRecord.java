@@ -47,7 +47,7 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
   }
 
   public static LockRecord of(long number, long preparedAtMillis, List<Entry> entries) {
-    RecordWriter writer = new RecordWriter(128).writeByte(RecordFormat.VERSION);
+    RecordWriter writer = new RecordWriter(256).writeByte(RecordFormat.VERSION);
     writer.writeNumber(number).writeNumber(preparedAtMillis);
     for (Entry entry : entries) {
       writer.writeNumber(entry.key.size()).writeBytes(entry.key).writeNumber(entry.expiresAtMillis);

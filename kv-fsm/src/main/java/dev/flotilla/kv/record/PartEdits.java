@@ -35,26 +35,40 @@ public final class PartEdits {
     return end <= partBytes;
   }
 
-  /**
-   * Returns the part's content after an edit, or null if the edit deletes the part. The old content
-   * is needed only for splices, which must satisfy {@link #areValidSplices}.
-   */
-  public static @Nullable ByteString apply(PartEdit edit, @Nullable ByteString before) {
+  /** Returns the content of the part that {@link #apply} returns. */
+  public static @Nullable ByteString contentAfter(PartEdit edit, @Nullable ByteString before) {
+    PartRecord after = apply(edit, before);
+    return after == null ? null : after.content();
+  }
+
+  /** Returns the size of a part's content after an edit. */
+  public static int sizeAfter(PartEdit edit, @Nullable ByteString before) {
     if (edit.getSplicesCount() == 0) {
-      return edit.getDelete() ? null : edit.getContent();
+      return edit.getDelete() ? 0 : edit.getContent().size();
     }
-    ByteString old = Objects.requireNonNull(before);
-    int size = old.size();
+    int size = Objects.requireNonNull(before).size();
     for (Splice splice : edit.getSplicesList()) {
       size += splice.getInsert().size() - splice.getRemove();
     }
-    RecordWriter after = new RecordWriter(size);
+    return size;
+  }
+
+  /**
+   * Returns the part after an edit, or null if the edit deletes the part. The old content is needed
+   * only for splices, which must satisfy {@link #areValidSplices}.
+   */
+  static @Nullable PartRecord apply(PartEdit edit, @Nullable ByteString before) {
+    if (edit.getSplicesCount() == 0) {
+      return edit.getDelete() ? null : PartRecord.of(edit.getContent());
+    }
+    ByteString old = Objects.requireNonNull(before);
+    RecordWriter after = PartRecord.writerFor(sizeAfter(edit, old));
     int from = 0;
     for (Splice splice : edit.getSplicesList()) {
       after.writeBytes(old.substring(from, splice.getOffset())).writeBytes(splice.getInsert());
       from = splice.getOffset() + splice.getRemove();
     }
-    return UnsafeByteOperations.unsafeWrap(after.writeBytes(old.substring(from)).toArray());
+    return new PartRecord(after.writeBytes(old.substring(from)).toArray());
   }
 
   static void write(List<PartEdit> edits, RecordWriter writer) {

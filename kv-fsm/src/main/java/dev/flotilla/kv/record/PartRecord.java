@@ -11,8 +11,11 @@ import dev.flotilla.kv.state.RecordWriter;
  */
 public record PartRecord(byte[] bytes) implements RecordValue {
   public static PartRecord of(ByteString content) {
-    RecordWriter writer = new RecordWriter(1 + content.size()).writeByte(RecordFormat.VERSION);
-    return new PartRecord(writer.writeBytes(content).toArray());
+    return new PartRecord(writerFor(content.size()).writeBytes(content).toArray());
+  }
+
+  static RecordWriter writerFor(int contentBytes) {
+    return new RecordWriter(1 + contentBytes).writeByte(RecordFormat.VERSION);
   }
 
   public static PartRecord parse(byte[] bytes) {

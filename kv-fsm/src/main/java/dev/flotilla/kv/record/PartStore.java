@@ -58,9 +58,9 @@ public final class PartStore {
     for (PartEdit edit : edits) {
       byte[] key = KeyCodec.part(slot, id, edit.getNumber());
       PartRecord before = stored(key);
-      ByteString after = PartEdits.apply(edit, before == null ? null : before.content());
+      PartRecord after = PartEdits.apply(edit, before == null ? null : before.content());
       if (before != null || after != null) {
-        records.replace(key, before, after == null ? null : PartRecord.of(after));
+        records.replace(key, before, after);
       }
     }
   }

@@ -1,18 +1,16 @@
 package dev.flotilla.kv.state;
 
+import dev.flotilla.kv.engine.HashedKey;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.MergingIterator;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Collections;
-import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -26,22 +24,37 @@ public final class WriteBatch implements KvEngine.KvWrites {
 
   private final KvEngine engine;
 
+  private static final class Change {
+    final byte[] key;
+
+    /** Null if there is no change yet, or if it was rolled back. */
+    byte @Nullable [] value;
+
+    boolean isShortLived;
+
+    Change(byte[] key) {
+      this.key = key;
+    }
+  }
+
+  private Map<HashedKey, Change> staged = new LinkedHashMap<>();
+
   /**
-   * The staged records by area (the first two bytes of a key). Scans need order only within an
-   * area, and most areas are slots with few staged records, so a lookup compares few keys.
+   * The same records in order, by area (the first two bytes of a key). Null until the batch is
+   * scanned, which most never are.
    */
-  private Map<Integer, NavigableMap<byte[], byte[]>> staged = new LinkedHashMap<>();
+  private @Nullable Map<Integer, NavigableMap<byte[], byte[]>> sorted;
 
   /**
    * The undo log: the keys changed since the savepoint, and in a parallel list their previously
    * staged values, or null where there was none.
    */
-  private final List<byte[]> changedKeys = new ArrayList<>();
+  private final List<Change> changedKeys = new ArrayList<>();
 
   private final List<byte @Nullable []> changedValues = new ArrayList<>();
 
-  /** The keys passed to {@link #putShortLived}, compared by identity, or null if there are none. */
-  private @Nullable Set<byte[]> shortLivedKeys;
+  /** The change that {@link #replay} is visiting, which saves {@link #isShortLived} a lookup. */
+  private @Nullable Change replayed;
 
   private boolean hasSavepoint;
   private long rollbacks;
@@ -53,7 +66,8 @@ public final class WriteBatch implements KvEngine.KvWrites {
   }
 
   public byte @Nullable [] get(byte[] key) {
-    byte[] value = areaOf(key).get(key);
+    Change change = staged.isEmpty() ? null : staged.get(new HashedKey(key));
+    byte[] value = change == null ? null : change.value;
     if (value == null) {
       return engine.get(key);
     }
@@ -61,10 +75,21 @@ public final class WriteBatch implements KvEngine.KvWrites {
   }
 
   public void put(byte[] key, byte[] value) {
-    byte[] before = areaOf(key).put(key, value);
+    put(changeOf(key), value);
+  }
+
+  private Change changeOf(byte[] key) {
+    return staged.computeIfAbsent(new HashedKey(key), absent -> new Change(absent.array()));
+  }
+
+  private void put(Change change, byte[] value) {
     if (hasSavepoint) {
-      changedKeys.add(key);
-      changedValues.add(before);
+      changedKeys.add(change);
+      changedValues.add(change.value);
+    }
+    change.value = value;
+    if (sorted != null) {
+      areaOf(change.key).put(change.key, value);
     }
   }
 
@@ -80,18 +105,18 @@ public final class WriteBatch implements KvEngine.KvWrites {
    * has deleted the key, because skipping both would leave the engine's old record in place.
    */
   public void putShortLived(byte[] key, byte[] value) {
-    if (!areaOf(key).containsKey(key)) {
-      if (shortLivedKeys == null) {
-        shortLivedKeys = Collections.newSetFromMap(new IdentityHashMap<>());
-      }
-      shortLivedKeys.add(key);
-    }
-    put(key, value);
+    Change change = changeOf(key);
+    change.isShortLived |= change.value == null;
+    put(change, value);
   }
 
   @Override
   public boolean isShortLived(byte[] key) {
-    return shortLivedKeys != null && shortLivedKeys.contains(key);
+    Change change =
+        replayed != null && Arrays.equals(replayed.key, key)
+            ? replayed
+            : staged.get(new HashedKey(key));
+    return change != null && change.isShortLived;
   }
 
   public void delete(byte[] key) {
@@ -113,12 +138,13 @@ public final class WriteBatch implements KvEngine.KvWrites {
   void rollback() {
     rollbacks++;
     for (int i = changedKeys.size() - 1; i >= 0; i--) {
-      byte[] key = changedKeys.get(i);
-      byte[] before = changedValues.get(i);
-      if (before == null) {
-        areaOf(key).remove(key);
-      } else {
-        areaOf(key).put(key, before);
+      Change change = changedKeys.get(i);
+      change.value = changedValues.get(i);
+      if (change.value == null) {
+        staged.remove(new HashedKey(change.key));
+      }
+      if (sorted != null) {
+        areaOf(change.key).compute(change.key, (_, _) -> change.value);
       }
     }
     setSavepoint();
@@ -130,6 +156,10 @@ public final class WriteBatch implements KvEngine.KvWrites {
    */
   void scanArea(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
     byte[] end = to != null ? to : RecordKeys.endOfPrefix(RecordKeys.area(from));
+    if (staged.isEmpty()) {
+      engine.scan(from, end, visitor); // a query must not make the next batch sort its records
+      return;
+    }
     MergingIterator.scan(
         MergingIterator.range(areaOf(from), from, end).entrySet().iterator(),
         lower -> engine.scan(from, end, lower),
@@ -159,17 +189,16 @@ public final class WriteBatch implements KvEngine.KvWrites {
 
   @Override
   public boolean isEmpty() {
-    for (Map<byte[], byte[]> area : staged.values()) {
-      if (!area.isEmpty()) {
-        return false;
-      }
-    }
-    return true;
+    return staged.isEmpty();
   }
 
   @Override
   public void replay(BiConsumer<byte[], byte[]> sink) {
-    staged.values().forEach(area -> area.forEach(sink));
+    for (Change change : staged.values()) {
+      replayed = change;
+      sink.accept(change.key, Objects.requireNonNull(change.value));
+    }
+    replayed = null;
   }
 
   @Override
@@ -186,7 +215,8 @@ public final class WriteBatch implements KvEngine.KvWrites {
   void discard() {
     freedBytes = 0;
     newBytes = 0;
-    shortLivedKeys = null;
+    sorted = null;
+    replayed = null;
     hasSavepoint = false;
     changedKeys.clear();
     changedValues.clear();
@@ -195,7 +225,11 @@ public final class WriteBatch implements KvEngine.KvWrites {
   }
 
   private NavigableMap<byte[], byte[]> areaOf(byte[] key) {
-    return staged.computeIfAbsent(
+    if (sorted == null) {
+      sorted = new LinkedHashMap<>();
+      replay((each, value) -> areaOf(each).put(each, value));
+    }
+    return sorted.computeIfAbsent(
         RecordKeys.area(key), _ -> new TreeMap<>(Arrays::compareUnsigned));
   }
 }

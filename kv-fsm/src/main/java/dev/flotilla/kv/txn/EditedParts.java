@@ -23,8 +23,10 @@ final class EditedParts {
   private final int maxPartBytes;
   private final List<PartEdit> edits = new ArrayList<>();
 
-  /** The new content of each edited part by part number, or null for a deleted part. */
-  private final Map<Long, @Nullable ByteString> changed = new HashMap<>();
+  /** A part's last edit. Few transactions read the result, so it is computed on demand. */
+  private record Change(PartEdit edit, @Nullable ByteString before) {}
+
+  private final Map<Long, Change> changed = new HashMap<>();
 
   EditedParts(PartStore store, int slot, PartsId id, int maxPartBytes) {
     this.store = store;
@@ -35,7 +37,10 @@ final class EditedParts {
 
   /** Returns a part's content, or null if the part does not exist. */
   @Nullable ByteString get(long number) {
-    return changed.containsKey(number) ? changed.get(number) : store.get(slot, id, number);
+    Change change = changed.get(number);
+    return change == null
+        ? store.get(slot, id, number)
+        : PartEdits.contentAfter(change.edit, change.before);
   }
 
   /**
@@ -51,11 +56,10 @@ final class EditedParts {
       }
       rewritten.accept(before.size());
     }
-    ByteString after = PartEdits.apply(edit, before);
-    if (after != null && after.size() > maxPartBytes) {
+    if (PartEdits.sizeAfter(edit, before) > maxPartBytes) {
       return "a part has up to " + maxPartBytes + " bytes";
     }
-    changed.put(edit.getNumber(), after);
+    changed.put(edit.getNumber(), new Change(edit, before));
     edits.add(edit);
     return null;
   }

@@ -6,6 +6,8 @@ import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.WriteBackEngine;
 import dev.flotilla.raft.env.SimulatedDisk;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A record may count as short-lived only while the engine lacks its key. */
@@ -29,6 +31,29 @@ class WriteBatchTest {
     batch.delete(key);
     batch.commit();
     assertThat(engine.get(key)).isNull();
+  }
+
+  @Test
+  void scansSeeEarlierAndLaterChangesInOrderButNoneThatWereRolledBack() {
+    batch.put(new byte[] {0, 1, 5}, new byte[] {5});
+    batch.put(key, new byte[] {2});
+    assertThat(scannedValues()).containsExactly(2, 5);
+
+    batch.setSavepoint();
+    batch.delete(key);
+    batch.put(new byte[] {0, 1, 3}, new byte[] {3});
+    assertThat(scannedValues()).containsExactly(3, 5);
+
+    batch.rollback();
+    assertThat(scannedValues()).containsExactly(2, 5);
+    batch.commit();
+    assertThat(scannedValues()).containsExactly(2, 5);
+  }
+
+  private List<Integer> scannedValues() {
+    List<Integer> values = new ArrayList<>();
+    batch.scanArea(key, null, (_, value) -> values.add((int) value[0]));
+    return values;
   }
 
   @Test

@@ -60,7 +60,7 @@ final class LibraryCatalog {
       parts.clear();
     }
     for (PartEdit edit : root.getEditsList()) {
-      parts.compute(edit.getNumber(), (_, before) -> PartEdits.apply(edit, before));
+      parts.compute(edit.getNumber(), (_, before) -> PartEdits.contentAfter(edit, before));
     }
     return LocalReads.response(Status.STATUS_OK);
   }

@@ -89,8 +89,8 @@ final class StateMachineMutants {
             .in(Focus.RETRIES)
             .edit(
                 "WriteBatch",
-                "byte[] value = areaOf(key).get(key); if (value == null) {",
-                "byte[] value = areaOf(key).get(key); if (value == null || key[2] == 0x20) {"),
+                "change.value; if (value == null) {",
+                "change.value; if (value == null || key[2] == 0x20) {"),
         Mutant.of("condition-not-looked-at", "H37", "a conditional write ignores its condition")
             .in(Focus.RETRIES)
             .edit(
