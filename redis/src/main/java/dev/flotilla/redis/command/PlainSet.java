@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record PlainSet(ByteString value, long ttlMillis) {
   /** A bound far below any overflow. Larger TTLs take the regular handler, which reports one. */
-  private static final long MAX_TTL_MILLIS = 1L << 40;
+  public static final long MAX_TTL_MILLIS = 1L << 40;
 
   /** The positions of the value and the TTL in a command's arguments. */
   public enum Form implements CommandTrait {

@@ -13,6 +13,7 @@ import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.ExpiryCondition;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.command.PlainSet;
 import dev.flotilla.redis.command.TimeScale;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
@@ -119,6 +120,13 @@ public final class LifetimeCommands {
     return (context, arguments) -> {
       Set<ExpiryCondition> conditions = parseConditions(arguments);
       long amount = Arguments.integer(arguments.get(2));
+      if (conditions.isEmpty()
+          && (scale == TimeScale.SECONDS || scale == TimeScale.MILLIS)
+          && amount > 0
+          && amount <= PlainSet.MAX_TTL_MILLIS / scale.unitMillis
+          && context.expireAfterCommit(arguments.get(1), amount * scale.unitMillis)) {
+        return Reply.ONE;
+      }
       ItemSummary item = context.peek(arguments.get(1));
       long origin = scale.origin(context::now);
       if (amount > (Long.MAX_VALUE - origin) / scale.unitMillis

@@ -63,6 +63,9 @@ final class BatchKey {
   /** An estimate of {@link #clockMillis} for a cached record, which errs on the late side. */
   long estimatedMillis;
 
+  /** Whether a plain SET overwrites the key, so that later commands need not prefetch it. */
+  boolean isOverwritten;
+
   /** Whether a large job has requested the lock on the key. */
   boolean isLocked;
 

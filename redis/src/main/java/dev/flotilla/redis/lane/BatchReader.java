@@ -119,12 +119,15 @@ final class BatchReader {
     // Skip the read cache if a job has already tried it in vain.
     this.usesCache = !batch.anyJob(job -> job.missedCache);
     batch.jobs().forEach(this::prefetchDeclaredKeys);
+    if (reads.hasPendingKeys()) {
+      reads.requestSkippedKeys(); // otherwise they could take a second round
+    }
   }
 
   private void prefetchDeclaredKeys(Job job) {
     // A job with more keys is not prefetched, because running it reports the exceeded limit.
     if (job.keys.size() <= TxnLimits.MAX_OPS) {
-      reads.requestDeclaredKeys(job);
+      reads.requestDeclaredKeys(job, /* maySkipReads= */ speculates);
     }
   }
 

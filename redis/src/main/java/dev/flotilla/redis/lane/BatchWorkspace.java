@@ -355,7 +355,7 @@ final class BatchWorkspace {
    * responses. Discards the run if no read has reported it yet.
    */
   long now() {
-    if (reads.clockMillis() != 0) {
+    if (reads.clockMillis() != 0 && !reads.hasSkippedKeys()) {
       return reads.clockMillis();
     }
     reads.requestClock();

@@ -161,6 +161,22 @@ class DatabaseView implements KeyView {
   }
 
   @Override
+  public boolean expireAfterCommit(ByteString key, long ttlMillis) {
+    // A later command that needs the clock makes the batch read the skipped keys and run again, so
+    // it sees an exact time. A long-running job might repeat only that command.
+    if (!workspace.reads.hasSkippedKeys() || workspace.tier.isLongRunning()) {
+      return false;
+    }
+    BatchKey target = open(key, /* write= */ false);
+    Item item = target.isRead() ? null : target.current();
+    if (item == null || item.type() != KeyType.STRING) {
+      return false;
+    }
+    put(key, new PlainSet(item.value(), ttlMillis));
+    return true;
+  }
+
+  @Override
   public boolean delete(ByteString key) {
     BatchKey target = open(key, /* write= */ true);
     boolean present = readItem(target) != null;

@@ -59,7 +59,7 @@ final class LockingReader {
     memory.require(argumentBytes + (long) keyBytes * job.keys.size());
     // A DEL of many keys should need memory only for their names.
     reads.dropUnwantedValues();
-    reads.requestDeclaredKeys(job);
+    reads.requestDeclaredKeys(job, /* maySkipReads= */ false);
   }
 
   /** Returns the estimated heap size of the job's arguments and of the data it has read. */

@@ -60,6 +60,10 @@ final class ReadSet {
   private final Map<ByteString, BatchKey> keys = new LinkedHashMap<>();
   private @Nullable SortedMap<ByteString, BatchKey> sortedKeys;
   private final List<BatchKey> pendingKeys = new ArrayList<>();
+
+  /** The declared keys that are not requested, because an earlier SET overwrites them. */
+  private final List<BatchKey> skippedKeys = new ArrayList<>();
+
   private final Map<DatabaseListing.Query, DatabaseListing.Result> listings = new LinkedHashMap<>();
   private final Set<DatabaseListing.Query> pendingListings = new LinkedHashSet<>();
   private List<BatchKey> keysInFlight = List.of();
@@ -173,7 +177,7 @@ final class ReadSet {
   }
 
   /** Requests the job's WATCHed keys, and the keys that its commands name in their arguments. */
-  void requestDeclaredKeys(Job job) {
+  void requestDeclaredKeys(Job job, boolean maySkipReads) {
     if (job.watched != null) {
       job.watched.keySet().forEach(key -> request(key(key)));
     }
@@ -181,7 +185,9 @@ final class ReadSet {
       if (command.spec().has(CommandFlag.CALLS_FUNCTION)) {
         request(key(RedisKeys.ROOT.concat(RedisKeys.FUNCTIONS)));
       }
-      if (!command.isBlindWrite()) {
+      if (command.plainSet() != null && maySkipReads) {
+        key(command.keys().getFirst()).isOverwritten = true;
+      } else if (!command.isBlindWrite()) {
         for (ByteString key : command.keys()) {
           if (key.size() <= RedisKeys.MAX_KEY_BYTES) {
             requestFor(command.spec(), key(key));
@@ -193,12 +199,26 @@ final class ReadSet {
 
   /** Requests a declared key, with as much of its value as the command probably needs. */
   private void requestFor(CommandSpec command, BatchKey key) {
+    if (key.isOverwritten) {
+      skippedKeys.add(key);
+      return;
+    }
     request(key);
     if (command.has(CommandFlag.READS_STRINGS)) {
       requestValue(key);
     } else if (command.has(CommandFlag.RUNS_SCRIPT)) {
       key.maxStringBytes = Math.max(key.maxStringBytes, SCRIPT_STRING_BYTES);
     }
+  }
+
+  boolean hasSkippedKeys() {
+    return !skippedKeys.isEmpty();
+  }
+
+  /** Requests the skipped keys after all, because each expires by the clock of its own group. */
+  void requestSkippedKeys() {
+    skippedKeys.forEach(this::request);
+    skippedKeys.clear();
   }
 
   void request(BatchKey key, long part) {
@@ -216,6 +236,7 @@ final class ReadSet {
    * the same keys are read again, because each key expires by the clock of its own group.
    */
   void requestClock() {
+    requestSkippedKeys();
     if (pendingKeys.isEmpty()) {
       List<BatchKey> known = keys().stream().filter(BatchKey::isRead).toList();
       if (speculative && !known.isEmpty()) {

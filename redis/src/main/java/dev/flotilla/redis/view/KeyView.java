@@ -53,6 +53,14 @@ public interface KeyView {
   /** Sets a key's expiration time as {@link #put} does, or does nothing if the key is absent. */
   void expire(ByteString key, long expiresAtMillis);
 
+  /**
+   * Gives a key that the batch has just overwritten a TTL that counts from the commit. Does nothing
+   * and returns false unless that saves reading the clock.
+   */
+  default boolean expireAfterCommit(ByteString key, long ttlMillis) {
+    return false;
+  }
+
   /** Deletes a key with its parts, and returns whether it existed. */
   boolean delete(ByteString key);
 
