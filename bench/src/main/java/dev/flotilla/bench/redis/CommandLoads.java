@@ -18,6 +18,7 @@ import dev.flotilla.bench.testbed.Scale;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -235,7 +236,7 @@ final class CommandLoads {
             .gather(Gatherers.windowFixed(BulkCommands.ELEMENTS_PER_COMMAND))
             .toList();
     for (int port : ports) {
-      try (RespConnection connection = new RespConnection(port)) {
+      try (RespConnection connection = new RespConnection(port, Duration.ofMinutes(1))) {
         for (List<List<String>> pipeline : pipelines) {
           connection.sendAll(pipeline);
           for (int i = 0; i < pipeline.size(); i++) {

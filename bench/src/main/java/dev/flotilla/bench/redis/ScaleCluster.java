@@ -88,6 +88,7 @@ final class ScaleCluster {
   /** Pauses all but the first {@code count} balancers, so that they send the nodes nothing. */
   void useBalancers(int count) throws IOException, InterruptedException {
     deployment.signal("CONT", balancers.subList(0, count));
+    Thread.sleep(SETTLING_TIME.multipliedBy(3)); // a paused balancer would keep its locks
     deployment.signal("STOP", balancers.subList(count, balancers.size()));
     activeBalancers = count;
   }
