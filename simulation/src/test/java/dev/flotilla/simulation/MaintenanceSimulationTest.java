@@ -40,6 +40,7 @@ final class MaintenanceSimulationTest {
         Named.of("the first expiry of a process", MaintenanceRuns::firstExpiryOfProcess),
         Named.of("KEYS", RedisWorkRuns::keys),
         Named.of("the replay after a restart", WriteBackRuns::replay),
+        Named.of("a few slow reads", WriteBackRuns::mostlyFastReads),
         Named.of("a checkpoint and a fast read", WriteBackRuns::handOffs),
         Named.of("a deleted collection", RedisWorkRuns::deletedCollection),
         Named.of("a flush's sweep", RedisWorkRuns::flush),

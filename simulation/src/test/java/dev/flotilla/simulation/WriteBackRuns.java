@@ -13,6 +13,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 
 /**
  * Runs that bound what a write-back cache leaves to a restart and to other threads. Each throws a
@@ -27,6 +28,8 @@ public final class WriteBackRuns {
   private final Queue<Runnable> otherThreads = new ArrayDeque<>();
   private final KvEngine store;
   private final KvEngine cache;
+  private long nowNanos;
+  private long readNanos;
 
   private record Count(int writes) implements KvEngine.KvWrites {
     @Override
@@ -43,7 +46,7 @@ public final class WriteBackRuns {
   private WriteBackRuns(long seed) {
     Host host = new BystanderCluster(seed, _ -> Costs.USUAL).world.host(1);
     store = new InMemoryEngine(host.disk(), "store");
-    ReadPool reads = new ReadPool(otherThreads::add, host.clock()::nanoTime);
+    ReadPool reads = new ReadPool(otherThreads::add, () -> nowNanos += readNanos);
     cache =
         new WriteBackEngine(
             store, otherThreads::add, reads, CACHE_BYTES, KvStateMachine.SCANNED_PREFIX);
@@ -77,6 +80,22 @@ public final class WriteBackRuns {
     run.cache.write(new Count(1));
     var _ = run.cache.startCheckpoint("checkpoint");
     require(run.storedWrites() == 0, "the apply thread writes a checkpoint's records");
+  }
+
+  /** Rare slow reads need no pool, and fast ones share its threads. */
+  public static void mostlyFastReads(long seed) {
+    WriteBackRuns run = new WriteBackRuns(seed);
+    run.readNanos = 1_000_000;
+    for (int i = 0; i < 50_000; i++) {
+      var _ = run.cache.get(bytesOf(i / 1_000));
+    }
+    require(!run.cache.readsAreSlow(), "the pool is used although nearly all keys are cached");
+    for (int i = 100; !run.cache.readsAreSlow(); i++) {
+      var _ = run.cache.get(bytesOf(i));
+    }
+    List<byte[]> keys = IntStream.range(1_000, 1_040).mapToObj(WriteBackRuns::bytesOf).toList();
+    var _ = run.cache.prefetch(() -> keys);
+    require(run.otherThreads.size() < keys.size() / 2, "each read wakes a thread");
   }
 
   private int storedWrites() {

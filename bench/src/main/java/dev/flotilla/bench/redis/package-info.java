@@ -37,7 +37,7 @@
  * </ul>
  *
  * <p>Run each of the last three parts separately, so that data from other parts does not affect the
- * result.
+ * result. {@link dev.flotilla.bench.redis.ScaleBenchmark} has clusters and loads of its own.
  */
 @NullMarked
 package dev.flotilla.bench.redis;

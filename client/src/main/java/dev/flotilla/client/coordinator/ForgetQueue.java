@@ -13,8 +13,11 @@ import java.util.concurrent.TimeUnit;
  * capacity or cannot be deleted are left to the lock resolver. Thread-safe.
  */
 final class ForgetQueue {
-  /** The batching delay, well below the time after which the lock resolver takes over. */
+  /** A batch costs every group a Raft round, so it is sent only after such a pause in commits. */
   static final long DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** The longest wait, well below the time after which the lock resolver takes over. */
+  private static final long MAX_DELAY_NANOS = 5 * DELAY_NANOS;
 
   /** The limit on queued and in-flight decisions together. */
   static final int MAX_DECISIONS = 65_536;
@@ -26,6 +29,8 @@ final class ForgetQueue {
   private final List<Attempt> waiting = new ArrayList<>();
   private int count;
 
+  private volatile long lastAddedNanos;
+
   ForgetQueue(LockCleanup lockCleanup, RouterEnvironment.Timer timer) {
     this.lockCleanup = lockCleanup;
     this.timer = timer;
@@ -33,6 +38,8 @@ final class ForgetQueue {
 
   /** Queues the decision of an attempt (one try of a transaction) for deletion. */
   void add(Attempt attempt) {
+    long now = lockCleanup.router().now();
+    lastAddedNanos = now;
     boolean first;
     synchronized (this) {
       if (count == MAX_DECISIONS) {
@@ -43,11 +50,17 @@ final class ForgetQueue {
       waiting.add(attempt);
     }
     if (first) {
-      timer.after(
-          DELAY_NANOS,
-          () -> {
-            var unused = flush();
-          });
+      flushWhenDue(now + MAX_DELAY_NANOS);
+    }
+  }
+
+  private void flushWhenDue(long deadlineNanos) {
+    long now = lockCleanup.router().now();
+    long waitNanos = Math.min(lastAddedNanos + DELAY_NANOS - now, deadlineNanos - now);
+    if (waitNanos > 0) {
+      timer.after(waitNanos, () -> flushWhenDue(deadlineNanos));
+    } else {
+      var unused = flush();
     }
   }
 

@@ -51,6 +51,9 @@ public final class RedisPort implements AutoCloseable {
   /** The maximum size of a read buffer. A connection whose reading is paused retains one. */
   private static final int MAX_READ_BYTES = 16 << 10;
 
+  /** A new connection's first pipeline would take two commits if it took two reads. */
+  private static final int FIRST_READ_BYTES = 4 << 10;
+
   /** The socket reads before other connections are served. One may hold a thousand commands. */
   private static final int READS_PER_ITERATION = 1;
 
@@ -169,7 +172,7 @@ public final class RedisPort implements AutoCloseable {
             .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
             .childOption(
                 ChannelOption.RECVBUF_ALLOCATOR,
-                new AdaptiveRecvByteBufAllocator(64, 1_024, MAX_READ_BYTES)
+                new AdaptiveRecvByteBufAllocator(64, FIRST_READ_BYTES, MAX_READ_BYTES)
                     .maxMessagesPerRead(READS_PER_ITERATION))
             .childHandler(
                 new ChannelInitializer<>() {

@@ -148,6 +148,10 @@ final class BatchProcessor {
       finish();
       return;
     }
+    if (batch.isTooLong()) {
+      attemptFirstJobs(CommitSizing.MIN_COMMANDS);
+      return;
+    }
     int keys = size() == 1 ? batch.jobs().getFirst().keys.size() : 0;
     if ((keys > TxnLimits.MAX_OPS || delaysOthers(keys)) && runAsLargeJob()) {
       return;

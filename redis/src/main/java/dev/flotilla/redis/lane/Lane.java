@@ -5,6 +5,7 @@ import dev.flotilla.admission.Demand;
 import dev.flotilla.client.routing.cache.Lookup;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +61,10 @@ final class Lane {
 
   private static final int MAX_ARGUMENT_BYTES = 1 << 20;
   static final int MAX_KEYS = 4096;
+
+  /** A commit costs each of its groups two log entries, which would outweigh fewer writes. */
+  private static final int MIN_UNITS_PER_GROUP = 32;
+
   private static final long RESERVE_AFTER_CONFLICT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Deque<Job> queue = new ArrayDeque<>(1);
@@ -166,13 +172,15 @@ final class Lane {
 
   /**
    * Removes and returns the jobs of the next batch, which are none if all must wait. Bulk work is
-   * added up to a {@linkplain Demand#units cost} of {@code maxUnits}.
+   * added up to a {@linkplain Demand#units cost} of {@code maxUnits}, or more if it spans many
+   * groups.
    */
-  List<Job> take(int maxJobs, int maxUnits) {
+  List<Job> take(int maxJobs, int maxUnits, ToIntFunction<ByteString> groupOf) {
     lingerQueueSize = 0;
     List<Job> jobs = new ArrayList<>(Math.min(queue.size(), maxJobs));
     long bytes = 0;
     int keys = 0;
+    BitSet groups = new BitSet();
     Object batchToken = new Object();
     while (!queue.isEmpty() && jobs.size() < maxJobs) {
       Job job = queue.getFirst();
@@ -183,8 +191,12 @@ final class Lane {
       }
       bytes += job.bytes;
       for (Assignment key : job.assignments) {
-        keys += key.countOnceFor(batchToken) ? 1 : 0;
+        if (key.countOnceFor(batchToken)) {
+          keys++;
+          groups.set(groupOf.applyAsInt(key.key));
+        }
       }
+      int bulkUnits = Math.max(maxUnits, MIN_UNITS_PER_GROUP * groups.cardinality());
       // A batch of probes reads its keys in one cache lookup, which has a lower key limit.
       int maxKeys = job.isProbe ? Lookup.MAX_KEYS : MAX_KEYS;
       // A job runs alone if it is long-running, or if a Raft group has rejected its previous batch
@@ -194,7 +206,7 @@ final class Lane {
           bytes <= MAX_ARGUMENT_BYTES
               && keys <= maxKeys
               && !job.runsAlone()
-              && (job.mayBlock() || !isBulk || Demand.unitsOf(keys, bytes) <= maxUnits);
+              && (job.mayBlock() || !isBulk || Demand.unitsOf(keys, bytes) <= bulkUnits);
       if (!jobs.isEmpty() && (!fits || jobs.getFirst().runsAlone())) {
         break;
       }

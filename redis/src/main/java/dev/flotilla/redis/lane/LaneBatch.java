@@ -87,7 +87,10 @@ final class LaneBatch implements RetryPolicy {
     this.deadline = deadline;
     this.reservations = new KeyReservations(context);
     this.stallsAtNanos =
-        context.nanoTime() + STALL_NANOS + ClusterTimeouts.latencyAllowanceNanos(context.router);
+        context.nanoTime()
+            + context.commitSizing.usualNanos(jobs.size())
+            + STALL_NANOS
+            + ClusterTimeouts.latencyAllowanceNanos(context.router);
     lane.current().activeBatches++;
   }
 
@@ -112,6 +115,11 @@ final class LaneBatch implements RetryPolicy {
   /** Returns whether the batch reserves the keys that it reads, as after a recent conflict. */
   boolean reservesKeys() {
     return lane().reservesKeys(context.nanoTime());
+  }
+
+  /** Returns whether the {@link CommitSizing} has lowered its limit below this batch's length. */
+  boolean isTooLong() {
+    return jobs.size() > CommitSizing.MIN_COMMANDS && jobs.size() > context.commandsPerCommit();
   }
 
   /** Keeps the first {@code count} jobs, and returns the others to the lane for the next batch. */
@@ -171,6 +179,7 @@ final class LaneBatch implements RetryPolicy {
     deadline.timer.enter(LatencyPhase.QUEUED, now);
 
     lane().activeBatches -= blocked == null ? 1 : 0;
+    context.commitSizing.recordDuration(finished.size(), deadline.ageNanos(now));
     // Briefly delay the next batch, so that these clients' next commands can join it.
     lanes.linger(lane(), lanes.release(finished), deadline.ageNanos(now));
     lanes.scheduleIfReady(lane());
@@ -313,7 +322,10 @@ final class LaneBatch implements RetryPolicy {
     boolean keepsFailing = deadline.isFailingPersistently(context.nanoTime());
     return inDoubt
         ? anyJob(job -> !job.isCancelled(keepsFailing))
-        : ended || (unaffected.isEmpty() && !anyJob(job -> job.isCancelled(keepsFailing)));
+        : ended
+            || (unaffected.isEmpty()
+                && !isTooLong()
+                && !anyJob(job -> job.isCancelled(keepsFailing)));
   }
 
   /**
@@ -358,6 +370,7 @@ final class LaneBatch implements RetryPolicy {
 
   @Override
   public void onLocked(ByteString key) {
+    context.commitSizing.recordConflict(jobs.size(), context.nanoTime());
     LockWait wait = lockWait;
     if (wait == null || !wait.key.equals(key)) {
       lockWait = new LockWait(key, context.nanoTime());

@@ -54,6 +54,7 @@ public final class LaneContext {
   final RollCalls recordCache;
 
   final SpeculativeReads speculativeReads;
+  final CommitSizing commitSizing;
 
   final KeysInUse keysInUse = new KeysInUse();
 
@@ -86,6 +87,7 @@ public final class LaneContext {
     this.random = random;
     this.fieldExpiryListener = fieldExpiryListener;
     this.recordCache = recordCache;
+    this.commitSizing = new CommitSizing(environment.nanoTime());
     this.speculativeReads = new SpeculativeReads(recordCache);
   }
 
@@ -94,12 +96,8 @@ public final class LaneContext {
     return router.layout().level() >= Levels.V0_6;
   }
 
-  /**
-   * Returns how many commands one commit should hold at most. Each group's share costs it two log
-   * entries whatever its size, so the limit grows with the number of groups.
-   */
   int commandsPerCommit() {
-    return Math.clamp(256L * router.slots().groupCount() / 3, 256, Lane.MAX_KEYS);
+    return commitSizing.maxCommands(router.slots().groupCount(), nanoTime());
   }
 
   int maxTxnBytes() {

@@ -84,7 +84,9 @@ public final class LaneScheduler {
     int maxJobs = context.commandsPerCommit();
     for (Lane lane : due) {
       List<Job> jobs =
-          lane.current().isReady() ? lane.current().take(maxJobs, maxUnits) : List.of();
+          lane.current().isReady()
+              ? lane.current().take(maxJobs, maxUnits, context::groupOf)
+              : List.of();
       if (jobs.stream().anyMatch(Job::needsCluster)) {
         lane.current().activeBatches++;
         BatchTicket ticket = new BatchTicket(context, lane, jobs, this::onTurn);

@@ -123,7 +123,9 @@ final class SharedCommit implements RetryPolicy {
   static void sendTransactions(
       LaneContext context, SharingPolicy policy, SharingPolicy.Sharers sharers) {
     // A larger transaction would not return the revisions that the batches cache.
-    int maxOps = Math.min(context.commandsPerCommit(), TxnLimits.MAX_STORED_RESULTS);
+    int maxOps =
+        Math.min(
+            context.commitSizing.maxSharedOps(context.nanoTime()), TxnLimits.MAX_STORED_RESULTS);
     SharedCommit shared = new SharedCommit(policy);
     for (Member member : sharers.members()) {
       if (!shared.members.isEmpty() && !shared.accepts(member, maxOps)) {
@@ -156,6 +158,9 @@ final class SharedCommit implements RetryPolicy {
               hasEnded = true;
               if (failsFast && !(answer instanceof KvAnswer.Committed)) {
                 policy.recordFailure(answer, context.nanoTime());
+              }
+              if (answer instanceof Failed failed && failed.code() == FailureCode.KEY_LOCKED) {
+                context.commitSizing.recordConflict(ops.size(), context.nanoTime());
               }
               completeMembers(unswap(answer));
             })

@@ -18,6 +18,7 @@ import dev.flotilla.simulation.Simulation;
 import dev.flotilla.simulation.SiteRuns;
 import dev.flotilla.simulation.WriteBackRuns;
 import dev.flotilla.simulation.faults.Fault.Kind;
+import dev.flotilla.simulation.redis.BatchingRuns;
 import dev.flotilla.simulation.redis.LargeValueRuns;
 import dev.flotilla.simulation.redis.OverloadRuns;
 import dev.flotilla.simulation.redis.PausedGroupRuns;
@@ -423,6 +424,7 @@ enum Focus {
   FIRST_EXPIRY(new Bounds(MaintenanceRuns::firstExpiryOfProcess)),
   KEYS_BESIDE_CLIENTS(new Bounds(RedisWorkRuns::keys)),
   REPLAYED_WRITES(new Bounds(WriteBackRuns::replay)),
+  MOSTLY_FAST_READS(new Bounds(WriteBackRuns::mostlyFastReads)),
   HAND_OFFS(new Bounds(WriteBackRuns::handOffs)),
   SLOW_DISK_READS(new Bounds(MaintenanceRuns::readsOnSlowDisk)),
   SLOW_DISK_WRITES(new Bounds(MaintenanceRuns::writesOnSlowDisk)),
@@ -431,6 +433,7 @@ enum Focus {
   PATIENT_CROWD(new Bounds(OverloadRuns::patientCrowd)),
   BULK_LOAD(new Bounds(OverloadRuns::bulkLoad)),
   PAUSED_GROUP(new Bounds(PausedGroupRuns::pauseEachGroup)),
+  BATCHING_RULES(new Bounds(BatchingRuns::checkOneRule)),
   SHARING_RULES(new Bounds(SharingRuns::checkOneRule)),
   SHARED_QUEUE(new Bounds(SharedQueueRuns::setFromAllLoops)),
   SLOW_LEADER(new Bounds(BackpressureRuns::slowLeader)),

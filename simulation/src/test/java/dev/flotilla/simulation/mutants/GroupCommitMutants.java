@@ -61,8 +61,10 @@ final class GroupCommitMutants {
             .edit("SharingPolicy", "isDistant || member", "member"),
         scripted("primary-of-first-batch", "the primary is a group that few batches need")
             .edit("SharingPolicy", "counts[group] > counts[best]", "false"),
-        scripted("commit-size-fixed", "more groups get smaller shares of a commit")
-            .edit("LaneContext", "256L * router.slots().groupCount() / 3", "256L"),
+        scripted("shared-commit-short", "a shared commit has the least limit")
+            .edit("CommitSizing", "MIN_COMMANDS << doublings", "MIN_COMMANDS"),
+        of("commit-size-fixed", Focus.BATCHING_RULES, "more groups get smaller shares of a commit")
+            .edit("CommitSizing", "MIN_COMMANDS * groups / 3", "MIN_COMMANDS"),
         scripted("shared-results-swapped", "a batch caches another key's revision")
             .edit("SharedCommit", "Collections.swap(results, 0, primaryOp);", ""),
         scripted("queued-timeouts-merged", "a write gets the longest timeout in the queue")
@@ -76,6 +78,53 @@ final class GroupCommitMutants {
                 "CombinedWrites",
                 "inDoubt ? votes.contains(true)",
                 "inDoubt ? !votes.contains(false)"),
+        of("queue-never-lingers", Focus.BATCHING_RULES, "returning writers leave one by one")
+            .edit("GroupCommit", "next.missingWriters++;", ""),
+        of("latency-of-first-answer", Focus.BATCHING_RULES, "a one-phase commit decides the wait")
+            .edit("GroupCommit", "batch.writes.size() / 4", "0"),
+        of("linger-from-first-answer", Focus.BATCHING_RULES, "later answers do not extend the wait")
+            .edit("GroupCommit", "batch.lingerUntilNanos - now > 0", "false"),
+        of("linger-never-ends", Focus.BATCHING_RULES, "writers that have left are awaited")
+            .edit("GroupCommit", "batch.missingWriters = 0; batch.linger", "batch.linger"),
+        of(
+                "bulk-limit-ignores-groups",
+                Focus.BATCHING_RULES,
+                "each group gets a few keys per commit")
+            .edit("Lane", "MIN_UNITS_PER_GROUP = 32", "MIN_UNITS_PER_GROUP = 0"),
+        of("long-batch-stalls", Focus.BATCHING_RULES, "pipelines are cut up behind a long batch")
+            .edit("CommitSizing", "jobs * usualNanosPerJob", "0"),
+        of(
+                "long-batch-retried-whole",
+                Focus.BATCHING_RULES,
+                "long commits keep aborting each other")
+            .edit("LaneBatch", "&& !isTooLong()", ""),
+        of("commits-stay-short", Focus.BATCHING_RULES, "one conflict lowers the limit for good")
+            .edit(
+                "CommitSizing",
+                "lastConflictNanos = nowNanos;",
+                "lastConflictNanos = nowNanos + (1L << 50);"),
+        of("shared-conflict-ignored", Focus.BATCHING_RULES, "long shared commits keep aborting")
+            .edit("SharedCommit", "recordConflict(ops.size(),", "recordConflict(0,"),
+        of(
+                "overwritten-key-read",
+                Focus.BATCHING_RULES,
+                "EXPIRE reads the key that SET has replaced")
+            .edit("ReadSet", "if (key.isOverwritten)", "if (false)"),
+        of(
+                "relative-ttl-after-clock",
+                Focus.BATCHING_RULES,
+                "a key expires later than a reply said")
+            .edit("DatabaseView", "!workspace.reads.hasSkippedKeys()", "false")
+            .edit("DatabaseView", "target.isRead() ? null", "false ? null"),
+        of(
+                "clock-of-unrelated-group",
+                Focus.BATCHING_RULES,
+                "a batch reads a group that it does not need")
+            .edit("ReadSet", "skippedKeys.forEach(this::request);", ""),
+        of("forget-not-postponed", Focus.BATCHING_RULES, "Forgets take many rounds")
+            .edit("ForgetQueue", "5 * DELAY_NANOS", "DELAY_NANOS"),
+        of("forget-postponed-forever", Focus.BATCHING_RULES, "decisions pile up under load")
+            .edit("ForgetQueue", "deadlineNanos - now", "DELAY_NANOS"),
         // This mutant also proves that the runs have enough writes in flight to make a group commit
         // wait.
         of("waiting-write-dropped", Focus.SHARED_COMMITS, "a write that has waited is never sent")

@@ -177,6 +177,10 @@ final class MaintenanceMutants {
             .edit("WriteBackEngine", "misses++;", ""),
         of("pool-never-bypassed", Focus.HAND_OFFS, "fast reads change threads")
             .edit("ReadPool", "return readsLeft > 0;", "return true;"),
+        of("cache-hits-ignored", Focus.MOSTLY_FAST_READS, "a rare slow read starts the pool")
+            .edit("WriteBackEngine", "hitsSinceMiss++;", ""),
+        of("thread-for-each-read", Focus.MOSTLY_FAST_READS, "fast reads share no task")
+            .edit("ReadPool", "MAX_KEYS_PER_TASK = 8", "MAX_KEYS_PER_TASK = 1"),
         of("checkpoint-blocks", Focus.HAND_OFFS, "the apply thread writes back for a checkpoint")
             .edit(
                 "WriteBackEngine",

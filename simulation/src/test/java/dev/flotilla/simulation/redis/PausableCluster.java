@@ -138,6 +138,10 @@ final class PausableCluster {
     return count;
   }
 
+  void forgetCommits() {
+    commits = 0;
+  }
+
   /** Checks a command that needed no paused group. Without a pause, it takes two steps or more. */
   void checkDelay(long tookMillis) {
     if (tookMillis > 100 + 2 * latencyMillis) {

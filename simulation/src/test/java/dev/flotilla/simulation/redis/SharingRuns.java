@@ -48,7 +48,7 @@ public final class SharingRuns {
           SharingRuns::aSlowGroupStaysApartUntilItIsFast,
           SharingRuns::aRefusingGroupStaysApart,
           SharingRuns::distantGroupsStayApart,
-          SharingRuns::aCommitGrowsWithTheGroups,
+          SharingRuns::aSharedCommitHoldsHundredsOfKeys,
           SharingRuns::eachBatchCachesItsOwnRevisions,
           SharingRuns::aWriteKeepsItsTimeout,
           SharingRuns::aBusyLoopDelaysNoOtherWriter,
@@ -159,7 +159,7 @@ public final class SharingRuns {
     expectCommits(3, "between sites");
   }
 
-  private void aCommitGrowsWithTheGroups() {
+  private void aSharedCommitHoldsHundredsOfKeys() {
     IntStream.range(0, 80).forEach(_ -> send(1, 2, 3, 4));
     expectCommits(1, "for 80 keys in each group");
   }

@@ -13,10 +13,14 @@ import org.jspecify.annotations.Nullable;
  * Group commit: collects writes while many others are in flight, so that they share messages, log
  * entries and fsyncs. As in Nagle's algorithm, responses trigger the next send, and a light load
  * never waits. Unlike in that algorithm, the queue is also flushed once it is as long as the number
- * of writes in flight, so at most half of all writes wait.
+ * of writes in flight.
+ *
+ * <p>Most writers send their next write as soon as they have an answer. So the queue lingers for
+ * them, for half a commit's latency after the last answer. Otherwise the first of them to return
+ * would find nothing in flight, and leave in several small batches.
  *
  * <p>A slow or unavailable group must not hold up the writes to other groups. So a write waits at
- * most twice as long as the fastest answer of a recent batch took. Thread-safe.
+ * most twice as long as the fastest quarter of a recent batch took. Thread-safe.
  *
  * @param <T> the type of a write
  */
@@ -27,6 +31,9 @@ public final class GroupCommit<T> {
   static final int MAX_QUEUED = 256;
   static final long MIN_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  /** The queue stops lingering once it has this many writes for each writer that is missing. */
+  private static final int WRITES_PER_MISSING_WRITER = 8;
 
   private static final Runnable NO_FLUSH = () -> {};
 
@@ -39,8 +46,14 @@ public final class GroupCommit<T> {
     final List<Consumer<Runnable>> asked = new ArrayList<>(1);
 
     final List<Consumer<Runnable>> unasked = new ArrayList<>(1);
+
+    /** The writers that were answered while this batch was open, and have not returned yet. */
+    int missingWriters;
+
+    RouterEnvironment.@Nullable Cancellable linger;
+    long lingerUntilNanos;
     boolean isDue;
-    boolean hasAnswer;
+    int answers;
     long sentNanos;
     int generation;
   }
@@ -52,6 +65,7 @@ public final class GroupCommit<T> {
   // Guarded by this, like the fields of the batches.
   private Batch queue = new Batch();
   private long delayNanos = MIN_DELAY_NANOS;
+  private long lingerNanos = MIN_DELAY_NANOS / 4;
 
   /**
    * The number of writes in flight that were sent in the current generation. A new generation
@@ -88,12 +102,13 @@ public final class GroupCommit<T> {
     enqueue(write, answer, executor).run();
   }
 
-  // The next three methods return the flush, if any, which must start outside the monitor.
+  // A returned Runnable is the flush, if any, which must start outside the monitor.
 
   private synchronized Runnable enqueue(
       T write, CompletableFuture<?> answer, Consumer<Runnable> executor) {
     Batch batch = queue;
     batch.writes.add(write);
+    batch.missingWriters = Math.max(0, batch.missingWriters - 1);
     if (!batch.asked.contains(executor) && !batch.unasked.contains(executor)) {
       batch.unasked.add(executor);
     }
@@ -106,15 +121,43 @@ public final class GroupCommit<T> {
   }
 
   private synchronized Runnable onAnswer(Batch batch) {
-    if (!batch.hasAnswer) {
-      batch.hasAnswer = true;
-      long tookNanos = environment.ticker().nanoTime() - batch.sentNanos;
+    long now = environment.ticker().nanoTime();
+    // The very first answers may be those of transactions that needed only one phase.
+    if (batch.answers++ == batch.writes.size() / 4) {
+      long tookNanos = now - batch.sentNanos;
       delayNanos = Math.clamp(2 * tookNanos, MIN_DELAY_NANOS, MAX_DELAY_NANOS);
+      lingerNanos = Math.clamp(tookNanos / 2, MIN_DELAY_NANOS / 4, MAX_DELAY_NANOS / 2);
     }
     if (batch.generation == generation) {
+      Batch next = queue;
+      if (inFlight + next.missingWriters + next.writes.size() > MIN_IN_FLIGHT) {
+        next.missingWriters++;
+        next.lingerUntilNanos = now + lingerNanos;
+        if (next.linger == null) {
+          scheduleLingerEnd(next, now);
+        }
+      }
       inFlight--;
     }
     return flushIfDue();
+  }
+
+  private synchronized Runnable stopLingering(Batch batch) {
+    long now = environment.ticker().nanoTime();
+    if (batch.lingerUntilNanos - now > 0) {
+      scheduleLingerEnd(batch, now);
+      return NO_FLUSH;
+    }
+    batch.missingWriters = 0;
+    batch.linger = null;
+    return flushIfDue();
+  }
+
+  private void scheduleLingerEnd(Batch batch, long nowNanos) {
+    batch.linger =
+        environment
+            .timer()
+            .after(batch.lingerUntilNanos - nowNanos, () -> stopLingering(batch).run());
   }
 
   /**
@@ -124,6 +167,7 @@ public final class GroupCommit<T> {
   private synchronized Runnable onTimeout() {
     generation++;
     inFlight = 0;
+    queue.missingWriters = 0;
     return flushIfDue();
   }
 
@@ -132,9 +176,10 @@ public final class GroupCommit<T> {
     if (batch.unasked.isEmpty()) {
       return NO_FLUSH;
     }
+    int awaited = inFlight + WRITES_PER_MISSING_WRITER * batch.missingWriters;
     batch.isDue |=
-        inFlight < MIN_IN_FLIGHT
-            || batch.writes.size() >= Math.min(inFlight, MAX_QUEUED)
+        awaited < MIN_IN_FLIGHT
+            || batch.writes.size() >= Math.min(awaited, MAX_QUEUED)
             || (batch.timeout == null && wanRttNanos.getAsLong() > 0);
     if (!batch.isDue) {
       return NO_FLUSH;
@@ -162,6 +207,9 @@ public final class GroupCommit<T> {
     inFlight += batch.writes.size();
     if (batch.timeout != null) {
       batch.timeout.cancel();
+    }
+    if (batch.linger != null) {
+      batch.linger.cancel();
     }
     return true;
   }

@@ -50,6 +50,21 @@ class GroupCommitTest {
     batchSizes.clear();
   }
 
+  private void stopLingering() {
+    time.pass(Duration.ofNanos(MIN_DELAY_NANOS / 4));
+  }
+
+  @Test
+  void theQueueLeavesWhenMostAnsweredWritersHaveReturned() {
+    add(64);
+    answerOldest(64);
+    batchSizes.clear();
+
+    add(64);
+
+    assertThat(batchSizes).containsExactly(57);
+  }
+
   @Test
   void aLightLoadNeverWaits() {
     for (int round = 1; round <= 3; round++) {
@@ -74,8 +89,10 @@ class GroupCommitTest {
     batchSizes.clear();
     add(3);
     answerOldest(MIN_IN_FLIGHT);
+    stopLingering();
     assertThat(batchSizes).isEmpty();
     answerOldest(1);
+    stopLingering();
     assertThat(batchSizes).containsExactly(3);
   }
 
@@ -105,8 +122,10 @@ class GroupCommitTest {
     batchSizes.clear();
     add(2);
     answerOldest(MIN_IN_FLIGHT);
+    stopLingering();
     assertThat(batchSizes).isEmpty();
     answerOldest(1);
+    stopLingering();
     assertThat(batchSizes).containsExactly(2);
   }
 

@@ -1,0 +1,65 @@
+package dev.flotilla.redis.lane;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides how many commands one commit may hold. Each group's share costs it two log entries
+ * whatever its size, so the limit grows with the number of groups. But long commits of several
+ * balancers nearly always have a key in common, and would keep aborting each other. So the limit
+ * falls back when a long commit meets a lock, and then doubles periodically.
+ */
+final class CommitSizing {
+  /** The least limit, which is also that of three groups. */
+  static final int MIN_COMMANDS = 256;
+
+  private static final long DOUBLING_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** A slower batch has waited for something, and says nothing about the next one. */
+  private static final long MAX_NANOS_PER_JOB = 200_000;
+
+  private static final int MAX_DOUBLINGS = 4;
+
+  private volatile long lastConflictNanos;
+
+  /** Confined to the engine loop. */
+  private long usualNanosPerJob;
+
+  CommitSizing(long nowNanos) {
+    lastConflictNanos = nowNanos - MAX_DOUBLINGS * DOUBLING_NANOS;
+  }
+
+  /** Returns the limit of one batch. Thread-safe. */
+  int maxCommands(int groups, long nowNanos) {
+    return Math.clamp((long) MIN_COMMANDS * groups / 3, MIN_COMMANDS, maxSharedOps(nowNanos));
+  }
+
+  /**
+   * Returns the limit of batches that share a commit, which would reach the groups at once anyway.
+   */
+  int maxSharedOps(long nowNanos) {
+    int doublings = Math.clamp((nowNanos - lastConflictNanos) / DOUBLING_NANOS, 0, MAX_DOUBLINGS);
+    return MIN_COMMANDS << doublings;
+  }
+
+  /** Records that a commit of so many commands has met another one's lock. Thread-safe. */
+  void recordConflict(int commands, long nowNanos) {
+    if (commands >= MIN_COMMANDS) {
+      lastConflictNanos = nowNanos;
+    }
+  }
+
+  /**
+   * Returns how long a batch takes because of its length. If that time counted as a stall, the
+   * {@link Lane} would cut the waiting pipelines into many small batches around the long one's
+   * keys.
+   */
+  long usualNanos(int jobs) {
+    return jobs > MIN_COMMANDS ? jobs * usualNanosPerJob : 0;
+  }
+
+  void recordDuration(int jobs, long nanos) {
+    if (jobs > MIN_COMMANDS && nanos / jobs <= MAX_NANOS_PER_JOB) {
+      usualNanosPerJob += (nanos / jobs - usualNanosPerJob) / 4;
+    }
+  }
+}

@@ -1,0 +1,214 @@
+package dev.flotilla.simulation.redis;
+
+import static dev.flotilla.simulation.redis.PausableCluster.MILLI;
+import static dev.flotilla.simulation.redis.PausableCluster.multi;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.simulation.world.Violation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** A scripted run for each rule that decides how many commits and reads some writes take. */
+public final class BatchingRuns {
+  private static final int GROUPS = 12;
+  private static final int WRITERS = 32;
+  private static final int PIPELINE_LENGTH = 16;
+
+  /** So many pipelines fill a commit over twelve groups. */
+  private static final int FULL_COMMIT = 64;
+
+  private static final List<Consumer<BatchingRuns>> SCRIPTS =
+      List.of(
+          BatchingRuns::returningWritersCommitTogether,
+          BatchingRuns::writersThatStayAwayAreNotAwaitedForLong,
+          BatchingRuns::bulkWorkKeepsAShareOfEachGroup,
+          BatchingRuns::aLongBatchDoesNotCountAsStalled,
+          BatchingRuns::aLongBatchThatMeetsALockIsDivided,
+          BatchingRuns::aSharedCommitThatMeetsALockShortensTheNext,
+          BatchingRuns::setAndExpireNeedNoRead,
+          BatchingRuns::anExpiryTimeThatWasReadIsExact,
+          BatchingRuns::steadyCommitsAreForgottenTwiceASecond);
+
+  private final PausableCluster cluster =
+      new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
+  private final String hotKey = cluster.keyIn(1);
+
+  private BatchingRuns() {}
+
+  /** Throws a {@link Violation} if a rule is broken. */
+  public static void checkEachRule() {
+    SCRIPTS.forEach(script -> script.accept(new BatchingRuns()));
+  }
+
+  /** Runs only the script that the seed selects, counting from 1. */
+  public static void checkOneRule(long seed) {
+    SCRIPTS.get(Math.floorMod(seed - 1, SCRIPTS.size())).accept(new BatchingRuns());
+  }
+
+  private void returningWritersCommitTogether() {
+    answerAllWriters();
+    for (int i = 0; i < WRITERS / 4; i++) {
+      sendMultis(4);
+      cluster.pass(1);
+    }
+    expectCommits(1, "for writers that return within 8 ms");
+  }
+
+  private void writersThatStayAwayAreNotAwaitedForLong() {
+    answerAllWriters();
+    long startNanos = cluster.now();
+    sendMultis(1);
+    expectCommits(1, "for the only writer that returns");
+    require(cluster.now() - startNanos < 45 * MILLI, "a write waited for its timeout");
+  }
+
+  /** The commit takes over 20 ms, and one in a single group is answered in half of that time. */
+  private void answerAllWriters() {
+    cluster.latencyMillis = 10;
+    cluster.send(multi(List.of(cluster.keyIn(3))), _ -> {});
+    sendMultis(WRITERS);
+    expectCommits(2, "for writers that arrive together");
+  }
+
+  private void sendMultis(int count) {
+    for (int i = 0; i < count; i++) {
+      cluster.send(multi(List.of(cluster.keyIn(1), cluster.keyIn(2))), _ -> {});
+    }
+  }
+
+  private void bulkWorkKeepsAShareOfEachGroup() {
+    cluster.pass(100);
+    sendMultis(2);
+    expectCommits(1, "for small requests");
+    sendPipelines(20, _ -> hotKey);
+    expectCommits(1, "beside small requests");
+  }
+
+  private void aLongBatchDoesNotCountAsStalled() {
+    cluster.latencyMillis = 70;
+    for (int i = 0; i < 3; i++) {
+      expectCommitsOfLongBatch(1, "for a long batch");
+    }
+    sendPipelines(FULL_COMMIT + 1, _ -> hotKey);
+    expectCommits(2, "for a long batch and one more pipeline");
+  }
+
+  private void aLongBatchThatMeetsALockIsDivided() {
+    sendWhileHotKeyIsLocked(_ -> hotKey);
+    expectCommits(4, "after a conflict");
+    cluster.pass(4_000);
+    expectCommitsOfLongBatch(1, "long after a conflict");
+  }
+
+  private void aSharedCommitThatMeetsALockShortensTheNext() {
+    sendWhileHotKeyIsLocked(i -> i == 0 ? hotKey : cluster.keyIn(1));
+    var _ = cluster.awaitCommits();
+    expectCommitsOfLongBatch(4, "after a shared commit's conflict");
+  }
+
+  /** The lock's holder bypasses the lanes, as another balancer would. */
+  private void sendWhileHotKeyIsLocked(IntFunction<String> lastKey) {
+    forgetSmallRequests();
+    cluster.pausedGroup = GROUPS;
+    List<Command> ops =
+        Stream.of(cluster.keyIn(GROUPS), hotKey)
+            .map(key -> Put.newBuilder().setKey(ByteString.copyFromUtf8("redis/0/" + key)))
+            .map(put -> Command.newBuilder().setPut(put).build())
+            .toList();
+    CallOptions options = new CallOptions(3_000 * MILLI, null);
+    var _ = cluster.base.port.process.router().execute(KvRequest.Txn.ordered(ops, null), options);
+    cluster.pass(10);
+    sendPipelines(FULL_COMMIT, lastKey);
+    cluster.pass(15);
+    cluster.resume();
+    cluster.forgetCommits();
+  }
+
+  private void expectCommitsOfLongBatch(int expected, String when) {
+    forgetSmallRequests();
+    sendPipelines(FULL_COMMIT, _ -> hotKey);
+    expectCommits(expected, when);
+  }
+
+  /** Bulk work yields to the small requests of the last second. */
+  private void forgetSmallRequests() {
+    cluster.pass(1_100);
+  }
+
+  /** Sends pipelines over all groups but the last. Those with the same last key share a lane. */
+  private void sendPipelines(int count, IntFunction<String> lastKey) {
+    for (int i = 0; i < count; i++) {
+      Stream<String> ownKeys =
+          IntStream.range(1, PIPELINE_LENGTH).mapToObj(j -> cluster.keyIn(1 + j % (GROUPS - 1)));
+      Stream<String> keys = Stream.concat(ownKeys, Stream.of(lastKey.apply(i)));
+      cluster.send(keys.map(key -> "SET " + key + " 0").toList(), _ -> {});
+    }
+  }
+
+  private void setAndExpireNeedNoRead() {
+    cluster.latencyMillis = 20;
+    long startNanos = cluster.now();
+    String reply = call("MULTI", "SET k v", "EXPIRE k 60", "EXEC");
+    require(cluster.now() - startNanos < 40 * MILLI, "SET and EXPIRE took two round trips");
+    require(reply.equals("[OK, 1]") && call("TTL k").equals("60"), "the TTL was not set");
+  }
+
+  private void anExpiryTimeThatWasReadIsExact() {
+    cluster.latencyMillis = 20;
+    String other = cluster.keyIn(2);
+    cluster.onCommand =
+        (command, group) ->
+            require(
+                command.getSerializedSize() > 0 || group == 1, "the clock came from another group");
+    String reply =
+        call(
+            "MULTI",
+            "SET " + other + " v",
+            "SET " + hotKey + " v",
+            "EXPIRE " + hotKey + " 60",
+            "PEXPIRETIME " + hotKey,
+            "EXEC");
+    require(reply.endsWith(call("PEXPIRETIME " + hotKey) + "]"), "the expiry time has changed");
+  }
+
+  private void steadyCommitsAreForgottenTwiceASecond() {
+    int[] forgets = {0};
+    cluster.onCommand = (command, _) -> forgets[0] += command.hasForget() ? 1 : 0;
+    for (int i = 0; i < 30; i++) {
+      sendMultis(1);
+      cluster.pass(40);
+    }
+    require(forgets[0] == 2, forgets[0] + " Forgets in 1.2 s");
+  }
+
+  /** Returns the last reply. */
+  private String call(String... lines) {
+    List<String> last = new ArrayList<>();
+    cluster
+        .base
+        .port
+        .connectLongLived(false)
+        .send(List.of(lines), lines.length, 0, all -> last.add(RedisText.of(all.getLast())));
+    cluster.base.runUntil("the commands are answered", () -> !last.isEmpty());
+    return last.getFirst();
+  }
+
+  private void expectCommits(int expected, String when) {
+    int commits = cluster.awaitCommits();
+    require(commits == expected, "%d commits instead of %d %s".formatted(commits, expected, when));
+  }
+
+  private static void require(boolean holds, String otherwise) {
+    if (!holds) {
+      throw new Violation("writes take few rounds", otherwise);
+    }
+  }
+}
