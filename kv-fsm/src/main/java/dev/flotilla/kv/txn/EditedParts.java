@@ -38,9 +38,16 @@ final class EditedParts {
   /** Returns a part's content, or null if the part does not exist. */
   @Nullable ByteString get(long number) {
     Change change = changed.get(number);
-    return change == null
-        ? store.get(slot, id, number)
-        : PartEdits.contentAfter(change.edit, change.before);
+    if (change == null) {
+      return store.get(slot, id, number);
+    }
+    PartEdit edit = change.edit;
+    if (edit.getSplicesCount() > 0) {
+      // The result is kept, because many reads of many splices would take quadratic time.
+      edit = PartEdit.newBuilder().setContent(PartEdits.contentAfter(edit, change.before)).build();
+      changed.put(number, new Change(edit, null));
+    }
+    return edit.getDelete() ? null : edit.getContent();
   }
 
   /**
