@@ -115,9 +115,6 @@ final class DeterminismTest {
     HARMLESS.put(
         "dev/flotilla/redis/lua/vm/LiveMemory refers to java/util/IdentityHashMap",
         "is asked which objects are counted, and never walked");
-    HARMLESS.put(
-        "dev/flotilla/kv/state/WriteBatch refers to java/util/IdentityHashMap",
-        "is asked which keys are short-lived, and never walked");
     for (String key : List.of("pubsub/MessageBatch", "resp/Broadcast")) {
       HARMLESS.put(
           "dev/flotilla/redis/"
