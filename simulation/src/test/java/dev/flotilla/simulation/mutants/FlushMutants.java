@@ -53,8 +53,7 @@ final class FlushMutants {
             .edit("AtomicFlush", "covered.cardinality() < Slots.COUNT", "covered.isEmpty()"),
         of("flush-lost-in-restore", "a restore drops the locks of a committed flush")
             .edit("KvRestore", "cut.flushedDatabases(slot)", "0")
-            .in(Focus.CUT_FLUSHES)
-            .within(6),
+            .in(Focus.CUT_FLUSHES),
         ofMoves("flush-lost-in-move", "a group ignores the tombstones of arriving slots")
             .edit(
                 "FlushTable",
