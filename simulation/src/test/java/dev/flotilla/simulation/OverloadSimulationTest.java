@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.redis.BatchingRuns;
+import dev.flotilla.simulation.redis.LockWaitRuns;
 import dev.flotilla.simulation.redis.OverloadRuns;
 import dev.flotilla.simulation.redis.PausedGroupRuns;
 import dev.flotilla.simulation.redis.RepeatedPauseRuns;
@@ -36,6 +37,7 @@ final class OverloadSimulationTest {
         Named.of("a paused leader", PausedGroupRuns::pauseEachGroup),
         Named.of("one pause after another", RepeatedPauseRuns::pauseAtEachStep),
         Named.of("the sizes of commits", _ -> BatchingRuns.checkEachRule()),
+        Named.of("waits for locks", _ -> LockWaitRuns.checkEachRule()),
         Named.of("shared commits", _ -> SharingRuns.checkEachRule()),
         Named.of("a slow leader", BackpressureRuns::slowLeader),
         Named.of("slow followers", BackpressureRuns::slowFollowers));

@@ -34,21 +34,24 @@ record LockCleanup(StepRouter router) {
   /**
    * Releases an attempt's locks in the listed slots. The prepare phase has returned a number that
    * identifies each lock. A {@link SlotLock} with that number applies the lock's writes, and one
-   * with any other number rolls them back.
+   * with any other number rolls them back. The step waits up to {@code maxDelayNanos} for another
+   * request to its group.
    */
-  CompletableFuture<Boolean> resolve(Attempt attempt, List<SlotLock> locks, long timeoutNanos) {
+  CompletableFuture<Boolean> resolve(
+      Attempt attempt, List<SlotLock> locks, long timeoutNanos, long maxDelayNanos) {
     Function<List<SlotLock>, Command.Builder> resolve =
         chunk ->
             Command.newBuilder()
                 .setResolve(Resolve.newBuilder().setAttempt(attempt).addAllLocks(chunk));
-    return new Delivery<>(SlotLock::getSlot, resolve, timeoutNanos).send(locks);
+    return new Delivery<>(SlotLock::getSlot, resolve, timeoutNanos).send(locks, maxDelayNanos);
   }
 
   /** Deletes the attempts' commit decisions. All their locks must have been resolved. */
   CompletableFuture<Boolean> forget(List<Attempt> attempts, long timeoutNanos) {
     Function<List<Attempt>, Command.Builder> forget =
         chunk -> Command.newBuilder().setForget(Forget.newBuilder().addAllAttempts(chunk));
-    return new Delivery<>(Attempt::getAnchorSlot, forget, timeoutNanos).send(attempts);
+    return new Delivery<>(Attempt::getAnchorSlot, forget, timeoutNanos)
+        .send(attempts, /* maxDelayNanos= */ 0);
   }
 
   /** Sends items to the owners of their slots. */
@@ -65,7 +68,7 @@ record LockCleanup(StepRouter router) {
       this.deadlineNanos = startNanos + timeoutNanos;
     }
 
-    CompletableFuture<Boolean> send(List<T> items) {
+    CompletableFuture<Boolean> send(List<T> items, long maxDelayNanos) {
       SlotTable slots = router.slots();
       Map<Integer, List<T>> byOwner = new TreeMap<>();
       for (T item : items) {
@@ -76,7 +79,13 @@ record LockCleanup(StepRouter router) {
       for (List<T> owned : byOwner.values()) {
         for (int from = 0; from < owned.size(); from += TxnLimits.MAX_CLEANUP_BATCH_SIZE) {
           int to = Math.min(owned.size(), from + TxnLimits.MAX_CLEANUP_BATCH_SIZE);
-          sent.add(sendToOwner(owned.subList(from, to)));
+          List<T> chunk = owned.subList(from, to);
+          sent.add(
+              maxDelayNanos == 0
+                  ? sendToOwner(chunk)
+                  : router
+                      .awaitRequest(slotOf.applyAsInt(chunk.getFirst()), maxDelayNanos)
+                      .thenCompose(unused -> sendToOwner(chunk)));
         }
       }
       return sent.stream()
@@ -116,7 +125,7 @@ record LockCleanup(StepRouter router) {
       }
       CompletableFuture<List<T>> paused = new CompletableFuture<>();
       router.timer().after(pauseNanos, () -> paused.complete(items));
-      return paused.thenCompose(this::send);
+      return paused.thenCompose(due -> send(due, /* maxDelayNanos= */ 0));
     }
   }
 }

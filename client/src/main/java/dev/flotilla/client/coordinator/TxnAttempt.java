@@ -375,7 +375,7 @@ final class TxnAttempt {
     }
     return coordinator
         .lockCleanup
-        .resolve(id, committedLocks, Coordinator.CLEAN_UP_NANOS)
+        .resolve(id, committedLocks, Coordinator.CLEAN_UP_NANOS, deadline.resolveDelayNanos())
         .thenAccept(allConfirmed -> {
           if (allConfirmed) {
             coordinator.obsoleteDecisions.add(id);
@@ -389,6 +389,7 @@ final class TxnAttempt {
             .flatMap(part -> part.slots().stream())
             .map(slot -> SlotLock.newBuilder().setSlot(slot).build())
             .toList();
-    return coordinator.lockCleanup.resolve(id, slots, Coordinator.CLEAN_UP_NANOS);
+    return coordinator.lockCleanup.resolve(
+        id, slots, Coordinator.CLEAN_UP_NANOS, /* maxDelayNanos= */ 0);
   }
 }

@@ -30,12 +30,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Each attempt begins after the previous one has ended, so the fields need no lock.
  */
 final class TxnCall {
-  /**
-   * The round trips to wait after dropping locks, so that a transaction that waits for those keys
-   * can retry first. Between sites, that takes far longer than the usual back-off.
-   */
-  private static final int YIELD_ROUND_TRIPS = 3;
-
   private final Coordinator coordinator;
   private final StepRouter router;
 
@@ -68,7 +62,8 @@ final class TxnCall {
     this.router = coordinator.router;
     this.plan = plan;
     this.startNanos = router.now();
-    this.deadline = new TxnDeadline(coordinator, options.timeoutNanos(), options.retryPolicy());
+    this.deadline =
+        new TxnDeadline(coordinator, plan, options.timeoutNanos(), options.retryPolicy());
     this.identity = new TxnIdentity(router, plan, callerIdentity);
     this.hasCallerIdentity = callerIdentity != null;
     this.arrivalOrder = coordinator.ballots.next();
@@ -196,7 +191,7 @@ final class TxnCall {
     ballot = Math.clamp(last.fence() + 1, ballot, TxnLimits.MAX_BALLOT);
     var unused =
         deadline
-            .backOff(hadLocks ? YIELD_ROUND_TRIPS : 0)
+            .backOff(hadLocks)
             .thenAccept(hasTime -> {
               if (hasTime) {
                 enqueue();

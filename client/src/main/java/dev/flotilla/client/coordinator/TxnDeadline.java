@@ -23,7 +23,22 @@ final class TxnDeadline {
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final long MAX_DEADLINE_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+  private static final long MAX_RESOLVE_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /**
+   * The round trips to wait after dropping locks, so that a transaction that waits for those keys
+   * can retry first. Between sites, that takes far longer than the usual back-off.
+   */
+  private static final int YIELD_ROUND_TRIPS = 3;
+
+  /** The time for another transaction to lock its keys, commit and unlock them, in steps. */
+  private static final int STEPS_PER_TURN = 4;
+
+  private static final int MAX_YIELDED_TURNS = 4;
+  private static final long MAX_BULK_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final Coordinator coordinator;
+  private final TxnPlan plan;
 
   private final StepRouter router;
 
@@ -31,6 +46,13 @@ final class TxnDeadline {
   private final RetryPolicy retryPolicy;
   private long deadlineNanos;
   private long pausedNanos;
+  private long lastSentNanos;
+  private int yieldedTurns;
+
+  /**
+   * The time by which steps may outlast the deadline: see {@link RetryPolicy#excludesLockWaits}.
+   */
+  private long lockWaitNanos;
 
   private final long startNanos;
 
@@ -42,9 +64,10 @@ final class TxnDeadline {
   /** Whether a Commit was sent whose outcome is unknown. */
   private volatile boolean inDoubt;
 
-  TxnDeadline(Coordinator coordinator, long timeoutNanos, RetryPolicy retryPolicy) {
+  TxnDeadline(Coordinator coordinator, TxnPlan plan, long timeoutNanos, RetryPolicy retryPolicy) {
     this.coordinator = coordinator;
     this.router = coordinator.router;
+    this.plan = plan;
     this.timeoutNanos = timeoutNanos;
     this.retryPolicy = retryPolicy;
     this.startNanos = router.now();
@@ -71,6 +94,9 @@ final class TxnDeadline {
     if (retryReason != null) {
       recordWait(retryReason.phase());
     }
+    if (!inDoubt && retryReason == RetryReason.KEY_LOCKED && retryPolicy.excludesLockWaits()) {
+      lockWaitNanos += router.now() - lastSentNanos;
+    }
     retryPolicy.onRetry();
     return hasTime && mayRetry();
   }
@@ -95,9 +121,11 @@ final class TxnDeadline {
 
   CompletableFuture<GroupAnswer> send(StepRequest step) {
     long sentNanos = router.now();
-    if (deadlineNanos - sentNanos > 0) {
+    lastSentNanos = sentNanos;
+    long stepDeadlineNanos = deadlineNanos + (inDoubt ? 0 : lockWaitNanos);
+    if (stepDeadlineNanos - sentNanos > 0) {
       return router
-          .execute(step, deadlineNanos, inDoubt ? RetryPolicy.UNTIL_DEADLINE : retryPolicy)
+          .execute(step, stepDeadlineNanos, inDoubt ? RetryPolicy.UNTIL_DEADLINE : retryPolicy)
           .thenApply(answer -> {
             if (answer instanceof StepAnswer done && done.isOk()) {
               retryPolicy.onStepSucceeded(done.group(), router.now() - sentNanos);
@@ -133,6 +161,16 @@ final class TxnDeadline {
         group, 0, KvAnswer.FailureCode.TIMEOUT, "the group was too slow to prepare");
   }
 
+  /**
+   * Returns how long Resolve may wait. Other balancers wait for the locks meanwhile, so it is
+   * short.
+   */
+  long resolveDelayNanos() {
+    return retryPolicy.delaysResolve()
+        ? Math.min(MAX_RESOLVE_DELAY_NANOS, 2 * (router.now() - startNanos))
+        : 0;
+  }
+
   /** Returns how much longer the transaction may wait before it retries a rejected step. */
   long maxWaitNanos() {
     // An attempt just before the deadline would time out, turning a definite failure into an
@@ -147,11 +185,11 @@ final class TxnDeadline {
    * back-off so far, and has jitter so that two conflicting transactions do not collide again.
    */
   CompletableFuture<Boolean> backOff() {
-    return backOff(0);
+    return backOff(/* hasDroppedLocks= */ false);
   }
 
-  /** Like {@link #backOff()}, but adds the round trips if nodes are at other sites. */
-  CompletableFuture<Boolean> backOff(int roundTrips) {
+  /** Like {@link #backOff()}, but longer if other transactions should get the dropped locks. */
+  CompletableFuture<Boolean> backOff(boolean hasDroppedLocks) {
     if (coordinator.isClosed()) {
       return CompletableFuture.completedFuture(false);
     }
@@ -162,9 +200,34 @@ final class TxnDeadline {
     long jittered = base / 2 + coordinator.random.nextLong(base);
     long maxWait = maxWaitNanos();
     pausedNanos += jittered;
-    long total = jittered + roundTrips * router.wanRttNanos();
+    long total =
+        jittered
+            + Math.max(
+                hasDroppedLocks ? YIELD_ROUND_TRIPS * router.wanRttNanos() : 0,
+                bulkPauseNanos(hasDroppedLocks));
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     router.timer().after(Math.min(total, maxWait), () -> done.complete(resume(total < maxWait)));
     return done;
+  }
+
+  /**
+   * Returns the extra back-off of a bulk write that has met a lock. Its rejected steps cost the
+   * groups almost as much as successful ones, so quick retries would leave them no time for the
+   * lock's holder.
+   */
+  private long bulkPauseNanos(boolean hasDroppedLocks) {
+    if (inDoubt
+        || retryReason != RetryReason.KEY_LOCKED
+        || !plan.isBlindBulkWrite()
+        || !mayRetry()) {
+      return 0;
+    }
+    int steps = hasDroppedLocks ? STEPS_PER_TURN * Math.min(++yieldedTurns, MAX_YIELDED_TURNS) : 1;
+    long limit =
+        Math.min(
+            hasDroppedLocks ? MAX_BULK_PAUSE_NANOS : TxnAttempt.MAX_WAIT_NANOS / 4,
+            maxWaitNanos() / 2);
+    long mean = Math.min(steps * (router.now() - lastSentNanos), limit);
+    return mean / 2 + coordinator.random.nextLong(mean + 1);
   }
 }

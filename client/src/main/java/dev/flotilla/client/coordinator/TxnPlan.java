@@ -11,6 +11,7 @@ import dev.flotilla.client.routing.request.RetryReason;
 import dev.flotilla.client.routing.request.StepAnswer;
 import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Deletes;
 import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.Part;
@@ -29,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * that began later yield.
  */
 final class TxnPlan {
+  private static final int MIN_BULK_OPS = 8;
+
   private final List<Command> ops;
   private final int[] slots;
   private final Keep resultRetention;
@@ -84,6 +87,18 @@ final class TxnPlan {
 
   boolean writes() {
     return resultRetention != Keep.KEEP_NOTHING;
+  }
+
+  /**
+   * Returns whether this writes many keys without a condition, so that a late retry is as good as
+   * an early one.
+   */
+  boolean isBlindBulkWrite() {
+    return writes()
+        && ops.size() >= MIN_BULK_OPS
+        && ops.stream()
+            .allMatch(
+                op -> CommandOperation.of(op).condition(op).equals(Condition.getDefaultInstance()));
   }
 
   boolean keepsResults() {

@@ -37,6 +37,22 @@ public interface RetryPolicy {
   /** Reports that another transaction's lock on this key has rejected a transaction's attempt. */
   default void onLocked(ByteString key) {}
 
+  /**
+   * Returns whether a transaction's steps get the whole timeout after a wait for a lock. Otherwise
+   * a Commit to a busy group may have too little time left, and its outcome would be unknown.
+   */
+  default boolean excludesLockWaits() {
+    return false;
+  }
+
+  /**
+   * Returns whether a transaction's Resolve may wait briefly, to share the next request's Raft
+   * round.
+   */
+  default boolean delaysResolve() {
+    return false;
+  }
+
   /** Returns how long a transaction waits for its Prepares, or 0 for until the deadline. */
   default long prepareTimeoutNanos() {
     return 0;

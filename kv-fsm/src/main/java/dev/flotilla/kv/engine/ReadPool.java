@@ -46,7 +46,9 @@ public final class ReadPool {
    */
   static final int HOLD_READS = 4096;
 
-  /** For a key in the write-back cache, the pool wastes this fraction of a fast read's cost. */
+  /**
+   * The weight of a hit in the write-back cache, for which the pool wastes less than for a read.
+   */
   private static final double HIT_WEIGHT = 1.0 / 16;
 
   private static final int MAX_KEYS_PER_TASK = 8;

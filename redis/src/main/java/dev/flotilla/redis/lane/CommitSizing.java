@@ -19,6 +19,10 @@ final class CommitSizing {
 
   private static final int MAX_DOUBLINGS = 4;
 
+  private static final int MIN_JOBS_TO_AWAIT_TURN = 64;
+  private static final int STEPS_UNTIL_TURN = 20;
+  private static final long MAX_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(2_500);
+
   private volatile long lastConflictNanos;
 
   /** Confined to the engine loop. */
@@ -55,6 +59,17 @@ final class CommitSizing {
    */
   long usualNanos(int jobs) {
     return jobs > MIN_COMMANDS ? jobs * usualNanosPerJob : 0;
+  }
+
+  /**
+   * Returns how long a batch may wait for other balancers' commits without stalling, if locks on
+   * several keys have rejected steps of {@code stepNanos}. The batches that a stall starts would
+   * only compete for the same locks.
+   */
+  static long turnNanos(int jobs, long stepNanos) {
+    return jobs < MIN_JOBS_TO_AWAIT_TURN
+        ? 0
+        : Math.min(MAX_TURN_NANOS, STEPS_UNTIL_TURN * stepNanos);
   }
 
   void recordDuration(int jobs, long nanos) {

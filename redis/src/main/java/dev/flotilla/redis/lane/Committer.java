@@ -7,10 +7,8 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.slot.KeyHash;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -19,14 +17,9 @@ import java.util.function.Consumer;
  * same time ({@link SharedCommit}). A batch that has reserved its keys always commits alone.
  */
 final class Committer {
-
-  private static final long HOT_KEY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-  private static final int RECENT_KEYS = 1 << 12;
-
   private final LaneContext context;
 
-  private final long[] recentHashes = new long[RECENT_KEYS];
-  private final long[] recentNanos = new long[RECENT_KEYS];
+  private final RecentKeys singleWrites = new RecentKeys(/* maxGapMillis= */ 50);
   private final Consumer<Runnable> sender;
   private final GroupCommit<SharedCommit.Member> transactions;
 
@@ -74,12 +67,7 @@ final class Committer {
    * overwrite a hot key again, and so abort the reserving batch on every attempt.
    */
   private boolean mayBeReserved(ByteString key) {
-    long hash = KeyHash.of(key);
-    int index = (int) (hash & (RECENT_KEYS - 1));
-    long now = context.nanoTime();
-    boolean isHot = recentHashes[index] == hash && now - recentNanos[index] < HOT_KEY_NANOS;
-    recentHashes[index] = hash;
-    recentNanos[index] = now;
+    boolean isHot = singleWrites.recordWrite(key, context.nanoTime()) > 0;
     return isHot || !context.recordCache.isUnreserved(key);
   }
 

@@ -41,7 +41,15 @@ final class LaneBatch implements RetryPolicy {
   private final LaneContext context;
   private final Lanes lanes;
   private final Lane lane;
+  private final long createdNanos;
   private final long stallsAtNanos;
+
+  /** How much later the batch stalls because of contention: see {@link CommitSizing#turnNanos}. */
+  private volatile long turnNanos;
+
+  /** The batch's age when a lock first rejected it. */
+  private volatile long firstStepNanos;
+
   private volatile List<Job> jobs;
   private volatile boolean ended;
 
@@ -86,8 +94,9 @@ final class LaneBatch implements RetryPolicy {
     this.jobs = jobs;
     this.deadline = deadline;
     this.reservations = new KeyReservations(context);
+    this.createdNanos = context.nanoTime();
     this.stallsAtNanos =
-        context.nanoTime()
+        createdNanos
             + context.commitSizing.usualNanos(jobs.size())
             + STALL_NANOS
             + ClusterTimeouts.latencyAllowanceNanos(context.router);
@@ -210,7 +219,7 @@ final class LaneBatch implements RetryPolicy {
   /** Marks the batch as stalled once it has taken too long, so that the lane can proceed. */
   void checkForStall() {
     if (blocked == null
-        ? context.nanoTime() - stallsAtNanos >= 0
+        ? context.nanoTime() - stallsAtNanos >= turnNanos
         : blockedForGroup != awaitedGroup || !blockedForKey.equals(lockedKey)) {
       lane().activeBatches -= blocked == null ? 1 : 0;
       updateBlockedAssignments();
@@ -362,7 +371,10 @@ final class LaneBatch implements RetryPolicy {
   public void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {
     if (!ended) {
       deadline.recordWait(phase, group, fromNanos, toNanos);
-      if (group != UNKNOWN_GROUP && toNanos - stallsAtNanos >= 0 && !wasInDoubt()) {
+      if (phase == LatencyPhase.LEADER) {
+        turnNanos = 0;
+      }
+      if (group != UNKNOWN_GROUP && toNanos - stallsAtNanos >= turnNanos && !wasInDoubt()) {
         awaitedGroup = group;
       }
     }
@@ -372,11 +384,21 @@ final class LaneBatch implements RetryPolicy {
   public void onLocked(ByteString key) {
     context.commitSizing.recordConflict(jobs.size(), context.nanoTime());
     LockWait wait = lockWait;
+    if (wait == null) {
+      firstStepNanos = context.nanoTime() - createdNanos;
+    } else if (!wait.key.equals(key)) {
+      turnNanos = CommitSizing.turnNanos(jobs.size(), firstStepNanos);
+    }
     if (wait == null || !wait.key.equals(key)) {
       lockWait = new LockWait(key, context.nanoTime());
     } else if (context.nanoTime() - wait.sinceNanos >= STALL_NANOS) {
       lockedKey = key;
     }
+  }
+
+  @Override
+  public boolean excludesLockWaits() {
+    return true;
   }
 
   @Override

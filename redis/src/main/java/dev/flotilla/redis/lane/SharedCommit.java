@@ -85,6 +85,8 @@ final class SharedCommit implements RetryPolicy {
    */
   private boolean failsFast;
 
+  private boolean delaysResolve;
+
   /** Whether an attempt may have taken effect, so that failing fast would hide the outcome. */
   private volatile boolean wasInDoubt;
 
@@ -139,6 +141,7 @@ final class SharedCommit implements RetryPolicy {
 
   private void sendTransaction(LaneContext context, int primaryGroup) {
     failsFast = members.size() > 1;
+    delaysResolve = policy.delaysResolve(members.size(), ops, context.nanoTime());
     if (!members.stream().allMatch(each -> each.groups.equals(groups))) {
       long queuedNanos = context.nanoTime() - members.getFirst().createdNanos;
       prepareTimeoutNanos = policy.prepareTimeoutNanos(groups, queuedNanos);
@@ -263,6 +266,11 @@ final class SharedCommit implements RetryPolicy {
   }
 
   @Override
+  public boolean delaysResolve() {
+    return delaysResolve;
+  }
+
+  @Override
   public void onPrepareTimeout(int group) {
     policy.recordLate(group);
   }
@@ -275,6 +283,11 @@ final class SharedCommit implements RetryPolicy {
   @Override
   public void onLocked(ByteString key) {
     members.forEach(member -> member.batch.onLocked(key));
+  }
+
+  @Override
+  public boolean excludesLockWaits() {
+    return true;
   }
 
   @Override

@@ -3,6 +3,8 @@ package dev.flotilla.redis.lane;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.redis.lane.SharedCommit.Member;
 import dev.flotilla.redis.runtime.EngineErrors;
 import java.util.ArrayList;
@@ -43,6 +45,8 @@ final class SharingPolicy {
   /** How long only blind writes share after a rejection, since one conflict aborts all batches. */
   private static final long SUSPENSION_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+  private static final int MIN_MEMBERS_TO_DELAY_RESOLVE = 4;
+
   /** Batches that may share a transaction, and a group that all of them need. */
   record Sharers(List<Member> members, int primaryGroup) {}
 
@@ -56,6 +60,7 @@ final class SharingPolicy {
 
   // Guarded by this.
   private final BitSet lateGroups = new BitSet();
+  private final RecentKeys sharedWrites = new RecentKeys(/* maxGapMillis= */ 250);
 
   /** The moving average of each group's time for a Prepare or Commit, by group id. */
   private long[] usualStepNanos = new long[0];
@@ -121,6 +126,22 @@ final class SharingPolicy {
     long leastNanos =
         Math.clamp(MAX_WAIT_NANOS - queuedNanos, PREPARE_TIMEOUT_NANOS / 2, PREPARE_TIMEOUT_NANOS);
     return Math.max(leastNanos, LATE_FACTOR * usualNanos);
+  }
+
+  /**
+   * Returns whether a transaction's Resolve waits for the next request, which soon follows if there
+   * are many writers. It must not if they keep using the same key: that would be locked again at
+   * once, and other balancers could never write it.
+   */
+  synchronized boolean delaysResolve(int members, List<Command> ops, long nowNanos) {
+    if (members < MIN_MEMBERS_TO_DELAY_RESOLVE) {
+      return false;
+    }
+    boolean hasHotKey = false;
+    for (Command op : ops) {
+      hasHotKey |= sharedWrites.recordWrite(CommandOperation.of(op).key(op), nowNanos) >= 2;
+    }
+    return !hasHotKey;
   }
 
   /** Records a successful step in one of a transaction's {@code groups}. */

@@ -20,6 +20,7 @@ import dev.flotilla.simulation.WriteBackRuns;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.redis.BatchingRuns;
 import dev.flotilla.simulation.redis.LargeValueRuns;
+import dev.flotilla.simulation.redis.LockWaitRuns;
 import dev.flotilla.simulation.redis.OverloadRuns;
 import dev.flotilla.simulation.redis.PausedGroupRuns;
 import dev.flotilla.simulation.redis.RedisWorkRuns;
@@ -434,6 +435,7 @@ enum Focus {
   BULK_LOAD(new Bounds(OverloadRuns::bulkLoad)),
   PAUSED_GROUP(new Bounds(PausedGroupRuns::pauseEachGroup)),
   BATCHING_RULES(new Bounds(BatchingRuns::checkOneRule)),
+  LOCK_WAIT_RULES(new Bounds(LockWaitRuns::checkOneRule)),
   SHARING_RULES(new Bounds(SharingRuns::checkOneRule)),
   SHARED_QUEUE(new Bounds(SharedQueueRuns::setFromAllLoops)),
   SLOW_LEADER(new Bounds(BackpressureRuns::slowLeader)),

@@ -125,6 +125,36 @@ final class GroupCommitMutants {
             .edit("ForgetQueue", "5 * DELAY_NANOS", "DELAY_NANOS"),
         of("forget-postponed-forever", Focus.BATCHING_RULES, "decisions pile up under load")
             .edit("ForgetQueue", "deadlineNanos - now", "DELAY_NANOS"),
+        lockWait("resolve-never-delayed", "Resolve takes a round of its own")
+            .edit("TxnDeadline", "retryPolicy.delaysResolve()", "false"),
+        lockWait("lone-resolve-delayed", "a single writer keeps its locks")
+            .edit("SharingPolicy", "DELAY_RESOLVE = 4", "DELAY_RESOLVE = 1"),
+        lockWait("resolve-awaits-its-timer", "a request overtakes a delayed Resolve")
+            .edit("Router", "route.piggyback.flush();", ""),
+        lockWait("resolve-delay-fixed", "a fast commit keeps its locks for long")
+            .edit("TxnDeadline", "2 * (router.now() - startNanos)", "Long.MAX_VALUE"),
+        lockWait("resolve-delay-unbounded", "a slow commit keeps its locks for long")
+            .edit("TxnDeadline", "Math.min(MAX_RESOLVE_DELAY_NANOS,", "Math.min(Long.MAX_VALUE,"),
+        lockWait("bulk-write-retries-at-once", "rejected bulk writes keep the groups busy")
+            .edit("TxnDeadline", "!plan.isBlindBulkWrite()", "true"),
+        lockWait("bulk-back-off-constant", "many bulk writers keep colliding")
+            .edit("TxnDeadline", "MAX_YIELDED_TURNS = 4", "MAX_YIELDED_TURNS = 1"),
+        lockWait("small-write-backs-off", "a small transaction retries late")
+            .edit("TxnPlan", "MIN_BULK_OPS = 8", "MIN_BULK_OPS = 1"),
+        lockWait("conditional-write-backs-off", "what a batch has read grows stale")
+            .edit("TxnPlan", ".allMatch(op ->", ".anyMatch(op ->"),
+        lockWait("lock-wait-shortens-commit", "contention makes an outcome unknown")
+            .edit("TxnDeadline", "lockWaitNanos += router.now() - lastSentNanos;", ""),
+        lockWait("contended-batch-stalls", "a lane adds to the contention")
+            .edit("CommitSizing", "STEPS_UNTIL_TURN * stepNanos", "0"),
+        lockWait("turn-ignores-load", "a stuck lock holds up a whole lane")
+            .edit("CommitSizing", "STEPS_UNTIL_TURN * stepNanos", "MAX_TURN_NANOS"),
+        lockWait("hot-key-relocked", "other balancers never find a key unlocked")
+            .edit("SharingPolicy", "return !hasHotKey;", "return true;"),
+        lockWait("short-batch-awaits-turn", "a few commands hold up their lane")
+            .edit("CommitSizing", "AWAIT_TURN = 64", "AWAIT_TURN = 1"),
+        lockWait("one-lock-is-contention", "one locked key holds up a lane")
+            .edit("LaneBatch", "else if (!wait.key.equals(key))", "else"),
         // This mutant also proves that the runs have enough writes in flight to make a group commit
         // wait.
         of("waiting-write-dropped", Focus.SHARED_COMMITS, "a write that has waited is never sent")
@@ -136,6 +166,10 @@ final class GroupCommitMutants {
 
   private static Mutant scripted(String name, String what) {
     return of(name, Focus.SHARING_RULES, what);
+  }
+
+  private static Mutant lockWait(String name, String what) {
+    return of(name, Focus.LOCK_WAIT_RULES, what);
   }
 
   private static Mutant of(String name, Focus focus, String what) {

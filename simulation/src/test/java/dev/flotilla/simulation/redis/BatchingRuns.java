@@ -3,11 +3,6 @@ package dev.flotilla.simulation.redis;
 import static dev.flotilla.simulation.redis.PausableCluster.MILLI;
 import static dev.flotilla.simulation.redis.PausableCluster.multi;
 
-import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.request.KvRequest;
-import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayList;
 import java.util.List;
@@ -114,18 +109,9 @@ public final class BatchingRuns {
     expectCommitsOfLongBatch(4, "after a shared commit's conflict");
   }
 
-  /** The lock's holder bypasses the lanes, as another balancer would. */
   private void sendWhileHotKeyIsLocked(IntFunction<String> lastKey) {
     forgetSmallRequests();
-    cluster.pausedGroup = GROUPS;
-    List<Command> ops =
-        Stream.of(cluster.keyIn(GROUPS), hotKey)
-            .map(key -> Put.newBuilder().setKey(ByteString.copyFromUtf8("redis/0/" + key)))
-            .map(put -> Command.newBuilder().setPut(put).build())
-            .toList();
-    CallOptions options = new CallOptions(3_000 * MILLI, null);
-    var _ = cluster.base.port.process.router().execute(KvRequest.Txn.ordered(ops, null), options);
-    cluster.pass(10);
+    cluster.lockUntilResume(hotKey, /* primaryGroup= */ GROUPS);
     sendPipelines(FULL_COMMIT, lastKey);
     cluster.pass(15);
     cluster.resume();

@@ -2,11 +2,14 @@ package dev.flotilla.simulation.redis;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.slot.Slots;
@@ -79,6 +82,19 @@ final class PausableCluster {
     }
   }
 
+  /** Pauses a transaction at its Commit. It bypasses the lanes, as another balancer's would. */
+  void lockUntilResume(String lockedKey, int primaryGroup) {
+    pausedGroup = primaryGroup;
+    List<Command> ops =
+        Stream.of(keyIn(primaryGroup), lockedKey)
+            .map(key -> Put.newBuilder().setKey(ByteString.copyFromUtf8("redis/0/" + key)))
+            .map(put -> Command.newBuilder().setPut(put).build())
+            .toList();
+    CallOptions options = new CallOptions(3_000 * MILLI, null);
+    var _ = base.port.process.router().execute(KvRequest.Txn.ordered(ops, null), options);
+    pass(10);
+  }
+
   void resume() {
     pausedGroup = 0;
     heldBack.forEach(Runnable::run);
@@ -136,6 +152,10 @@ final class PausableCluster {
     int count = commits;
     commits = 0;
     return count;
+  }
+
+  int commits() {
+    return commits;
   }
 
   void forgetCommits() {

@@ -49,6 +49,7 @@ final class GroupRoute {
   final LeaderFinder finder;
 
   final NearReplica nearReplicas;
+  final Piggyback piggyback;
 
   final IdlePollDetector idlePolls = new IdlePollDetector();
 
@@ -78,6 +79,7 @@ final class GroupRoute {
     wanRtt = new WanRtt(members::members, nodes);
     finder = new LeaderFinder(id, members, wanRtt, leaders, nodes, environment, onUnreachable);
     nearReplicas = new NearReplica(members, wanRtt, nodes, finder, environment.ticker().nanoTime());
+    piggyback = new Piggyback(environment.timer());
     maxInFlight = options.maxInFlightPerGroup();
   }
 

@@ -279,6 +279,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
     if (route == null) {
       return reject(request, 0, FailureCode.BAD_REQUEST, "there is no such group");
     }
+    route.piggyback.flush();
     GroupRoute.Refusal refusal = route.admit(request.bytes());
     if (refusal != null) {
       return reject(

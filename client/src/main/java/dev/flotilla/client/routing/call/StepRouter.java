@@ -38,6 +38,11 @@ public final class StepRouter {
         step, new CallOptions(Math.max(1, deadlineNanos - now()), null, retryPolicy));
   }
 
+  /** Completes just before the next request to the slot's group, or after {@code maxWaitNanos}. */
+  public CompletableFuture<Void> awaitRequest(int slot, long maxWaitNanos) {
+    return router.table.ownerOf(slot).piggyback.awaitRequest(maxWaitNanos);
+  }
+
   public SlotTable slots() {
     return router.slots();
   }
