@@ -199,9 +199,11 @@ final class Lane {
       int bulkUnits = Math.max(maxUnits, MIN_UNITS_PER_GROUP * groups.cardinality());
       // A batch of probes reads its keys in one cache lookup, which has a lower key limit.
       int maxKeys = job.isProbe ? Lookup.MAX_KEYS : MAX_KEYS;
+      boolean isBulk =
+          job.source.hasLongPipeline
+              || (!isSmallRequest(job) && Demand.isBulk(keys, bytes, jobs.size() + 1));
       // A job runs alone if it is long-running, or if a Raft group has rejected its previous batch
       // and the job at fault must be found.
-      boolean isBulk = job.source.hasLongPipeline || Demand.isBulk(keys, bytes, jobs.size() + 1);
       boolean fits =
           bytes <= MAX_ARGUMENT_BYTES
               && keys <= maxKeys
@@ -213,6 +215,15 @@ final class Lane {
       jobs.add(queue.removeFirst());
     }
     return jobs;
+  }
+
+  /**
+   * The single commands of many clients, such as a task queue's workers, do not add up to bulk
+   * work.
+   */
+  private static boolean isSmallRequest(Job job) {
+    return job.source.assignment.jobs == 1
+        && !Demand.isBulk(job.keys.size(), job.bytes, /* commands= */ 1);
   }
 
   /** Returns the connection or key that the job must wait for, or null if the job can run. */

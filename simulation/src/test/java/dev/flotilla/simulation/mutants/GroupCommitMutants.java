@@ -142,7 +142,7 @@ final class GroupCommitMutants {
         lockWait("small-write-backs-off", "a small transaction retries late")
             .edit("TxnPlan", "MIN_BULK_OPS = 8", "MIN_BULK_OPS = 1"),
         lockWait("conditional-write-backs-off", "what a batch has read grows stale")
-            .edit("TxnPlan", ".allMatch(op ->", ".anyMatch(op ->"),
+            .edit("TxnPlan", ".allMatch(", ".anyMatch("),
         lockWait("lock-wait-shortens-commit", "contention makes an outcome unknown")
             .edit("TxnDeadline", "lockWaitNanos += router.now() - lastSentNanos;", ""),
         lockWait("contended-batch-stalls", "a lane adds to the contention")
@@ -155,6 +155,8 @@ final class GroupCommitMutants {
             .edit("CommitSizing", "AWAIT_TURN = 64", "AWAIT_TURN = 1"),
         lockWait("one-lock-is-contention", "one locked key holds up a lane")
             .edit("LaneBatch", "else if (!wait.key.equals(key))", "else"),
+        of("workers-count-as-bulk", Focus.BATCHING_RULES, "a queue's batches are cut short")
+            .edit("Lane", "!isSmallRequest(job)", "true"),
         // This mutant also proves that the runs have enough writes in flight to make a group commit
         // wait.
         of("waiting-write-dropped", Focus.SHARED_COMMITS, "a write that has waited is never sent")

@@ -30,7 +30,8 @@ public final class BatchingRuns {
           BatchingRuns::aSharedCommitThatMeetsALockShortensTheNext,
           BatchingRuns::setAndExpireNeedNoRead,
           BatchingRuns::anExpiryTimeThatWasReadIsExact,
-          BatchingRuns::steadyCommitsAreForgottenTwiceASecond);
+          BatchingRuns::steadyCommitsAreForgottenTwiceASecond,
+          BatchingRuns::smallRequestsOnOneKeyAreNoBulkWork);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
@@ -85,6 +86,16 @@ public final class BatchingRuns {
     expectCommits(1, "for small requests");
     sendPipelines(20, _ -> hotKey);
     expectCommits(1, "beside small requests");
+  }
+
+  private void smallRequestsOnOneKeyAreNoBulkWork() {
+    cluster.pass(100);
+    sendMultis(2);
+    expectCommits(1, "for small requests");
+    for (int i = 0; i < 100; i++) {
+      cluster.send(multi(List.of(hotKey, cluster.keyIn(2), cluster.keyIn(3))), _ -> {});
+    }
+    expectCommits(1, "for the clients of one key");
   }
 
   private void aLongBatchDoesNotCountAsStalled() {
