@@ -126,6 +126,10 @@ public final class BatchingRuns {
     sendPipelines(FULL_COMMIT, lastKey);
     cluster.pass(15);
     cluster.resume();
+    // The Commits that precede the holder's Resolve are rejected, and do not count.
+    boolean[] isUnlocked = {false};
+    cluster.onCommand = (command, group) -> isUnlocked[0] |= command.hasResolve() && group == 1;
+    cluster.base.runUntil("the hot key is unlocked", () -> isUnlocked[0]);
     cluster.forgetCommits();
   }
 
