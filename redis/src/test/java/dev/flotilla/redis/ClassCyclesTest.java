@@ -29,7 +29,15 @@ class ClassCyclesTest {
   private static final Pattern TYPE_NAME = Pattern.compile("(?<![\\w.])[A-Z]\\w+");
 
   @ParameterizedTest
-  @ValueSource(strings = {PORT, ENGINE + "session", ENGINE + "lane", ENGINE + "waiting"})
+  @ValueSource(
+      strings = {
+        PORT,
+        ENGINE + "session",
+        ENGINE + "lane",
+        ENGINE + "batch",
+        ENGINE + "job",
+        ENGINE + "waiting"
+      })
   void noCycleHasMoreThanFiveClasses(String directory) throws IOException {
     Map<String, Set<String>> reaches = references(Path.of(directory));
     assertThat(reaches).hasSizeGreaterThan(MAX_CLASSES);

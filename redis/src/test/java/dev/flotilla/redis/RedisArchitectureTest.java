@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class RedisArchitectureTest {
   private static final String ROOT = "dev.flotilla.redis";
   private static final String[] MACHINERY =
-      rooms("engine", "session", "read", "lane", "large", "listing", "runtime");
+      rooms("engine", "session", "read", "lane", "batch", "job", "large", "listing", "runtime");
 
   /** The packages that the command families build on. */
   private static final String[] FOUNDATIONS = rooms("resp", "syntax", "view", "command", "tree");
@@ -96,8 +96,16 @@ class RedisArchitectureTest {
 
   @Test
   void lanesKnowNoSession() {
-    assertWall(rooms("lane", "large", "listing", "runtime"), rooms("read", "session", "engine"));
+    assertWall(
+        rooms("lane", "batch", "job", "large", "listing", "runtime"),
+        rooms("read", "session", "engine"));
     assertWall(rooms("read"), rooms("session", "engine"));
+  }
+
+  @Test
+  void executionKnowsNoScheduling() {
+    assertWall(rooms("batch", "job"), rooms("lane"));
+    assertWall(rooms("job"), rooms("batch"));
   }
 
   @Test

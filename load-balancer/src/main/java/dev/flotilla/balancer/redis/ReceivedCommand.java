@@ -11,7 +11,7 @@ import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.KeyPositions;
-import dev.flotilla.redis.lane.JobResult;
+import dev.flotilla.redis.job.JobResult;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.session.PendingCommand;
 import dev.flotilla.redis.view.RedisKeys;

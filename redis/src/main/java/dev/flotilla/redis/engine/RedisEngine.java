@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.lane.DirectSets;
 import dev.flotilla.redis.lane.FieldReclaimer;
-import dev.flotilla.redis.lane.LaneContext;
 import dev.flotilla.redis.lane.LaneScheduler;
 import dev.flotilla.redis.lane.LargeMessages;
 import dev.flotilla.redis.listing.DatabaseListing;
@@ -53,7 +53,7 @@ public final class RedisEngine {
 
   private final TrackedKeys trackedKeys;
 
-  private final LaneContext laneContext;
+  private final BatchContext batchContext;
 
   private final LaneScheduler lanes;
 
@@ -94,8 +94,8 @@ public final class RedisEngine {
             environment.memory(),
             this::readMessage);
     trackedKeys = new TrackedKeys(environment.watches(), tasks, environment.memory());
-    laneContext =
-        new LaneContext(
+    batchContext =
+        new BatchContext(
             router,
             cache,
             table,
@@ -108,8 +108,8 @@ public final class RedisEngine {
             broker,
             this::onUpcomingFieldExpiry,
             newRandom());
-    lanes = new LaneScheduler(laneContext);
-    fieldReclaimer = new FieldReclaimer(laneContext, lanes);
+    lanes = new LaneScheduler(batchContext);
+    fieldReclaimer = new FieldReclaimer(batchContext, lanes);
     idlePops = new IdlePops(environment, lanes);
   }
 
@@ -140,8 +140,8 @@ public final class RedisEngine {
         events,
         environment,
         link,
-        new ReadPath(cache, laneContext, events, newRandom()),
-        new DirectSets(laneContext, lanes, link),
+        new ReadPath(cache, batchContext, events, newRandom()),
+        new DirectSets(batchContext, lanes, link),
         lanes,
         listing,
         blockedClients,
@@ -151,7 +151,7 @@ public final class RedisEngine {
   }
 
   public ValueSizes valueSizes() {
-    return laneContext.valueSizes();
+    return batchContext.valueSizes();
   }
 
   public SubscriberCounter subscriberCounter() {

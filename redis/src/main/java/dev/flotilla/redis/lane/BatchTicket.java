@@ -4,6 +4,9 @@ import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.admission.Demand;
 import dev.flotilla.admission.Presence;
 import dev.flotilla.admission.QueuedTicket;
+import dev.flotilla.redis.batch.BatchContext;
+import dev.flotilla.redis.job.Assignment;
+import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import java.util.BitSet;
 import java.util.List;
@@ -19,7 +22,7 @@ final class BatchTicket extends QueuedTicket {
 
   final Lane lane;
   final List<Job> jobs;
-  private final LaneContext context;
+  private final BatchContext context;
   private final Listener listener;
   final long createdNanos;
   final Consumer<Job> followerListener = this::onFollowedBy;
@@ -33,7 +36,7 @@ final class BatchTicket extends QueuedTicket {
   /** Whether the batch and the jobs behind it need several groups. */
   private volatile boolean spansGroups;
 
-  BatchTicket(LaneContext context, Lane lane, List<Job> jobs, Listener listener) {
+  BatchTicket(BatchContext context, Lane lane, List<Job> jobs, Listener listener) {
     super(
         demandOf(context, jobs),
         jobs.getFirst().source.caller,
@@ -67,7 +70,7 @@ final class BatchTicket extends QueuedTicket {
     return isShared && spansGroups;
   }
 
-  private static Demand demandOf(LaneContext context, List<Job> jobs) {
+  private static Demand demandOf(BatchContext context, List<Job> jobs) {
     BitSet groups = new BitSet();
     Object batchToken = new Object();
     int keys = 0;
@@ -75,7 +78,7 @@ final class BatchTicket extends QueuedTicket {
     boolean writes = false;
     boolean isBulk = false;
     for (Job job : jobs) {
-      for (Lane.Assignment key : job.assignments) {
+      for (Assignment key : job.assignments) {
         if (key.countOnceFor(batchToken)) {
           groups.set(context.groupOf(key.key));
           // A worker that waits for many queues pops from only one.

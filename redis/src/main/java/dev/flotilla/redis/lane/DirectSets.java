@@ -11,7 +11,13 @@ import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.redis.batch.BatchContext;
+import dev.flotilla.redis.batch.BatchDeadline;
 import dev.flotilla.redis.command.PlainSet;
+import dev.flotilla.redis.job.Invocation;
+import dev.flotilla.redis.job.Job;
+import dev.flotilla.redis.job.JobResult;
+import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.runtime.LoopLink;
@@ -30,12 +36,12 @@ import java.util.function.Consumer;
  * lane also coalesces the SETs of a hot key into one write.
  */
 public final class DirectSets {
-  private final LaneContext context;
+  private final BatchContext context;
   private final LaneScheduler lanes;
   private final LoopLink link;
   private final Consumer<Runnable> sender;
 
-  public DirectSets(LaneContext context, LaneScheduler lanes, LoopLink link) {
+  public DirectSets(BatchContext context, LaneScheduler lanes, LoopLink link) {
     this.context = context;
     this.lanes = lanes;
     this.link = link;
@@ -50,7 +56,7 @@ public final class DirectSets {
     if (command.plainSet() == null
         || context.notifications.wantsKeyspaceEvents()
         || command.keys().getFirst().size() > RedisKeys.MAX_KEY_BYTES
-        || !context.keysInUse.acquireIfFree(command.keys().getFirst())) {
+        || !lanes.keysInUse.acquireIfFree(command.keys().getFirst())) {
       return false;
     }
     // A SET that must wait does so in a lane, which keeps the order of its key's commands.
@@ -61,7 +67,7 @@ public final class DirectSets {
             .admission()
             .tryStart(Demand.ofKey(context.groupOf(key), /* writes= */ true, command.bytes()));
     if (ticket == null) {
-      context.keysInUse.release(key);
+      lanes.keysInUse.release(key);
       return false;
     }
     new Request(command, source, ticket, onResult).send();
@@ -97,7 +103,7 @@ public final class DirectSets {
     private void onResponse(KvAnswer answer) {
       ByteString key = command.keys().getFirst();
       int database = RedisKeys.databaseOf(key);
-      context.keysInUse.release(key);
+      lanes.keysInUse.release(key);
       context.environment.admission().finish(ticket, !(answer instanceof Failed));
       if (answer instanceof Failed failed) {
         // A lane takes over the failed SET, and handles the failure like that of its own batches.

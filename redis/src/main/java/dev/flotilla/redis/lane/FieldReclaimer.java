@@ -8,12 +8,16 @@ import dev.flotilla.proto.kv.v1.DueKeyPage;
 import dev.flotilla.proto.kv.v1.ListDueKeys;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.task.WarningLimit;
+import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.job.Invocation;
+import dev.flotilla.redis.job.Job;
+import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.LoopFutures;
@@ -72,13 +76,13 @@ public final class FieldReclaimer {
 
   private static final Logger LOG = LoggerFactory.getLogger(FieldReclaimer.class);
 
-  private final LaneContext context;
+  private final BatchContext context;
   private final WarningLimit warnings;
   private final LaneScheduler lanes;
   private final Map<Integer, GroupPoller> pollers = new ConcurrentHashMap<>();
   private long slotTableEpoch;
 
-  public FieldReclaimer(LaneContext context, LaneScheduler lanes) {
+  public FieldReclaimer(BatchContext context, LaneScheduler lanes) {
     this.context = context;
     this.lanes = lanes;
     this.warnings = new WarningLimit(context::nanoTime);

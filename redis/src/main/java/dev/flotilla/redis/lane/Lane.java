@@ -3,6 +3,8 @@ package dev.flotilla.redis.lane;
 import com.google.protobuf.ByteString;
 import dev.flotilla.admission.Demand;
 import dev.flotilla.client.routing.cache.Lookup;
+import dev.flotilla.redis.job.Assignment;
+import dev.flotilla.redis.job.Job;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -23,36 +25,7 @@ import org.jspecify.annotations.Nullable;
  * been split by connection, or a batch has stalled. A <i>stalled</i> batch has taken so long that
  * the lane proceeds without it, and defers only the jobs that depend on it.
  */
-final class Lane {
-  /** Binds a key or a connection to a lane for as long as it has jobs in that lane. */
-  static final class Assignment {
-    /** The key, or empty if this is the assignment of a connection. */
-    final ByteString key;
-
-    @Nullable Lane lane;
-    int jobs;
-
-    /** The number of jobs in stalled batches that later jobs must wait for. */
-    int stalledJobs;
-
-    /** How many of those hold or await a lock on this key, which may last many seconds. */
-    int lockedJobs;
-
-    /** A token for the last batch that counted this key, so that each counts it only once. */
-    private @Nullable Object countedFor;
-
-    Assignment(ByteString key) {
-      this.key = key;
-    }
-
-    /** Returns true at the first call with this token. */
-    boolean countOnceFor(Object batchToken) {
-      boolean isFirst = !batchToken.equals(countedFor);
-      countedFor = batchToken;
-      return isFirst;
-    }
-  }
-
+final class Lane implements Assignment.JobQueue {
   /** The jobs that must not overtake a deferred job: only blocking commands, or all. */
   private enum Barrier {
     BLOCKING_JOBS,

@@ -2,8 +2,13 @@ package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.LatencyPhase;
-import dev.flotilla.client.routing.RetryPolicy;
-import dev.flotilla.redis.memory.JobMemory;
+import dev.flotilla.redis.batch.BatchContext;
+import dev.flotilla.redis.batch.BatchDeadline;
+import dev.flotilla.redis.batch.CommitSizing;
+import dev.flotilla.redis.batch.JobBatch;
+import dev.flotilla.redis.job.Assignment;
+import dev.flotilla.redis.job.Job;
+import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
@@ -19,14 +24,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch of {@linkplain Job jobs} that commit together, and the resources they occupy: their
- * {@link Lane}, memory and key reservations. Once it has stalled, its lane defers only the later
- * jobs that come from its connections or would conflict with it on a key.
+ * A batch that was taken from a {@link Lane}, and occupies that lane until it ends or stalls. Once
+ * it has stalled, its lane defers only the later jobs that come from its connections or would
+ * conflict with it on a key.
  *
- * <p>A batch is also the retry policy of its requests. The router consults the policy from other
- * threads, so the list of jobs is copy-on-write.
+ * <p>The router consults the retry policy from other threads, so the list of jobs is copy-on-write.
  */
-final class LaneBatch implements RetryPolicy {
+final class LaneBatch extends JobBatch {
   private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long MAX_IN_DOUBT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -34,11 +38,7 @@ final class LaneBatch implements RetryPolicy {
   private static final int UNKNOWN_GROUP = 0;
   private static final int IN_DOUBT = -1;
 
-  final BatchDeadline deadline;
-
-  final KeyReservations reservations;
-
-  private final LaneContext context;
+  private final BatchContext context;
   private final Lanes lanes;
   private final Lane lane;
   private final long createdNanos;
@@ -60,12 +60,10 @@ final class LaneBatch implements RetryPolicy {
   private volatile int awaitedGroup = UNKNOWN_GROUP;
 
   /** The connections and keys whose later jobs wait for this batch, or null until it stalls. */
-  private @Nullable List<Lane.Assignment> blocked;
+  private @Nullable List<Assignment> blocked;
 
   /** The value of {@link #awaitedGroup} when {@link #blocked} was computed. */
   private int blockedForGroup;
-
-  final JobMemory memory;
 
   /** The batch's part of the work in flight, or null if it does not count. */
   @Nullable BatchTicket ticket;
@@ -74,7 +72,7 @@ final class LaneBatch implements RetryPolicy {
   private boolean isLargeJob;
 
   /** The blocked keys that count as locked. */
-  private List<Lane.Assignment> locked = List.of();
+  private List<Assignment> locked = List.of();
 
   /** The key whose lock has rejected the latest attempts, and the time of the first of them. */
   private record LockWait(ByteString key, long sinceNanos) {}
@@ -86,14 +84,12 @@ final class LaneBatch implements RetryPolicy {
 
   private ByteString blockedForKey = ByteString.EMPTY;
 
-  LaneBatch(LaneContext context, Lanes lanes, Lane lane, List<Job> jobs, BatchDeadline deadline) {
+  LaneBatch(BatchContext context, Lanes lanes, Lane lane, List<Job> jobs, BatchDeadline deadline) {
+    super(context, deadline);
     this.context = context;
-    this.memory = new JobMemory(context.environment.memory(), /* isLarge= */ false, 0);
     this.lanes = lanes;
     this.lane = lane;
     this.jobs = jobs;
-    this.deadline = deadline;
-    this.reservations = new KeyReservations(context);
     this.createdNanos = context.nanoTime();
     this.stallsAtNanos =
         createdNanos
@@ -103,7 +99,8 @@ final class LaneBatch implements RetryPolicy {
     lane.current().activeBatches++;
   }
 
-  List<Job> jobs() {
+  @Override
+  protected List<Job> jobs() {
     return jobs;
   }
 
@@ -112,7 +109,8 @@ final class LaneBatch implements RetryPolicy {
     return lane.current();
   }
 
-  boolean anyJob(Predicate<Job> test) {
+  @Override
+  protected boolean anyJob(Predicate<Job> test) {
     for (Job job : jobs) {
       if (test.test(job)) {
         return true;
@@ -121,18 +119,23 @@ final class LaneBatch implements RetryPolicy {
     return false;
   }
 
-  /** Returns whether the batch reserves the keys that it reads, as after a recent conflict. */
-  boolean reservesKeys() {
+  @Override
+  protected boolean reservesKeys() {
     return lane().reservesKeys(context.nanoTime());
   }
 
-  /** Returns whether the {@link CommitSizing} has lowered its limit below this batch's length. */
-  boolean isTooLong() {
+  @Override
+  protected void recordConflict(long nowNanos) {
+    lane().recordConflict(nowNanos);
+  }
+
+  @Override
+  protected boolean isTooLong() {
     return jobs.size() > CommitSizing.MIN_COMMANDS && jobs.size() > context.commandsPerCommit();
   }
 
-  /** Keeps the first {@code count} jobs, and returns the others to the lane for the next batch. */
-  void keepOnly(int count) {
+  @Override
+  protected void keepOnly(int count) {
     if (count < jobs.size()) {
       lane().putBack(jobs.subList(count, jobs.size()));
       setJobs(List.copyOf(jobs.subList(0, count)));
@@ -146,11 +149,8 @@ final class LaneBatch implements RetryPolicy {
     }
   }
 
-  /**
-   * Fails and removes the cancelled jobs, together with the later jobs of their connections.
-   * Returns false if no job is cancelled.
-   */
-  boolean dropCancelled() {
+  @Override
+  protected boolean dropCancelled() {
     boolean keepsFailing = deadline.isFailingPersistently(context.nanoTime());
     if (!anyJob(job -> job.isCancelled(keepsFailing))) {
       return false;
@@ -171,8 +171,8 @@ final class LaneBatch implements RetryPolicy {
     return true;
   }
 
-  /** Releases the batch's resources, reports exceeded limits, and delivers the jobs' results. */
-  void end() {
+  @Override
+  protected void end() {
     long now = context.nanoTime();
     List<Job> finished = jobs;
     ended = true;
@@ -182,8 +182,7 @@ final class LaneBatch implements RetryPolicy {
             && !finished.getFirst().result.needsRegularRun);
     markDelayedIfFailing();
     setJobs(List.of());
-    memory.release();
-    reservations.release();
+    releaseMemoryAndReservations();
     // A reply may still be queued behind earlier replies.
     deadline.timer.enter(LatencyPhase.QUEUED, now);
 
@@ -210,7 +209,8 @@ final class LaneBatch implements RetryPolicy {
     }
   }
 
-  boolean hasEnded() {
+  @Override
+  protected boolean hasEnded() {
     return ended;
   }
 
@@ -230,8 +230,7 @@ final class LaneBatch implements RetryPolicy {
   void leaveLane() {
     releaseTicket(/* isAnswered= */ false);
     isLargeJob = true;
-    memory.release();
-    reservations.release();
+    releaseMemoryAndReservations();
     deadline.timer.enter(LatencyPhase.QUEUED, context.nanoTime());
     awaitedGroup = UNKNOWN_GROUP;
     lane().activeBatches -= blocked == null ? 1 : 0;
@@ -257,9 +256,9 @@ final class LaneBatch implements RetryPolicy {
     if (awaitsLock) {
       releaseTicket(/* isAnswered= */ false);
     }
-    Predicate<Lane.Assignment> isAwaited =
+    Predicate<Assignment> isAwaited =
         each -> awaitsLock ? each.key.equals(blockedForKey) : context.groupOf(each.key) == group;
-    List<Lane.Assignment> toBlock = new ArrayList<>();
+    List<Assignment> toBlock = new ArrayList<>();
     Set<JobSource> others = new LinkedHashSet<>(jobs.stream().map(job -> job.source).toList());
     for (Job job : jobs) {
       // Do not split off a connection whose job needs the awaited group, nor one with a blocking
@@ -286,11 +285,8 @@ final class LaneBatch implements RetryPolicy {
     lanes.scheduleIfReady(lane());
   }
 
-  /**
-   * Moves the jobs into one new batch per classifier value. Returns an empty list, and changes
-   * nothing, if all values are equal.
-   */
-  List<LaneBatch> splitBy(Function<JobSource, Object> classifier) {
+  @Override
+  protected List<JobBatch> splitBy(Function<JobSource, Object> classifier) {
     Map<Object, List<Job>> partitions = new LinkedHashMap<>();
     for (Job job : jobs) {
       partitions.computeIfAbsent(classifier.apply(job.source), _ -> new ArrayList<>()).add(job);
@@ -301,19 +297,20 @@ final class LaneBatch implements RetryPolicy {
     setJobs(List.of());
     long now = context.nanoTime();
     return partitions.values().stream()
-        .map(partition -> new LaneBatch(context, lanes, lane, partition, deadline.forSubBatch(now)))
+        .<JobBatch>map(
+            partition -> new LaneBatch(context, lanes, lane, partition, deadline.forSubBatch(now)))
         .toList();
   }
 
-  /** Separates the connections that do not need the awaited group, if there are any. */
-  List<LaneBatch> splitIfStalled() {
+  @Override
+  protected List<JobBatch> splitIfStalled() {
     Set<JobSource> free = unaffected;
     unaffected = Set.of();
     return free.isEmpty() ? List.of() : splitBy(free::contains);
   }
 
-  /** Clears the awaited group, so that a stalled batch blocks all its keys while it computes. */
-  void onReadsComplete() {
+  @Override
+  protected void onReadsComplete() {
     awaitedGroup = UNKNOWN_GROUP;
     lockedKey = ByteString.EMPTY;
   }
@@ -352,18 +349,19 @@ final class LaneBatch implements RetryPolicy {
     return waits;
   }
 
-  /** Returns the same as {@link #awaitsOutcome}, without marking the commit as in doubt. */
-  boolean wantsOutcome() {
+  @Override
+  protected boolean wantsOutcome() {
     return anyJob(Job::awaitsOutcome) && deadline.ageNanos(context.nanoTime()) < MAX_IN_DOUBT_NANOS;
   }
 
-  void markInDoubt() {
+  @Override
+  protected void markInDoubt() {
     deadline.recordFailure();
     awaitedGroup = IN_DOUBT;
   }
 
-  /** Returns whether the commit has exceeded its timeout without a known outcome. */
-  boolean wasInDoubt() {
+  @Override
+  protected boolean wasInDoubt() {
     return awaitedGroup == IN_DOUBT;
   }
 

@@ -5,6 +5,12 @@ import dev.flotilla.admission.Presence;
 import dev.flotilla.admission.QueuedTicket.Refusal;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.memory.Account;
+import dev.flotilla.redis.batch.BatchContext;
+import dev.flotilla.redis.batch.BatchDeadline;
+import dev.flotilla.redis.batch.BatchProcessor;
+import dev.flotilla.redis.batch.Committer;
+import dev.flotilla.redis.batch.RetryCause;
+import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.runtime.LoopFutures;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +27,9 @@ import org.jspecify.annotations.Nullable;
 public final class LaneScheduler {
   private static final long STALL_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
-  private final LaneContext context;
+  final KeysInUse keysInUse = new KeysInUse();
+
+  private final BatchContext context;
 
   private final Lanes lanes;
 
@@ -32,9 +40,9 @@ public final class LaneScheduler {
   private final List<LaneBatch> started = new ArrayList<>();
   private List<Lane> ready = new ArrayList<>();
 
-  public LaneScheduler(LaneContext context) {
+  public LaneScheduler(BatchContext context) {
     this.context = context;
-    this.lanes = new Lanes(context, this::startSoon);
+    this.lanes = new Lanes(context, keysInUse, this::startSoon);
     this.committer = new Committer(context);
     this.largeJobs = new LargeJobQueue(context);
   }
@@ -139,7 +147,12 @@ public final class LaneScheduler {
       context.schedule(STALL_CHECK_NANOS, this::checkForStalls);
     }
     started.add(batch);
-    return new BatchProcessor(context, committer, largeJobs, batch, this::start);
+    return new BatchProcessor(
+        context,
+        committer,
+        batch,
+        () -> largeJobs.add(batch),
+        subBatch -> start((LaneBatch) subBatch));
   }
 
   /** Checks all running batches for stalls, on a single timer, because few of them stall. */

@@ -2,6 +2,9 @@ package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.admission.Demand;
+import dev.flotilla.redis.batch.BatchContext;
+import dev.flotilla.redis.job.Assignment;
+import dev.flotilla.redis.job.Job;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -19,34 +22,36 @@ final class Lanes {
   private static final int MIN_CLIENTS_TO_LINGER = 4;
   private static final long MAX_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  private final LaneContext context;
+  private final BatchContext context;
+  private final KeysInUse keysInUse;
   private final Consumer<Lane> onReady;
-  private final Map<ByteString, Lane.Assignment> keys = new HashMap<>();
+  private final Map<ByteString, Assignment> keys = new HashMap<>();
 
   /** Probes use separate lanes, so that they do not delay pushes to their keys. */
-  private final Map<ByteString, Lane.Assignment> probedKeys = new HashMap<>();
+  private final Map<ByteString, Assignment> probedKeys = new HashMap<>();
 
-  Lanes(LaneContext context, Consumer<Lane> onReady) {
+  Lanes(BatchContext context, KeysInUse keysInUse, Consumer<Lane> onReady) {
     this.context = context;
+    this.keysInUse = keysInUse;
     this.onReady = onReady;
   }
 
   /** Returns the job's lane, to which its keys and connection belong until {@link #release}. */
   Lane assign(Job job) {
-    Map<ByteString, Lane.Assignment> byKey = job.isProbe ? probedKeys : keys;
+    Map<ByteString, Assignment> byKey = job.isProbe ? probedKeys : keys;
     job.assignments = new ArrayList<>(job.keys.size());
-    Lane lane = merge(null, job.source.assignment.lane);
+    Lane lane = merge(null, job.source.assignment);
     for (ByteString key : job.keys) {
-      Lane.Assignment assignment = byKey.computeIfAbsent(key, Lane.Assignment::new);
+      Assignment assignment = byKey.computeIfAbsent(key, Assignment::new);
       if (assignment.jobs++ == 0 && !job.isProbe) {
         // Let other threads see that the key has commands in flight.
-        context.keysInUse.acquire(key);
+        keysInUse.acquire(key);
       }
       job.assignments.add(assignment);
-      lane = merge(lane, assignment.lane);
+      lane = merge(lane, assignment);
     }
     lane = lane == null ? newLane(job) : lane;
-    for (Lane.Assignment assignment : job.assignments) {
+    for (Assignment assignment : job.assignments) {
       assignment.lane = lane;
     }
     job.source.assignment.lane = lane;
@@ -54,7 +59,8 @@ final class Lanes {
     return lane;
   }
 
-  private static @Nullable Lane merge(@Nullable Lane current, @Nullable Lane other) {
+  private static @Nullable Lane merge(@Nullable Lane current, Assignment assignment) {
+    Lane other = (Lane) assignment.lane;
     if (other == null) {
       return current;
     }
@@ -91,12 +97,12 @@ final class Lanes {
         job.source.hasLongPipeline = false;
         returningClients += job.mayBlock() ? 0 : 1;
       }
-      for (Lane.Assignment assignment : job.assignments) {
+      for (Assignment assignment : job.assignments) {
         if (--assignment.jobs == 0 && job.isProbe) {
           probedKeys.remove(assignment.key);
         } else if (assignment.jobs == 0) {
           keys.remove(assignment.key);
-          context.keysInUse.release(assignment.key);
+          keysInUse.release(assignment.key);
         }
       }
     }

@@ -2,6 +2,9 @@ package dev.flotilla.redis.lane;
 
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.TurnQueue;
+import dev.flotilla.redis.batch.BatchContext;
+import dev.flotilla.redis.batch.LargeJob;
+import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.listing.WaitingFlush;
 import dev.flotilla.redis.memory.JobMemory;
 import dev.flotilla.redis.runtime.CommandOutcome;
@@ -30,7 +33,7 @@ final class LargeJobQueue {
   private record QueuedJob(
       LaneBatch batch, Job job, TurnQueue.@Nullable Turn turn, long sinceNanos) {}
 
-  private final LaneContext context;
+  private final BatchContext context;
 
   /** The waiting jobs. Each blocks its connection, so the connections bound their number. */
   private final Deque<QueuedJob> queue = new ArrayDeque<>();
@@ -38,7 +41,7 @@ final class LargeJobQueue {
   private final MemoryPool pool;
   private boolean isActive;
 
-  LargeJobQueue(LaneContext context) {
+  LargeJobQueue(BatchContext context) {
     this.context = context;
     this.pool = context.environment.memory();
   }

@@ -1,37 +1,17 @@
 /**
- * Optimistic concurrency control with group commit. Redis commands run in batches on copies of
- * their keys, and each batch commits in a transaction that validates its read set. Small batches
- * may share that transaction ({@code SharedCommit}).
+ * Schedules {@linkplain dev.flotilla.redis.job.Job jobs}: decides which of them form a batch, and
+ * when that batch is {@linkplain dev.flotilla.redis.batch executed}.
  *
- * <p>A {@code Job} is one command or one MULTI. {@code Lanes} puts jobs that share a key or a
- * connection into the same queue, a {@code Lane}, so that they do not conflict and a pipeline keeps
- * its order. {@code LaneScheduler} takes a {@code LaneBatch} from each idle lane, and a {@code
- * BatchProcessor} attempts to commit it:
+ * <p>{@code Lanes} puts jobs that share a key or a connection into the same queue, a {@code Lane},
+ * so that they do not conflict and a pipeline keeps its order. {@code LaneScheduler} takes a {@code
+ * LaneBatch} from each idle lane, and starts it once it is admitted. If a batch takes too long, its
+ * lane proceeds with the jobs that do not depend on it.
  *
- * <ol>
- *   <li>{@code BatchReader} fills the {@code ReadSet} from the Raft groups, or from possibly stale
- *       cached records ({@code SpeculativeReads}).
- *   <li>{@code LaneRun} runs the jobs in a {@code BatchWorkspace}, which buffers their writes. If a
- *       job needed a record that was not loaded, the record is read and the jobs run again.
- *   <li>{@code CommitPlan} lists the writes and the revision checks, and {@code Committer} sends
- *       them. Replies are sent only after the commit.
- * </ol>
+ * <p>A single SET that needs no read bypasses the lanes ({@code DirectSets}). A {@link
+ * dev.flotilla.redis.batch.LargeJob} leaves its lane, and waits in the {@code LargeJobQueue}.
  *
- * <p>An attempt is retried only if it certainly had no effect. Unlike in the textbook algorithm, a
- * batch reserves its keys at their leaders after a conflict ({@code KeyReservations}), so that a
- * slow batch is not starved.
- *
- * <p>A batch that takes too long is marked as <i>stalled</i>, and its lane proceeds with the jobs
- * that do not depend on it. A single SET that needs no read bypasses the lanes ({@code
- * DirectSets}).
- *
- * <p>A job that exceeds the limits of one transaction runs again as a {@code LargeJob} under
- * two-phase locking: it locks its keys before reading them ({@code LockingReader}), and commits in
- * several steps ({@code LargeCommit}).
- *
- * <p>A {@code LaneRun} and the objects it uses may run on any thread, but on only one at a time.
- * Unless documented otherwise, all other classes are confined to a single event loop, the <i>engine
- * loop</i>.
+ * <p>Unless documented otherwise, all classes are confined to the {@linkplain
+ * dev.flotilla.redis.engine engine loop}.
  */
 @NullMarked
 package dev.flotilla.redis.lane;

@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.cache.Lookup;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.redis.batch.BatchContext;
+import dev.flotilla.redis.batch.CachedRun;
 import dev.flotilla.redis.command.CommandFlag;
-import dev.flotilla.redis.lane.CachedRun;
-import dev.flotilla.redis.lane.Invocation;
-import dev.flotilla.redis.lane.LaneContext;
+import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineEvents;
 import java.util.ArrayList;
@@ -35,14 +35,15 @@ public final class ReadPath {
   }
 
   private final RollCalls cache;
-  private final LaneContext lanes;
+  private final BatchContext context;
   private final EngineEvents events;
   private final RandomGenerator random;
 
   /** Creates the read path of one event loop, to which {@code random} must be confined. */
-  public ReadPath(RollCalls cache, LaneContext lanes, EngineEvents events, RandomGenerator random) {
+  public ReadPath(
+      RollCalls cache, BatchContext context, EngineEvents events, RandomGenerator random) {
     this.cache = cache;
-    this.lanes = lanes;
+    this.context = context;
     this.events = events;
     this.random = random;
   }
@@ -93,7 +94,7 @@ public final class ReadPath {
     protected void onFound() {
       List<Reply> replies = plainGetReplies();
       if (replies == null) {
-        replies = CachedRun.tryRun(lanes, commands, database, this, random);
+        replies = CachedRun.tryRun(context, commands, database, this, random);
       }
       if (replies == null) {
         listener.onCacheMiss();

@@ -1,10 +1,10 @@
 package dev.flotilla.redis.session;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.lane.Invocation;
-import dev.flotilla.redis.lane.Job;
-import dev.flotilla.redis.lane.JobResult;
-import dev.flotilla.redis.lane.JobSource;
+import dev.flotilla.redis.job.Invocation;
+import dev.flotilla.redis.job.Job;
+import dev.flotilla.redis.job.JobResult;
+import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.waiting.Wait;

@@ -2,10 +2,10 @@ package dev.flotilla.redis.session;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.KeyPositions;
-import dev.flotilla.redis.lane.Invocation;
-import dev.flotilla.redis.lane.Job;
-import dev.flotilla.redis.lane.JobResult;
-import dev.flotilla.redis.lane.JobSource;
+import dev.flotilla.redis.job.Invocation;
+import dev.flotilla.redis.job.Job;
+import dev.flotilla.redis.job.JobResult;
+import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.lane.LaneScheduler;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.view.KeyPermissions;

@@ -1,7 +1,7 @@
 package dev.flotilla.redis.session;
 
-import dev.flotilla.redis.lane.Invocation;
-import dev.flotilla.redis.lane.MultiReplies;
+import dev.flotilla.redis.batch.MultiReplies;
+import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package dev.flotilla.redis.session;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.SessionAction;
-import dev.flotilla.redis.lane.Invocation;
+import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.view.CommandContext;

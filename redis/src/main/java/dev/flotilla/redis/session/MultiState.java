@@ -3,7 +3,7 @@ package dev.flotilla.redis.session;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
-import dev.flotilla.redis.lane.Invocation;
+import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineEvents;

@@ -3,7 +3,7 @@ package dev.flotilla.redis.session;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
-import dev.flotilla.redis.lane.JobResult;
+import dev.flotilla.redis.job.JobResult;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.flotilla.redis.session;
 import dev.flotilla.admission.Presence;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
-import dev.flotilla.redis.lane.JobSource;
+import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.pubsub.PubSubCommands;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;

@@ -1,7 +1,7 @@
 package dev.flotilla.redis.session;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.lane.Invocation;
+import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.resp.InputLimits;
 import java.util.LinkedHashMap;
 import java.util.Map;

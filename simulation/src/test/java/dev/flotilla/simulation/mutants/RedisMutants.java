@@ -23,10 +23,7 @@ final class RedisMutants {
                 "snapshot ? KvRequest.Txn.ordered(ops, reservation)",
                 "snapshot ? KvRequest.Txn.perGroupRead(ops, reservation)"),
         of("redis-pipeline-unordered", Focus.BUSY_REDIS, "a pipeline is spread over lanes")
-            .edit(
-                "Lanes",
-                "Lane lane = merge(null, job.source.assignment.lane);",
-                "Lane lane = null;"),
+            .edit("Lanes", "Lane lane = merge(null, job.source.assignment);", "Lane lane = null;"),
         of("redis-refused-pipeline-goes-on", Focus.BUSY_REDIS, "commands run behind a TRYAGAIN")
             .edit(
                 "PipelineState",
@@ -39,7 +36,7 @@ final class RedisMutants {
         of("redis-stalled-batch-overtaken", Focus.BUSY_REDIS, "a pipeline passes its stalled batch")
             .edit("Lane", "connection.stalledJobs > 0", "false"),
         of("redis-probe-answers", Focus.BUSY_REDIS, "a pop answers from its discarded probe")
-            .edit("LaneRun", "result.needsRegularRun = true;", ""),
+            .edit("BatchRun", "result.needsRegularRun = true;", ""),
         of("redis-reply-on-engine-loop", Focus.BUSY_REDIS, "the engine loop calls a connection")
             .edit(
                 "LoopLink",

@@ -1,0 +1,140 @@
+package dev.flotilla.redis.batch;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.cache.RollCalls;
+import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.proto.expiry.FieldExpiry;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.listing.DatabaseListing;
+import dev.flotilla.redis.pubsub.Broker;
+import dev.flotilla.redis.pubsub.NotificationSetting;
+import dev.flotilla.redis.runtime.EngineEnvironment;
+import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.runtime.LargeJobOptions;
+import dev.flotilla.redis.tree.PageCache;
+import dev.flotilla.redis.view.Channels;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.ValueSizes;
+import dev.flotilla.redis.waiting.Waiters;
+import dev.flotilla.slot.Slots;
+import java.util.function.IntSupplier;
+import java.util.function.ObjLongConsumer;
+import java.util.random.RandomGenerator;
+
+/** The services and caches shared by all {@linkplain JobBatch batches} of one balancer. */
+public final class BatchContext {
+
+  public final KvService router;
+
+  final CommandTable table;
+  final IntSupplier maxValueBytes;
+  final LargeJobOptions largeJobOptions;
+
+  public final EngineEnvironment environment;
+
+  public final EngineEvents events;
+
+  final DatabaseListing listing;
+
+  public final Waiters blockedClients;
+
+  final Channels channels;
+
+  public final NotificationSetting notifications;
+
+  public final RandomGenerator random;
+
+  /** Receives a key and the milliseconds until it has expired hash fields. Thread-safe. */
+  final ObjLongConsumer<ByteString> fieldExpiryListener;
+
+  final PageCache pageCache;
+
+  final RollCalls recordCache;
+
+  public final SpeculativeReads speculativeReads;
+  public final CommitSizing commitSizing;
+
+  final FullQuotas fullQuotas = new FullQuotas(this::nanoTime);
+
+  public BatchContext(
+      KvService router,
+      RollCalls recordCache,
+      CommandTable table,
+      IntSupplier maxValueBytes,
+      LargeJobOptions largeJobOptions,
+      EngineEnvironment environment,
+      EngineEvents events,
+      DatabaseListing listing,
+      Waiters blockedClients,
+      Broker broker,
+      ObjLongConsumer<ByteString> fieldExpiryListener,
+      RandomGenerator random) {
+    this.router = router;
+    this.table = table;
+    this.largeJobOptions = largeJobOptions;
+    this.pageCache = new PageCache(environment.memory(), environment.loop());
+    this.maxValueBytes = maxValueBytes;
+    this.environment = environment;
+    this.events = events;
+    this.listing = listing;
+    this.blockedClients = blockedClients;
+    this.channels = broker.channels();
+    this.notifications = broker.notifications();
+    this.random = random;
+    this.fieldExpiryListener = fieldExpiryListener;
+    this.recordCache = recordCache;
+    this.commitSizing = new CommitSizing(environment.nanoTime());
+    this.speculativeReads = new SpeculativeReads(recordCache);
+  }
+
+  /** Returns whether the cluster supports large jobs, which release 0.6 added. */
+  boolean hasLargeTransactions() {
+    return router.layout().level() >= Levels.V0_6;
+  }
+
+  public int commandsPerCommit() {
+    return commitSizing.maxCommands(router.slots().groupCount(), nanoTime());
+  }
+
+  int maxTxnBytes() {
+    return TxnLimits.maxBytes(router.layout().level());
+  }
+
+  /** Returns the sizes of values that the cluster allows now. Called on any thread. */
+  public ValueSizes valueSizes() {
+    return largeJobOptions
+        .valueSizes()
+        .inCluster(maxValueBytes.getAsInt(), router.layout().level() >= Levels.V0_7);
+  }
+
+  public long nanoTime() {
+    return environment.nanoTime();
+  }
+
+  long wallMillis() {
+    return environment.wallMillis().getAsLong();
+  }
+
+  public void schedule(long delayNanos, Runnable task) {
+    environment.after(delayNanos, environment.loop(), task);
+  }
+
+  /** Notifies the blocked commands and the field reclaimer that a commit has written the key. */
+  void notifyKeyWritten(BatchKey key) {
+    Item item = key.current();
+    blockedClients.changed(key.name, item == null ? null : item.type());
+    // The estimate of the group's clock is 0 if unknown.
+    FieldExpiry fields = item == null ? null : item.fieldExpiry();
+    if (fields != null && fields.dueAt() != 0) {
+      fieldExpiryListener.accept(
+          key.name,
+          key.approximateClockMillis() == 0 ? 0 : fields.dueAt() - key.approximateClockMillis());
+    }
+  }
+
+  public int groupOf(ByteString key) {
+    return router.slots().groupOf(Slots.of(key));
+  }
+}

@@ -1,0 +1,101 @@
+package dev.flotilla.redis.batch;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.call.GroupCommit;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.redis.job.Job;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Sends the commits of all batches, and chooses the type of request for each. Single-key writes
+ * join the router's queue, and small transactions are combined with others that arrive at about the
+ * same time ({@link SharedCommit}). A batch that has reserved its keys always commits alone.
+ */
+public final class Committer {
+  private final BatchContext context;
+
+  private final RecentKeys singleWrites = new RecentKeys(/* maxGapMillis= */ 50);
+  private final Consumer<Runnable> sender;
+  private final GroupCommit<SharedCommit.Member> transactions;
+
+  private final SharingPolicy sharing;
+
+  public Committer(BatchContext context) {
+    this.context = context;
+    this.sharing = new SharingPolicy(context.nanoTime());
+    this.sender = context.environment.loop().batchingExecutor();
+    this.transactions =
+        new GroupCommit<>(
+            context.environment.router(), context.router::wanRttNanos, this::sendTransactions);
+  }
+
+  /** Sends a batch's commit. After a failed one, the batch shares no further transaction. */
+  CompletableFuture<KvAnswer> commit(JobBatch batch, CommitPlan plan, boolean isFirst) {
+    CallOptions options = new CallOptions(batch.deadline.commitTimeoutNanos(), null, batch);
+    // A batch's commit also releases its reservations, which a combined commit cannot do.
+    if (!batch.reservesKeys() && !batch.anyJob(Job::mayBlock)) {
+      // A MULTI or blocking pop keeps waiting until its commit's outcome is known, which only a
+      // transaction supports.
+      Command write = batch.anyJob(Job::awaitsOutcome) ? null : plan.asSingleKeyWrite();
+      if (write != null && !mayBeReserved(CommandOperation.of(write).key(write))) {
+        return context
+            .router
+            .executeCombined(new KvRequest.Write(write), options, sender)
+            .thenApply(Committer::toTransactionAnswer);
+      }
+      if (isFirst && maySharePlan(plan)) {
+        SharedCommit.Member member =
+            SharedCommit.Member.of(context, batch, plan.ops(), plan.bytes());
+        transactions.add(member, member.answer(), sender);
+        return member.answer();
+      }
+    }
+    return context.router.execute(plan.transaction(batch.reservations.owner), options);
+  }
+
+  /**
+   * Returns whether another batch may have reserved the key. The write must then be sent as a
+   * transaction, because the group's leader does not check single-key writes against reservations.
+   *
+   * <p>A hot key, which this balancer has just written, always counts as reserved. This balancer
+   * learns of another balancer's reservation some milliseconds late. In that time it would
+   * overwrite a hot key again, and so abort the reserving batch on every attempt.
+   */
+  private boolean mayBeReserved(ByteString key) {
+    boolean isHot = singleWrites.recordWrite(key, context.nanoTime()) > 0;
+    return isHot || !context.recordCache.isUnreserved(key);
+  }
+
+  private boolean maySharePlan(CommitPlan plan) {
+    return plan.ops().size() <= SharedCommit.MAX_MEMBER_OPS
+        && plan.writesOnlyWholeUserKeys()
+        && !(plan.validates() && sharing.isSuspended(context.nanoTime()));
+  }
+
+  private static KvAnswer toTransactionAnswer(KvAnswer answer) {
+    return switch (answer) {
+      case KvAnswer.Written written ->
+          new KvAnswer.Committed(written.group(), written.term(), List.of(written.result()));
+      case KvAnswer.ConditionFailed failed ->
+          new KvAnswer.OpFailed(failed.group(), failed.term(), 0, failed);
+      default -> answer;
+    };
+  }
+
+  private void sendTransactions(List<SharedCommit.Member> members) {
+    try {
+      for (SharingPolicy.Sharers sharers :
+          sharing.divide(members, context.router.wanRttNanos() > 0)) {
+        SharedCommit.sendTransactions(context, sharing, sharers);
+      }
+    } catch (RuntimeException unexpected) {
+      SharedCommit.fail(members, unexpected);
+    }
+  }
+}

@@ -1,0 +1,78 @@
+package dev.flotilla.redis.batch;
+
+import dev.flotilla.client.routing.RetryPolicy;
+import dev.flotilla.redis.job.Job;
+import dev.flotilla.redis.job.JobSource;
+import dev.flotilla.redis.memory.JobMemory;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * A batch of {@linkplain Job jobs} that commit together, with their deadline, memory and key
+ * reservations. It is also the retry policy of its requests. The scheduler implements the abstract
+ * methods, because they depend on the batch's lane or affect it.
+ */
+public abstract class JobBatch implements RetryPolicy {
+  public final BatchDeadline deadline;
+  final JobMemory memory;
+  final KeyReservations reservations;
+
+  protected JobBatch(BatchContext context, BatchDeadline deadline) {
+    this.deadline = deadline;
+    this.memory = new JobMemory(context.environment.memory(), /* isLarge= */ false, 0);
+    this.reservations = new KeyReservations(context);
+  }
+
+  protected final void releaseMemoryAndReservations() {
+    memory.release();
+    reservations.release();
+  }
+
+  protected abstract List<Job> jobs();
+
+  protected abstract boolean anyJob(Predicate<Job> test);
+
+  /** Returns whether the batch reserves the keys that it reads, as after a recent conflict. */
+  protected abstract boolean reservesKeys();
+
+  /** Records a conflict, after which this batch and the next ones reserve their keys. */
+  protected abstract void recordConflict(long nowNanos);
+
+  /** Returns whether the {@link CommitSizing} has lowered its limit below this batch's length. */
+  protected abstract boolean isTooLong();
+
+  /** Keeps the first {@code count} jobs, and returns the others to the lane for the next batch. */
+  protected abstract void keepOnly(int count);
+
+  /**
+   * Fails and removes the cancelled jobs, together with the later jobs of their connections.
+   * Returns false if no job is cancelled.
+   */
+  protected abstract boolean dropCancelled();
+
+  /** Releases the batch's resources, reports exceeded limits, and delivers the jobs' results. */
+  protected abstract void end();
+
+  protected abstract boolean hasEnded();
+
+  /**
+   * Moves the jobs into one new batch per classifier value. Returns an empty list, and changes
+   * nothing, if all values are equal.
+   */
+  protected abstract List<JobBatch> splitBy(Function<JobSource, Object> classifier);
+
+  /** Separates the connections that do not need the awaited group, if there are any. */
+  protected abstract List<JobBatch> splitIfStalled();
+
+  /** Clears the awaited group, so that a stalled batch blocks all its keys while it computes. */
+  protected abstract void onReadsComplete();
+
+  /** Returns the same as {@link #awaitsOutcome}, without marking the commit as in doubt. */
+  protected abstract boolean wantsOutcome();
+
+  protected abstract void markInDoubt();
+
+  /** Returns whether the commit has exceeded its timeout without a known outcome. */
+  protected abstract boolean wasInDoubt();
+}
