@@ -112,6 +112,14 @@ final class StartScriptOptionsTest {
     assertThat(flags("JAVA_TOOL_OPTIONS=-Dany", "status")).contains("-XX:+PrintCommandLineFlags");
   }
 
+  /** The JVM's default forces a full collection once 36 MiB of code are compiled. */
+  @ParameterizedTest
+  @CsvSource({"node", "balancer", "up"})
+  void compilingForcesNoCollectionInAServer(String command) throws Exception {
+    assertThat(flags("FLOTILLA_MEMORY=1GiB", command))
+        .anyMatch(flag -> flag.startsWith("-XX:SweeperThreshold=40"));
+  }
+
   @ParameterizedTest
   @CsvSource({
     "MAVEN_OPTS=, -XX:+UseParallelGC",
