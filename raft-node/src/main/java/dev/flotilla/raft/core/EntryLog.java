@@ -86,6 +86,11 @@ final class EntryLog {
     return index >= base.index() && index <= lastIndex;
   }
 
+  /** Returns whether the entries from this index on are in memory. */
+  boolean isCached(long index) {
+    return index >= cache.first();
+  }
+
   long termAt(long index) {
     if (!hasTermAt(index)) {
       throw new IllegalStateException(
@@ -242,7 +247,7 @@ final class EntryLog {
       return sharedSlice;
     }
     List<Entry> slice =
-        from >= cache.first()
+        isCached(from)
             ? cache.slice(from, to, maxBytes)
             : stored.read(from, Math.min(to, cache.first() - 1), maxBytes);
     sharedSlice = slice;

@@ -35,6 +35,12 @@ final class Progress {
   /** The next entry to send. Always above {@code matchIndex}. */
   long nextIndex;
 
+  /**
+   * The bytes that may be sent beyond the small window of a follower that catches up. Each new
+   * entry adds twice its size, so that the follower gains on the writes however slowly it answers.
+   */
+  long creditBytes;
+
   /** The index at which the follower's checksum differs ({@link LogComparison}), or 0. */
   long mismatchIndex;
 
@@ -134,6 +140,7 @@ final class Progress {
   void toReplicate() {
     state = State.REPLICATE;
     nextIndex = matchIndex + 1;
+    creditBytes = 0;
     paused = false;
     snapshotDelivered = false;
     inflights.clear();

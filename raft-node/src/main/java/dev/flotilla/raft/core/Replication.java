@@ -2,6 +2,7 @@ package dev.flotilla.raft.core;
 
 import dev.flotilla.raft.core.Message.AppendEntries;
 import dev.flotilla.raft.core.Message.AppendEntriesReply;
+import dev.flotilla.raft.core.flow.Inflights;
 import dev.flotilla.raft.core.flow.UncommittedBytes;
 import java.util.List;
 import java.util.function.IntToLongFunction;
@@ -13,6 +14,9 @@ import java.util.function.IntToLongFunction;
  */
 final class Replication {
   private static final byte[] EMPTY_PAYLOAD = new byte[0];
+
+  /** The window of a follower that catches up, as a fraction of the largest append. */
+  private static final int CATCH_UP_DIVISOR = 4;
 
   private final ReplicaState replica;
   private final ProgressTracker followers;
@@ -58,6 +62,11 @@ final class Replication {
         new Entry(replica.log.lastIndex() + 1, replica.term(), kind, timestampMillis, payload);
     replica.log.append(entry);
     uncommitted.onAppended(entry.sizeBytes());
+    for (Progress progress : followers.all()) {
+      progress.creditBytes =
+          Math.min(
+              progress.creditBytes + 2L * entry.sizeBytes(), replica.options.maxInflightBytes());
+    }
     replica.out.emit(new Effect.Append(List.of(entry)));
     return entry;
   }
@@ -83,15 +92,47 @@ final class Replication {
           plan.beginSnapshot(progress);
           return;
         }
-        case APPEND -> sendAppend(progress);
+        case APPEND -> {
+          long maxBytes = Math.min(replica.options.maxAppendBytes(), availableBytes(progress));
+          if (maxBytes <= 0) {
+            return;
+          }
+          sendAppend(progress, maxBytes);
+        }
       }
     }
   }
 
-  private void sendAppend(Progress progress) {
+  /**
+   * Returns the room in a follower's window. That is small while a nearby follower catches up from
+   * the disk, because the leader's clients wait while it reads and encodes the entries. The usual
+   * window applies if they wait for this follower anyway.
+   */
+  private long availableBytes(Progress progress) {
+    Inflights inflights = progress.inflights;
+    if (inflights.isCrossDataCentre()
+        || replica.log.isCached(progress.nextIndex)
+        || !replica.quorum().isSatisfiedBy(this::keepsUp)) {
+      return inflights.availableBytes();
+    }
+    long window = Math.ceilDiv(replica.options.maxAppendBytes(), CATCH_UP_DIVISOR);
+    return Math.max(window - inflights.bytes(), progress.creditBytes);
+  }
+
+  /** Returns whether a node receives new entries at once, and has answered lately. */
+  private boolean keepsUp(int node) {
+    Progress progress = followers.find(node);
+    if (progress == null) {
+      return node == replica.self;
+    }
+    return progress.state == Progress.State.REPLICATE
+        && replica.log.isCached(progress.nextIndex)
+        && replica.nowNanos - progress.lastContactNanos < replica.options.electionTimeoutMinNanos();
+  }
+
+  private void sendAppend(Progress progress, long maxBytes) {
     long next = progress.nextIndex;
     long last = replica.log.lastIndex();
-    long maxBytes = Math.min(replica.options.maxAppendBytes(), progress.inflights.availableBytes());
     List<Entry> entries = next > last ? List.of() : replica.log.slice(next, last, maxBytes);
     replica.out.sendNow(
         new AppendEntries(
@@ -112,6 +153,7 @@ final class Replication {
       bytes += entries.get(i).sizeBytes();
     }
     progress.nextIndex = next + entries.size();
+    progress.creditBytes = Math.max(0, progress.creditBytes - bytes);
     progress.inflights.add(progress.nextIndex - 1, bytes, rounds.current(), replica.nowNanos);
   }
 

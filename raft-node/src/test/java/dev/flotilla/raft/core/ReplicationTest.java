@@ -184,6 +184,66 @@ class ReplicationTest {
     assertThat(sent).extracting(request -> request.entries().size()).containsExactly(6, 6);
   }
 
+  /** Returns a leader whose follower 2 has missed 2 MB of entries, and has just returned. */
+  private static TestReplica leaderOfReturningFollower() {
+    TestReplica leader = TestReplica.settledLeaderOfThree(RaftOptions.DEFAULT);
+    leader.step(new Input.PeerUnreachable(2));
+    for (int index = 2; index <= 201; index++) {
+      leader.propose(10_000);
+      leader.sync();
+      leader.acknowledge(3, index);
+    }
+    new LogCache(leader.core).trim(0);
+    leader.take();
+    leader.acknowledge(2, 1);
+    return leader;
+  }
+
+  private static List<Entry> entriesSentTo2(TestReplica leader) {
+    return only(sent(leader.take()), AppendEntries.class).stream()
+        .filter(append -> append.to() == 2)
+        .flatMap(append -> append.entries().stream())
+        .toList();
+  }
+
+  @Test
+  void aFollowerCatchesUpFromTheDiskInSmallSteps() {
+    TestReplica leader = leaderOfReturningFollower();
+
+    long matchIndex = 1;
+    while (matchIndex < 201) {
+      List<Entry> step = entriesSentTo2(leader);
+      assertThat(step).as("about 256 KiB").hasSizeBetween(1, 27);
+      matchIndex = step.getLast().index();
+      leader.acknowledge(2, matchIndex);
+    }
+  }
+
+  @Test
+  void aSlowFollowerGainsOnWritesThatTheOtherCommitsAtOnce() {
+    TestReplica leader = leaderOfReturningFollower();
+    leader.take();
+
+    for (int index = 202; index <= 251; index++) {
+      leader.propose(10_000);
+      leader.sync();
+      leader.acknowledge(3, index);
+    }
+
+    assertThat(entriesSentTo2(leader)).as("twice the 50 new entries").hasSize(100);
+  }
+
+  @Test
+  void aFollowerCatchesUpAtFullSpeedIfCommitsNeedIt() {
+    TestReplica leader = leaderOfReturningFollower();
+    List<Entry> first = entriesSentTo2(leader);
+
+    leader.step(new Input.PeerUnreachable(3));
+    leader.acknowledge(2, first.getLast().index());
+
+    assertThat(entriesSentTo2(leader)).hasSize(200 - first.size());
+  }
+
   @Test
   void anEntryLargerThanAnAppendTravelsAlone() {
     TestReplica leader = TestReplica.settledLeaderOfThree();

@@ -55,6 +55,10 @@ public final class Inflights {
     return isCrossDataCentre() ? distantWindow.bytes() - bytes : Long.MAX_VALUE;
   }
 
+  public long bytes() {
+    return bytes;
+  }
+
   public int count() {
     return appends.size();
   }
