@@ -120,6 +120,13 @@ final class CacheRecord {
     return Arrays.copyOfRange(buffer, from, from + length);
   }
 
+  /** Compares a record's key with another as unsigned bytes. */
+  static int compareKey(byte[] buffer, int offset, byte[] key) {
+    int from = offset + HEADER_BYTES;
+    return Arrays.compareUnsigned(
+        buffer, from, from + keyLength(buffer, offset), key, 0, key.length);
+  }
+
   /** Compares the keys of two records as unsigned bytes. */
   static int compareKeys(byte[] buffer, int offset, int otherOffset) {
     int from = offset + HEADER_BYTES;

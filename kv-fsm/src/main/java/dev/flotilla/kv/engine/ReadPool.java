@@ -46,9 +46,7 @@ public final class ReadPool {
    */
   static final int HOLD_READS = 4096;
 
-  /**
-   * The weight of a hit in the write-back cache, for which the pool wastes less than for a read.
-   */
+  /** A hit in the write-back cache counts as this fraction of a fast read. */
   private static final double HIT_WEIGHT = 1.0 / 16;
 
   private static final int MAX_KEYS_PER_TASK = 8;

@@ -3,13 +3,13 @@ package dev.flotilla.kv.engine;
 import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
 import java.util.AbstractMap.SimpleImmutableEntry;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -107,13 +107,18 @@ final class WriteBackCache {
 
   /** Returns the value, {@link KvEngine#ABSENT} if known to be absent, or null if not cached. */
   byte @Nullable [] get(byte[] key) {
+    return get(key, /* mayMove= */ true);
+  }
+
+  /** Without {@code mayMove}, an old record is not copied to the head, and nothing changes. */
+  byte @Nullable [] get(byte[] key, boolean mayMove) {
     long hash = XXH3.hashBytesToLong(key);
     long position = locate(key, hash);
     if (position == NOT_FOUND) {
       return null;
     }
     byte[] value = CacheRecord.value(buffer, offset(position));
-    if (position < head - buffer.length / 2) {
+    if (mayMove && position < head - buffer.length / 2) {
       putClean(key, hash, value);
     }
     return value;
@@ -343,68 +348,79 @@ final class WriteBackCache {
     return head - activeFrom;
   }
 
-  /** Iterates over the existing key prefixes and sorts the few records of each. */
+  /**
+   * Iterates over the existing key prefixes, and orders the records of each in a heap. A record is
+   * copied only when it is next, because a large collection can fill a segment with one prefix, and
+   * most scans stop after a few records.
+   */
   private final class SortedIterator implements Iterator<Map.Entry<byte[], byte[]>> {
     private final byte[] from;
     private final byte @Nullable [] to;
-    private final List<Map.Entry<byte[], byte[]>> records = new ArrayList<>();
-    private int next;
+
+    /** The positions of the current prefix's remaining records, including replaced ones. */
+    private final Queue<Long> positions =
+        new PriorityQueue<>(
+            (left, right) -> CacheRecord.compareKeys(buffer, offset(left), offset(right)));
+
+    private Map.@Nullable Entry<byte[], byte[]> next;
     private int nextPrefix;
 
     SortedIterator(byte[] from, byte @Nullable [] to) {
       this.from = from;
       this.to = to;
       nextPrefix = CacheRecord.prefix(from);
-      advance();
+      next = findNext();
     }
 
     @Override
     public boolean hasNext() {
-      return next < records.size();
+      return next != null;
     }
 
     @Override
     public Map.Entry<byte[], byte[]> next() {
-      if (!hasNext()) {
+      Map.Entry<byte[], byte[]> record = next;
+      if (record == null) {
         throw new NoSuchElementException();
       }
-      Map.Entry<byte[], byte[]> record = records.get(next++);
-      if (next == records.size()) {
-        advance();
-      }
+      next = findNext();
       return record;
     }
 
-    private void advance() {
-      records.clear();
-      next = 0;
-      while (records.isEmpty()) {
+    private Map.@Nullable Entry<byte[], byte[]> findNext() {
+      while (!positions.isEmpty() || collectNextPrefix()) {
+        long position = positions.remove();
+        byte[] key = CacheRecord.key(buffer, offset(position));
+        if (locate(key, XXH3.hashBytesToLong(key)) == position) {
+          return new SimpleImmutableEntry<>(key, CacheRecord.value(buffer, offset(position)));
+        }
+      }
+      return null;
+    }
+
+    /** Returns false if no further prefix has a record in the range. */
+    private boolean collectNextPrefix() {
+      while (positions.isEmpty()) {
         int active = activePrefixes.nextSetBit(nextPrefix);
         int frozen = frozenPrefixes.nextSetBit(nextPrefix);
-        if (active < 0 && frozen < 0) {
-          return;
-        }
-        int prefix = active < 0 || frozen >= 0 && frozen < active ? frozen : active;
-        if (to != null && prefix > CacheRecord.prefix(to)) {
-          return;
+        int prefix = active < 0 || (frozen >= 0 && frozen < active) ? frozen : active;
+        if (prefix < 0 || (to != null && prefix > CacheRecord.prefix(to))) {
+          return false;
         }
         collect(prefix);
         nextPrefix = prefix + 1;
       }
-      records.sort(Map.Entry.comparingByKey(Arrays::compareUnsigned));
+      return true;
     }
 
     private void collect(int prefix) {
       long position = chains[prefix & (chains.length - 1)];
       while (position >= frozenFrom) {
         int offset = offset(position);
-        if (CacheRecord.prefix(buffer, offset) == prefix) {
-          byte[] key = CacheRecord.key(buffer, offset);
-          if (Arrays.compareUnsigned(key, from) >= 0
-              && (to == null || Arrays.compareUnsigned(key, to) < 0)
-              && locate(key, XXH3.hashBytesToLong(key)) == position) {
-            records.add(new SimpleImmutableEntry<>(key, CacheRecord.value(buffer, offset)));
-          }
+        if (CacheRecord.prefix(buffer, offset) == prefix
+            && CacheRecord.compareKey(buffer, offset, from) >= 0
+            && (to == null || CacheRecord.compareKey(buffer, offset, to) < 0)) {
+          positions.add(position);
         }
         position = CacheRecord.previous(buffer, offset);
       }

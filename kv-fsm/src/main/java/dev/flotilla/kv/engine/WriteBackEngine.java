@@ -99,6 +99,9 @@ public final class WriteBackEngine implements KvEngine {
   /** Called when the data of the next background write is durable. */
   private @Nullable Runnable flushCallback;
 
+  /** The scans in progress. Their visitors may read, but the cache must not change under them. */
+  private int openScans;
+
   private boolean closed;
 
   /** Creates a cache that prefetches nothing. */
@@ -142,7 +145,7 @@ public final class WriteBackEngine implements KvEngine {
     readSteps.increment();
     byte[] cached = shortLived.get(key);
     if (cached == null) {
-      cached = isFrequentlyScanned(key) ? getFromTrees(key) : cache.get(key);
+      cached = isFrequentlyScanned(key) ? getFromTrees(key) : cache.get(key, openScans == 0);
     }
     if (cached != null) {
       hitsSinceMiss++;
@@ -155,7 +158,7 @@ public final class WriteBackEngine implements KvEngine {
     }
     hitsSinceMiss = 0;
     byte[] stored = reads.read(engine, key);
-    if (!isFrequentlyScanned(key)) {
+    if (!isFrequentlyScanned(key) && openScans == 0) {
       cacheClean(key, stored == null ? KvEngine.ABSENT : stored);
     }
     return stored;
@@ -509,11 +512,16 @@ public final class WriteBackEngine implements KvEngine {
       Consumer<Visitor> cached = overlay(cache.dirtyRecords(from, to), stored);
       Consumer<Visitor> frozen =
           overlay(MergingIterator.range(frozenTree, from, to).entrySet().iterator(), cached);
-      overlay(MergingIterator.range(tree, from, to).entrySet().iterator(), frozen)
-          .accept((key, value) -> {
-            readSteps.increment();
-            return visitor.visit(key, value);
-          });
+      openScans++;
+      try {
+        overlay(MergingIterator.range(tree, from, to).entrySet().iterator(), frozen)
+            .accept((key, value) -> {
+              readSteps.increment();
+              return visitor.visit(key, value);
+            });
+      } finally {
+        openScans--;
+      }
     }
 
     private Consumer<Visitor> overlay(

@@ -3,7 +3,9 @@ package dev.flotilla.kv.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.management.ThreadMXBean;
 import dev.flotilla.kv.engine.KvEngine.KvWrites;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -36,6 +38,22 @@ final class WriteBackCacheTest {
     assertThat(cache.get(bytes("read"))).isEqualTo(bytes("2"));
     assertThat(cache.get(bytes("never there"))).isSameAs(KvEngine.ABSENT);
     assertThat(cache.get(bytes("never seen"))).isNull();
+  }
+
+  @Test
+  void aShortScanDoesNotCopyTheOtherRecordsOfItsPrefix() {
+    WriteBackCache large = new WriteBackCache(16 << 20);
+    for (int page = 1_000; page < 2_000; page++) {
+      large.put(bytes("page-" + page), new byte[4 << 10]);
+    }
+    ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
+    long before = threads.getCurrentThreadAllocatedBytes();
+
+    byte[] first = large.dirtyRecords(bytes("page-"), /* to= */ null).next().getKey();
+
+    long allocated = threads.getCurrentThreadAllocatedBytes() - before;
+    assertThat(first).isEqualTo(bytes("page-1000"));
+    assertThat(allocated).as("of 4 MB in the range").isLessThan(1 << 20);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.flotilla.kv.engine;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -36,6 +37,32 @@ class WriteBackEngineTest extends SimulatedDiskContract {
   /** Returns the executor that writes buffered records to the underlying engine. */
   Executor drains() {
     return Runnable::run;
+  }
+
+  @Test
+  void aScanMissesNoBufferedRecordWhileItsVisitorReadsMoreThanTheCacheHolds() {
+    KvEngine stored = new InMemoryEngine(new SimulatedDisk(), "elsewhere");
+    for (int i = 0; i < 200; i++) {
+      stored.write(new KvBatch().put(bytes("aa-" + i), new byte[100]));
+    }
+    try (KvEngine engine = writeBack(stored)) {
+      for (int i = 0; i < 10; i++) {
+        engine.write(new KvBatch().put(bytes("bb-" + i), bytes("new")));
+      }
+      Map<String, String> visited = new HashMap<>();
+
+      engine.scan(
+          bytes("bb-"),
+          (key, value) -> {
+            visited.put(new String(key, UTF_8), new String(value, UTF_8));
+            for (int i = 0; i < 200; i++) {
+              assertThat(engine.get(bytes("aa-" + i))).hasSize(100);
+            }
+            return true;
+          });
+
+      assertThat(visited.values()).hasSize(10).containsOnly("new");
+    }
   }
 
   @Test
