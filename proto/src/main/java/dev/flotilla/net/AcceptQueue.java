@@ -9,14 +9,16 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.epoll.EpollTcpInfo;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
  * A listening socket's handler, which passes on only a few new connections in each iteration of the
- * event loop, so that a storm of reconnects does not delay the established ones. A connection whose
- * client gives up meanwhile is closed unread, which is cheap. After that the newest mostly go
- * first, because the kernel's order would let every client time out just before its turn.
+ * event loop that serves them, so that a storm of reconnects does not delay the established ones. A
+ * connection whose client gives up meanwhile is closed unread, which is cheap. After that the
+ * newest mostly go first, because the kernel's order would let every client time out just before
+ * its turn.
  */
 public final class AcceptQueue extends ChannelInboundHandlerAdapter {
   static final int PER_ITERATION = 16;
@@ -29,18 +31,20 @@ public final class AcceptQueue extends ChannelInboundHandlerAdapter {
   /** The connections whose clients have sent and closed. */
   private final Deque<Channel> closed = new ArrayDeque<>();
 
+  private final Executor nextIteration;
   private final Function<Channel, Presence> presences;
-  private boolean isScheduled;
+
+  /** The connections passed on in the serving loop's current iteration. */
+  private int turn;
+
   private boolean isFull;
 
   /** Whether a client has given up since the queue was last empty. */
   private boolean takesNewest;
 
-  public AcceptQueue() {
-    this(AcceptQueue::presenceOf);
-  }
-
-  AcceptQueue(Function<Channel, Presence> presences) {
+  /** {@code nextIteration} runs a task once the serving loop has polled its sockets again. */
+  AcceptQueue(Executor nextIteration, Function<Channel, Presence> presences) {
+    this.nextIteration = nextIteration;
     this.presences = presences;
   }
 
@@ -72,9 +76,7 @@ public final class AcceptQueue extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelReadComplete(ChannelHandlerContext context) {
-    if (!isScheduled) {
-      passOn(context);
-    }
+    passOn(context);
     context.fireChannelReadComplete();
   }
 
@@ -83,7 +85,8 @@ public final class AcceptQueue extends ChannelInboundHandlerAdapter {
   }
 
   private void passOn(ChannelHandlerContext context) {
-    for (int turn = 0; turn < PER_ITERATION && size() > 0; turn++) {
+    removeDeparted();
+    while (turn < PER_ITERATION && size() > 0) {
       boolean takesOldest = !takesNewest || turn % TURNS_PER_OLDEST == 0;
       if (takesOldest) {
         removeDeparted();
@@ -94,17 +97,20 @@ public final class AcceptQueue extends ChannelInboundHandlerAdapter {
       } else {
         context.fireChannelRead(takesOldest ? waiting.removeFirst() : waiting.removeLast());
       }
+      if (++turn == PER_ITERATION) {
+        nextIteration.execute(() -> context.executor().execute(() -> beginIteration(context)));
+      }
     }
     if (isFull && size() < Listeners.BACKLOG) {
       isFull = false;
       context.channel().config().setAutoRead(true);
     }
-    isScheduled = size() > 0;
-    takesNewest &= isScheduled;
-    if (isScheduled) {
-      // A scheduled task runs only after the next poll of the sockets.
-      var unused = context.executor().schedule(() -> passOn(context), 0, TimeUnit.NANOSECONDS);
-    }
+    takesNewest &= size() > 0;
+  }
+
+  private void beginIteration(ChannelHandlerContext context) {
+    turn = 0;
+    passOn(context);
   }
 
   /** Removes the oldest connections whose clients have left, unless the queue is short. */

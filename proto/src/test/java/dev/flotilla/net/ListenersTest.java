@@ -15,8 +15,12 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -43,11 +47,14 @@ class ListenersTest {
 
   /** Returns the positions of a burst's connections, in the order in which they are passed on. */
   private static List<Integer> orderOf(List<EmbeddedChannel> burst, IntFunction<Presence> clients) {
+    Queue<Runnable> nextIteration = new ArrayDeque<>();
     EmbeddedChannel listener =
         new EmbeddedChannel(
-            new AcceptQueue(connection -> clients.apply(burst.indexOf(connection))));
+            new AcceptQueue(
+                nextIteration::add, connection -> clients.apply(burst.indexOf(connection))));
     listener.writeInbound(burst.toArray());
-    while (listener.runScheduledPendingTasks() >= 0) {
+    while (!nextIteration.isEmpty()) {
+      nextIteration.remove().run();
       listener.runPendingTasks();
     }
     return listener.inboundMessages().stream().map(burst::indexOf).toList();
@@ -76,6 +83,49 @@ class ListenersTest {
   @Test
   void clientsThatSentAndClosedAreAllPassedOnInOrder() {
     assertThat(orderOf(burst(), position -> Presence.SENT_AND_CLOSED)).hasSize(100).isSorted();
+  }
+
+  @Test
+  void whileTheServingLoopIsBusyFewConnectionsArePassedOnAndAbandonedOnesAreClosed() {
+    List<EmbeddedChannel> burst = burst();
+    AtomicReference<Presence> clients = new AtomicReference<>(Presence.WAITING);
+    EmbeddedChannel listener =
+        new EmbeddedChannel(new AcceptQueue(neverRuns -> {}, connection -> clients.get()));
+    burst.subList(0, 60).forEach(listener::writeInbound);
+
+    clients.set(Presence.GAVE_UP);
+    listener.writeInbound(burst.subList(60, 100).toArray());
+
+    assertThat(listener.inboundMessages()).hasSize(AcceptQueue.PER_ITERATION);
+    assertThat(burst.subList(AcceptQueue.PER_ITERATION, 60)).noneMatch(Channel::isOpen);
+  }
+
+  @Test
+  void aPortAcceptsWhileItsServingLoopIsBlockedAndItsThreadEndsWithIt() throws Exception {
+    try (Network network = new Network(1)) {
+      Channel listener =
+          Listeners.bind(
+              new ServerBootstrap()
+                  .handler(new Counter())
+                  .childHandler(new ChannelInboundHandlerAdapter()),
+              network.loops(),
+              new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+      InetSocketAddress address = (InetSocketAddress) listener.localAddress();
+      CompletableFuture<Boolean> isBlocked = new CompletableFuture<>();
+      network
+          .nextLoop()
+          .execute(() -> {
+            isBlocked.complete(true);
+            acceptedAtOnce.join();
+          });
+      isBlocked.get();
+
+      new Socket(address.getAddress(), address.getPort()).close();
+
+      assertThat(acceptedAtOnce.get(30, TimeUnit.SECONDS)).isEqualTo(1);
+      listener.close().sync();
+      assertThat(listener.eventLoop().awaitTermination(30, TimeUnit.SECONDS)).isTrue();
+    }
   }
 
   @Test

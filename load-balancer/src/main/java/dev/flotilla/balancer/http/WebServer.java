@@ -1,7 +1,6 @@
 package dev.flotilla.balancer.http;
 
 import dev.flotilla.balancer.admission.AdmissionControl;
-import dev.flotilla.net.AcceptQueue;
 import dev.flotilla.net.Listeners;
 import dev.flotilla.net.Network;
 import dev.flotilla.tls.Credentials;
@@ -9,12 +8,7 @@ import dev.flotilla.tls.TlsDetector;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
-import io.netty.channel.ChannelOption;
-import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollServerSocketChannel;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -68,18 +62,8 @@ public final class WebServer implements AutoCloseable {
         Math.max(
             HttpConnections.MAX_LINE_BYTES,
             REQUEST_LINE_KEY_FACTOR * admission.limits().maxKeyBytes());
-    ChannelFuture bound =
+    ServerBootstrap server =
         new ServerBootstrap()
-            .group(network.loops())
-            .channel(
-                Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class)
-            .option(ChannelOption.SO_REUSEADDR, true)
-            .option(ChannelOption.SO_BACKLOG, Listeners.BACKLOG)
-            .option(
-                ChannelOption.RECVBUF_ALLOCATOR,
-                Listeners.acceptInBatches(Listeners.QUEUED_ACCEPTS))
-            .handler(new AcceptQueue())
-            .childOption(ChannelOption.TCP_NODELAY, true)
             .childHandler(
                 new ChannelInitializer<>() {
                   @Override
@@ -89,15 +73,14 @@ public final class WebServer implements AutoCloseable {
                     }
                     connections.serve(channel, maxLineBytes);
                   }
-                })
-            .bind(address, options.port())
-            .awaitUninterruptibly();
-    if (!bound.isSuccess()) {
+                });
+    try {
+      InetSocketAddress local = new InetSocketAddress(address, options.port());
+      return new WebServer(Listeners.bind(server, network.loops(), local), connections);
+    } catch (IOException e) {
       connections.close();
-      throw new IOException(
-          "cannot listen on " + options.host() + ":" + options.port(), bound.cause());
+      throw e;
     }
-    return new WebServer(bound.channel(), connections);
   }
 
   private static InetAddress address(String host) {

@@ -3,7 +3,6 @@ package dev.flotilla.balancer.redis;
 import dev.flotilla.balancer.cache.CacheLoop;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.control.balancers.BalancerMembership;
-import dev.flotilla.net.AcceptQueue;
 import dev.flotilla.net.Listeners;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.task.PeriodicTask;
@@ -14,23 +13,20 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
-import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
-import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -90,7 +86,7 @@ public final class RedisPort implements AutoCloseable {
   /** Whether this balancer was on the minority side of a network partition at the last check. */
   private volatile boolean isolated;
 
-  /** The load of the command service, or null before it starts. Confined to the first loop. */
+  /** The load of the command service, or null before it starts. Guarded by this. */
   private @Nullable CompletableFuture<CommandService> loading;
 
   private RedisPort(
@@ -139,7 +135,7 @@ public final class RedisPort implements AutoCloseable {
    * Binds the ports and starts serving.
    *
    * @param loops the event loops over which connections are distributed, each with its read cache;
-   *     the first also accepts connections and runs the engine
+   *     the first also runs the engine
    * @throws IOException if an address cannot be bound; the message includes the address
    */
   public static RedisPort start(
@@ -149,24 +145,15 @@ public final class RedisPort implements AutoCloseable {
     if (options.sentinel() != null) {
       // Load the engine now. Sentinel clients all use one balancer as their master, so the other
       // balancers get their first clients during a failover, which lazy loading would prolong.
-      var _ = CompletableFuture.supplyAsync(port::loadCommandService, port.loop).join().join();
+      var _ = port.loadCommandService().join();
     }
     return port;
   }
 
   private Channel bind(HttpOptions listen, PortKind kind) throws IOException {
-    ChannelFuture bound =
+    ServerBootstrap server =
         new ServerBootstrap()
-            .group(loop, clients.loops().size() == 1 ? loop : loop.parent())
-            .channel(
-                Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class)
-            .option(ChannelOption.SO_REUSEADDR, true)
-            .option(ChannelOption.SO_BACKLOG, Listeners.BACKLOG)
-            .option(
-                ChannelOption.RECVBUF_ALLOCATOR,
-                Listeners.acceptInBatches(Listeners.QUEUED_ACCEPTS))
             .handler(new LazyLoadHandler())
-            .childOption(ChannelOption.TCP_NODELAY, true)
             .childOption(ChannelOption.SO_KEEPALIVE, true)
             // A client may half-close after its commands, as nc does, and still read the replies.
             .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
@@ -180,54 +167,58 @@ public final class RedisPort implements AutoCloseable {
                   protected void initChannel(Channel channel) {
                     accept(channel, kind);
                   }
-                })
-            .bind(new InetSocketAddress(listen.host(), listen.port()))
-            .awaitUninterruptibly();
-    if (!bound.isSuccess()) {
-      throw new IOException(
-          "cannot listen on " + listen.host() + ":" + listen.port(), bound.cause());
-    }
-    bound.channel().pipeline().addFirst(new AcceptQueue());
-    return bound.channel();
+                });
+    return Listeners.bind(
+        server,
+        clients.loops().size() == 1 ? loop : loop.parent(),
+        new InetSocketAddress(listen.host(), listen.port()));
   }
 
-  /**
-   * Delays the first connections until the command service is loaded. Loading runs on another
-   * thread, because the event loop may also serve other ports, and nodes in the same process.
-   */
+  /** Delays the first connections until the command service is loaded. */
   private final class LazyLoadHandler extends ChannelInboundHandlerAdapter {
+    /** The connections that wait for the service. They are not registered with an event loop. */
+    private final List<Channel> held = new ArrayList<>();
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object accepted) {
-      if (service != null) {
+      if (service != null && held.isEmpty()) {
         context.fireChannelRead(accepted);
         return;
       }
-      context.channel().config().setAutoRead(false);
-      var _ =
-          loadCommandService()
-              .whenCompleteAsync(
-                  (loaded, failure) -> {
-                    if (failure != null) {
-                      log.error("event=redis-failed the commands cannot be loaded", failure);
-                    }
-                    service = loaded;
-                    forward(context, (Channel) accepted);
-                  },
-                  loop);
+      held.add((Channel) accepted);
+      if (held.size() == 1) {
+        context.channel().config().setAutoRead(false);
+        var _ =
+            loadCommandService()
+                .whenCompleteAsync(
+                    (loaded, failure) -> {
+                      if (failure != null) {
+                        log.error("event=redis-failed the commands cannot be loaded", failure);
+                      }
+                      service = loaded;
+                      passOn(context);
+                    },
+                    context.executor());
+      }
     }
 
-    private void forward(ChannelHandlerContext context, Channel accepted) {
+    private void passOn(ChannelHandlerContext context) {
       if (context.channel().isOpen()) {
-        context.fireChannelRead(accepted);
+        held.forEach(context::fireChannelRead);
+        held.clear();
         context.channel().config().setAutoRead(true);
-      } else {
-        accepted.unsafe().closeForcibly(); // not registered with an event loop yet
       }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+      held.forEach(connection -> connection.unsafe().closeForcibly());
+      held.clear();
+      context.fireChannelInactive();
     }
   }
 
-  private CompletableFuture<CommandService> loadCommandService() {
+  private synchronized CompletableFuture<CommandService> loadCommandService() {
     if (loading == null) {
       loading = CompletableFuture.supplyAsync(this::createServices, workers.shortTasks());
     }

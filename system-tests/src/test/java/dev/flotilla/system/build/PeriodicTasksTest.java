@@ -45,8 +45,6 @@ final class PeriodicTasksTest {
   private static final Map<String, String> EXEMPT =
       Map.ofEntries(
           Map.entry("PollingThread", "a failure ends the process, with its reason"),
-          Map.entry(
-              "AcceptQueue", "only passes connections on, and Netty logs a handler's failure"),
           Map.entry("AdmissionQueue", "logs a request's failure, and goes on with the others"),
           Map.entry("BalancerServer", "checks a few times when to start what a request starts too"),
           Map.entry("ClusterDriver", "HealthMonitor's task repeats its rounds"),
