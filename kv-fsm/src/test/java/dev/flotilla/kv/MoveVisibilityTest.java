@@ -58,6 +58,7 @@ class MoveVisibilityTest {
 
   @Test
   void aGroupWithoutSlotsIsInServiceWithTheClustersSettings() {
+    // Only the second setting matters: values are limited to 8 bytes.
     KvReplica small = MoveSteps.withoutSlots(new KvSettings(8, 8, 8, 1_000, 1_000));
     assertThat(small.machine.outOfService()).isEmpty();
     assertShows(small, 0, 1, false);
@@ -153,6 +154,7 @@ class MoveVisibilityTest {
 
   @Test
   void anUnknownCommandStopsTheReplicaOnlyIfANodeProposedIt() {
+    // These bytes are an empty protobuf field with the unknown number 40.
     byte[] ofALaterVersion = {(byte) 0xC2, 0x02, 0x00};
     assertThat(source.applyBytes(ofALaterVersion).getFirst().getStatus())
         .isEqualTo(Status.STATUS_INVALID);

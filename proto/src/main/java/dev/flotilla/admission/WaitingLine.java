@@ -33,7 +33,10 @@ final class WaitingLine {
   private static final int TURNS_PER_OLDEST = 4;
   private static final int TURNS_PER_CLOSED = 8;
 
-  /** The requests of one caller's clients that still wait, or that have sent and closed. */
+  /**
+   * The requests of one caller (a user or an address). Those in {@code closed} are {@link
+   * Presence#SENT_AND_CLOSED}, and get one in {@link #TURNS_PER_CLOSED} turns while others wait.
+   */
   private final class CallerLine {
     final Deque<QueuedTicket> waiting = new ArrayDeque<>();
     final Deque<QueuedTicket> closed = new ArrayDeque<>(1);

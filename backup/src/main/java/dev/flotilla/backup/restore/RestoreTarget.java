@@ -99,7 +99,7 @@ public final class RestoreTarget {
     return Optional.of(pending);
   }
 
-  /** Returns the group's seed, if the node has sealed it or has founded a replica from it. */
+  /** Returns the group's seed, if the node has verified and stored it, or bootstrapped from it. */
   private static Optional<Seed> seedIn(SeedList list, GroupLayout group, long generation) {
     return Stream.concat(list.getSealedList().stream(), list.getFoundedList().stream())
         .filter(seed -> seed.getGroup() == group.getId())

@@ -7,6 +7,10 @@ import dev.flotilla.bench.client.Reading;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
+/**
+ * A {@link Reading} lists operations per second, seconds, lead-in seconds, p50, p99 and failures.
+ * The second argument of {@code H2load.parse} is the minimum size of a successful response.
+ */
 final class LoadGeneratorsTest {
   private static final String H2LOAD =
       """

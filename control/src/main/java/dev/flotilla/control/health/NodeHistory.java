@@ -82,7 +82,8 @@ final class NodeHistory {
   /**
    * Returns whether other nodes have reported contact with this node for long enough to be trusted.
    * A short period proves nothing: after an election or a process pause, a Raft leader resets its
-   * followers' contact times, and so briefly reports contact even with a dead one (H28).
+   * followers' contact times, and so briefly reports contact even with a dead one (hazard H28 in
+   * docs/internals/hazards.md).
    */
   boolean isConfirmedReachable(HealthSettings settings) {
     return reachableNanos > 3 * settings.heartbeatTimeoutNanos();

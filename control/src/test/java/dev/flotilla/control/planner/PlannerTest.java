@@ -13,7 +13,10 @@ import dev.flotilla.proto.level.Levels;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests each placement rule, and each safety limit with the reason that it reports. */
+/**
+ * Tests each placement rule, and each safety limit with the reason that it reports. A step reads
+ * {@code RULE GROUP FROM>TO: why it waits}, where TO is 0 if no node has been chosen.
+ */
 class PlannerTest {
   private final ModelCluster cluster = new ModelCluster();
 

@@ -40,8 +40,8 @@ public final class WriteBatch implements KvEngine.KvWrites {
   private Map<HashedKey, Change> staged = new LinkedHashMap<>();
 
   /**
-   * The same records in order, grouped by the first two bytes of their keys. Null until the batch
-   * is scanned, which most never are.
+   * The staged records in key order, grouped by the first two bytes of their keys. Most batches are
+   * never scanned, so this is null until the first scan.
    */
   private @Nullable Map<Integer, NavigableMap<byte[], byte[]>> sorted;
 

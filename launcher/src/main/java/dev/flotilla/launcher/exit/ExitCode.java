@@ -25,6 +25,8 @@ public final class ExitCode {
   /** Shells and the JVM report a signal as 128 plus its number. */
   private static final int SIGNAL_BASE = 128;
 
+  private static final int MAX_SIGNAL = 64;
+
   /** Describes a process's exit status, as in {@code was killed (signal 9)}. */
   public static String describe(int status) {
     return switch (status) {
@@ -33,7 +35,7 @@ public final class ExitCode {
       case STORAGE -> "stopped itself: its disk failed or is damaged (exit code 70)";
       case BAD_CONFIGURATION -> "refused its configuration (exit code 78)";
       default ->
-          status > SIGNAL_BASE && status < SIGNAL_BASE + 65
+          status > SIGNAL_BASE && status <= SIGNAL_BASE + MAX_SIGNAL
               ? "was killed (signal " + (status - SIGNAL_BASE) + ")"
               : "ended with exit code " + status;
     };

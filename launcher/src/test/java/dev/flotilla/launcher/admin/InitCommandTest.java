@@ -65,6 +65,7 @@ class InitCommandTest {
 
   @BeforeEach
   void writeTheClusterFile() throws IOException {
+    // FreePorts also checks the gRPC ports from base - 1_079 and the HTTP ports from base + 1.
     int base = FreePorts.base();
     file =
         Files.writeString(

@@ -13,14 +13,14 @@ class PollerTest {
       new Poller(nanos::get, millis -> nanos.addAndGet(millis * 1_000_000));
 
   @Test
-  void whatIsSoNeedsNoWaiting() throws InterruptedException {
+  void aConditionThatAlreadyHoldsCausesNoWait() throws InterruptedException {
     long before = nanos.get();
     assertThat(poller.until(() -> true, Duration.ZERO, 100)).isTrue();
     assertThat(nanos.get()).isEqualTo(before);
   }
 
   @Test
-  void looksAreRepeatedUntilItIs() throws InterruptedException {
+  void pollingRepeatsUntilTheConditionHolds() throws InterruptedException {
     AtomicInteger looks = new AtomicInteger();
     assertThat(poller.until(() -> looks.incrementAndGet() == 4, Duration.ofSeconds(1), 100))
         .isTrue();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.tls.Pem;
 import java.io.IOException;
@@ -95,7 +96,7 @@ final class SetupCommandTest {
           create db1 db2 db3 --groups 100   | 1 to 99
           """)
   void wrongArgumentsWriteNothing(String arguments, String message) {
-    assertThat(setup(2, arguments)).contains(message);
+    assertThat(setup(ExitCode.USAGE, arguments)).contains(message);
     assertThat(folder).isEmptyDirectory();
   }
 
@@ -103,16 +104,19 @@ final class SetupCommandTest {
   void anEarlierClusterIsNeverOverwritten() throws IOException {
     setup(0, CREATE);
     String before = Files.readString(file());
-    assertThat(setup(78, "create 10.0.0.1 10.0.0.2 10.0.0.4")).contains("setup add");
-    assertThat(setup(78, CREATE + " --name other")).contains("the cluster production");
-    assertThat(setup(78, "remove 10.0.0.3")).contains("First add the replacement");
-    assertThat(setup(3, "remove 10.0.0.4")).contains("has no machine");
+    assertThat(setup(ExitCode.BAD_CONFIGURATION, "create 10.0.0.1 10.0.0.2 10.0.0.4"))
+        .contains("setup add");
+    assertThat(setup(ExitCode.BAD_CONFIGURATION, CREATE + " --name other"))
+        .contains("the cluster production");
+    assertThat(setup(ExitCode.BAD_CONFIGURATION, "remove 10.0.0.3"))
+        .contains("First add the replacement");
+    assertThat(setup(ExitCode.NOT_FOUND, "remove 10.0.0.4")).contains("has no machine");
     Files.delete(folder.resolve("tls/ca.key"));
-    assertThat(setup(78, "add 10.0.0.4")).contains("no ca.key");
+    assertThat(setup(ExitCode.BAD_CONFIGURATION, "add 10.0.0.4")).contains("no ca.key");
     assertThat(file()).hasContent(before);
 
     Files.delete(file());
-    assertThat(setup(78, CREATE)).contains("an earlier cluster file");
+    assertThat(setup(ExitCode.BAD_CONFIGURATION, CREATE)).contains("an earlier cluster file");
   }
 
   @Test
@@ -137,7 +141,8 @@ final class SetupCommandTest {
 
     Files.writeString(folder.resolve("tls/root.token"), "token");
     setup(0, "create --groups 4");
-    assertThat(setup(78, "create --groups 12")).contains("flotilla groups add");
+    assertThat(setup(ExitCode.BAD_CONFIGURATION, "create --groups 12"))
+        .contains("flotilla groups add");
   }
 
   @ParameterizedTest

@@ -20,6 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/**
+ * A {@link QuotaStatus} lists prefix, limit, evicts, used bytes, keys, evicted keys, refused
+ * writes, full, counting, silent groups, only volatile, persistent bytes and allowance.
+ */
 class QuotasCommandTest {
   private static final long MIB = 1 << 20;
 

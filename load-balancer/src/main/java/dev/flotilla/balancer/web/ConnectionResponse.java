@@ -82,6 +82,7 @@ final class ConnectionResponse extends AbstractServerHttpResponse {
     return length > 0 ? head().sizeOnly(contentType(), (int) length) : head();
   }
 
+  /** Omits Accept-Ranges, because {@link ConnectionRequest} ignores the Range header. */
   private WebResponse head() {
     HttpStatusCode status = getStatusCode();
     WebResponse head = new WebResponse(status == null ? 200 : status.value());

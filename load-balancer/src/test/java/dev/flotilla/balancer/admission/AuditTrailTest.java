@@ -107,7 +107,7 @@ final class AuditTrailTest {
   }
 
   @Test
-  void whatMustBeWrittenDownAndCannotBeIsRefused() {
+  void aWriteIsRefusedIfTheRequiredAuditLogFails() {
     AuditTrail.Sink full =
         line -> {
           throw new IOException("no space left");
@@ -124,7 +124,7 @@ final class AuditTrailTest {
   }
 
   @Test
-  void whatFindsNoRoomIsCounted() {
+  void linesDroppedFromAFullQueueAreCounted() {
     CountDownLatch never = new CountDownLatch(1);
     AuditTrail.Sink stuck =
         line -> {

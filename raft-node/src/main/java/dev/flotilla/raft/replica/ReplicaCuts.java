@@ -120,6 +120,7 @@ public final class ReplicaCuts {
     // heartbeats carry the time to a quorum. No later leader's clock is then behind that timestamp.
     Confirmation.Builder confirmed =
         verdict(end, Verdict.VERDICT_CONFIRMED).setGroupMillis(groupMillis());
+    // A restore compares this checksum of the state machine with the state that it has replayed.
     var hash = applyQueue.stateHashAt(end.getIndex());
     PendingConfirmation round =
         new PendingConfirmation(end, requests.nextId(), context.nowNanos + CONFIRM_TIMEOUT_NANOS);

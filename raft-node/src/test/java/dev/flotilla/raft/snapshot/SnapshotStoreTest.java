@@ -12,8 +12,11 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
+/** H32 and similar numbers refer to the hazards in docs/internals/hazards.md. */
 final class SnapshotStoreTest {
   private static final String DIRECTORY = "snapshots/g1";
+
+  /** A joint membership: voters, outgoing voters, learners, and voters that become learners. */
   private static final Membership VOTERS =
       new Membership(Set.of(1, 2, 3), Set.of(1, 2, 4), Set.of(5), Set.of(4));
 

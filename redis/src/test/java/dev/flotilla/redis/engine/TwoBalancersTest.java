@@ -15,6 +15,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests conflicts between two balancers. CALLS ({@link ScriptedCommands}) runs its arguments as a
+ * script would, so a test can pause its batch. {@code yields} counts the waits for another batch.
+ */
 class TwoBalancersTest {
   private final RedisFixture redis = ScriptedCommands.fixture();
   private final MemoryGroups groups = redis.groups;

@@ -183,7 +183,7 @@ class FlotillaClientTest {
   }
 
   @Test
-  void whereNoClusterIsTheMessageSaysSoForEachAddress() {
+  void aFailedConnectReportsTheReasonForEachAddress() {
     assertThatThrownBy(() ->
             FlotillaClient.builder("127.0.0.1:1", "http://127.0.0.1:1")
                 .connectTimeout(Duration.ofSeconds(2))
@@ -300,7 +300,7 @@ class FlotillaClientTest {
    * as refused.
    */
   @Test
-  void theJudgesOfTransactionsObjectToBatches() {
+  void theTransactionCheckersDetectAHalfAppliedBatch() {
     Bank bank = new Bank(Map.of("ann", 5L, "bob", 5L));
     client.executeAll(List.of(Request.add("ann", 5), Request.add("bob", 5)));
     client.executeAll(List.of(Request.add("ann", -10).between(0, 99), Request.add("bob", 10)));
@@ -570,7 +570,7 @@ class FlotillaClientTest {
   }
 
   @Test
-  void requestsAreMeasuredWhereMicrometerIs() {
+  void requestsAreTimedInMicrometersGlobalRegistry() {
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
     Metrics.addRegistry(registry);
     try {

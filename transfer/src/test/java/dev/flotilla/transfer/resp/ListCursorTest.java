@@ -36,7 +36,18 @@ final class ListCursorTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0,1", "0,3", "0,5000", "3,5000", "-3,5000", "250,5000", "-700,5000"})
+  @CsvSource({
+    // An unchanged list, with and without repeated values.
+    "0,1",
+    "0,3",
+    "0,5000",
+    // Pops and pushes within the overlap of two pages.
+    "3,5000",
+    "-3,5000",
+    // Pops and pushes of several pages.
+    "250,5000",
+    "-700,5000"
+  })
   void eachElementIsReadOnce(int shift, int distinctValues) {
     assertThat(read(shift, distinctValues))
         .isEqualTo(
