@@ -13,6 +13,9 @@ public interface BackgroundWork {
 
   void submit(Runnable task);
 
+  /** Called by a task to leave the disk to others for a few milliseconds. May return at once. */
+  default void pause() {}
+
   /** Submits a task that may be delayed for as long as no ordinary task waits behind it. */
   default void submitDeletion(Runnable task) {
     submit(task);

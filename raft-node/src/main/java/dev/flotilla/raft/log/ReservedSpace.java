@@ -79,7 +79,7 @@ final class ReservedSpace {
   private boolean createFile() throws IOException {
     disk.delete(path);
     try (DiskFile file = disk.open(path, Disk.OpenMode.CREATE_NEW)) {
-      ZeroFill.CHUNKS.writeInSteps(file, 0, bytes);
+      ZeroFill.CHUNKS.writeInSteps(file, 0, bytes, /* afterStep= */ _ -> {});
       file.sync();
     } catch (IOException e) {
       disk.delete(path);

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.DoubleConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,9 +17,15 @@ import org.slf4j.LoggerFactory;
 /**
  * Preallocates the write-ahead log's segment files before they are needed, and deletes obsolete
  * ones, in the background. Creates at most one segment at a time.
+ *
+ * <p>A group's nodes all need their next segments at about the same time, and filling one at full
+ * speed delays the log's fsyncs. So the filling pauses while it is ahead of the log.
  */
 final class SegmentAllocator {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentAllocator.class);
+
+  /** Limits the pauses after one step of the filling, because deletions wait behind it. */
+  static final int MAX_PAUSES_PER_STEP = 10;
 
   private final Disk disk;
   private final String directory;
@@ -30,6 +37,9 @@ final class SegmentAllocator {
 
   /** Whether the last preparation failed and was logged. Used by background tasks only. */
   private boolean failureLogged;
+
+  /** The fraction of the next segment that should be filled by now. */
+  private volatile double dueFraction;
 
   private @Nullable CompletableFuture<Optional<Segment>> nextSegment;
   private CompletableFuture<Boolean> lastDeletion = CompletableFuture.completedFuture(true);
@@ -44,8 +54,19 @@ final class SegmentAllocator {
   /** Creates a segment synchronously and durably, zero-filled up to {@code allocatedBytes}. */
   Segment create(long sequence, long allocatedBytes) throws IOException {
     String path = directory + "/" + LogFormat.segmentName(sequence);
-    return publish(
-        path, stage(path, sequence, allocatedBytes, ZeroFill.PAGES), sequence, allocatedBytes);
+    DiskFile file = stage(path, sequence, allocatedBytes, ZeroFill.PAGES, /* afterStep= */ _ -> {});
+    return publish(path, file, sequence, allocatedBytes);
+  }
+
+  /** Tells the filling how far it must be, to end before the log needs the segment. */
+  void setDueFraction(double fraction) {
+    dueFraction = fraction;
+  }
+
+  private void pauseWhileAhead(double filledFraction) {
+    for (int i = 0; i < MAX_PAUSES_PER_STEP && filledFraction > dueFraction; i++) {
+      background.pause();
+    }
   }
 
   /** Starts to create a segment, unless one is being created or waits to be taken. */
@@ -145,6 +166,7 @@ final class SegmentAllocator {
 
   /** Waits for background work, and closes a segment that was never taken. */
   void close() throws IOException {
+    dueFraction = 1;
     if (!lastDeletion.isDone()) {
       background.submit(() -> {}); // ends the pauses between the deletions
     }
@@ -167,7 +189,7 @@ final class SegmentAllocator {
     String path = directory + "/" + LogFormat.segmentName(sequence);
     DiskFile file;
     try {
-      file = stage(path, sequence, allocatedBytes, zeroFill);
+      file = stage(path, sequence, allocatedBytes, zeroFill, this::pauseWhileAhead);
     } catch (SyncFailedException e) {
       throw e; // the disk cannot be trusted (hazard H32)
     } catch (IOException e) {
@@ -182,14 +204,15 @@ final class SegmentAllocator {
     return Optional.of(segment);
   }
 
-  private DiskFile stage(String path, long sequence, long allocatedBytes, ZeroFill zeroFill)
+  private DiskFile stage(
+      String path, long sequence, long allocatedBytes, ZeroFill zeroFill, DoubleConsumer afterStep)
       throws IOException {
     String staging = path + LogFormat.STAGING_SUFFIX;
     disk.delete(staging);
     DiskFile file = disk.open(staging, Disk.OpenMode.CREATE_NEW);
     try {
       file.write(0, SegmentHeader.encode(identity, sequence));
-      zeroFill.writeInSteps(file, LogFormat.SEGMENT_HEADER_BYTES, allocatedBytes);
+      zeroFill.writeInSteps(file, LogFormat.SEGMENT_HEADER_BYTES, allocatedBytes, afterStep);
       return file;
     } catch (IOException e) {
       DiskFiles.cleanUpAfterFailure(e, file);

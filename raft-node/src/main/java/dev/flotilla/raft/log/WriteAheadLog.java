@@ -344,6 +344,7 @@ public final class WriteAheadLog implements AutoCloseable {
   /** Prepares the next segment when this one is half full; switches to it when this one is full. */
   private void rollSegmentIfDue() throws IOException {
     Segment active = writer.segment();
+    allocator.setDueFraction(2.0 * active.end() / options.segmentBytes() - 1);
     if (active.end() >= prepareAt) {
       reservedSpace.reserve();
       long slack = options.segmentBytes() / SLACK_DIVISOR;

@@ -4,6 +4,7 @@ import dev.flotilla.raft.env.DiskFile;
 import java.io.IOException;
 import java.io.SyncFailedException;
 import java.nio.ByteBuffer;
+import java.util.function.DoubleConsumer;
 
 /**
  * Strategies for preallocating file space by writing zeros. If a file were only extended, the first
@@ -33,8 +34,12 @@ enum ZeroFill {
     return bytes < CHUNKS.writeBytes / 2 ? PAGES : CHUNKS;
   }
 
-  /** Fills a new file, and syncs all but the last {@link DiskFile#BYTES_PER_SYNC} on the way. */
-  void writeInSteps(DiskFile file, long from, long to) throws IOException {
+  /**
+   * Fills a new file, and syncs all but the last {@link DiskFile#BYTES_PER_SYNC} on the way. {@code
+   * afterStep} gets the fraction of the file that is synced.
+   */
+  void writeInSteps(DiskFile file, long from, long to, DoubleConsumer afterStep)
+      throws IOException {
     long start = from;
     for (long end = DiskFile.BYTES_PER_SYNC; end < to; end += DiskFile.BYTES_PER_SYNC) {
       write(file, start, end);
@@ -44,6 +49,7 @@ enum ZeroFill {
         throw (IOException) new SyncFailedException(e.getMessage()).initCause(e);
       }
       start = end;
+      afterStep.accept((double) end / to);
     }
     write(file, start, to);
   }

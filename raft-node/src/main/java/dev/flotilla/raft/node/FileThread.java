@@ -1,12 +1,14 @@
 package dev.flotilla.raft.node;
 
 import dev.flotilla.raft.log.BackgroundWork;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /** The thread on which the write-ahead log creates and deletes its files, one task at a time. */
 public final class FileThread implements BackgroundWork, AutoCloseable {
   private static final long JOIN_MILLIS = 5_000;
+  private static final long PAUSE_NANOS = 10_000_000L;
 
   private final FileTasks tasks;
   private final PollingThread thread;
@@ -21,6 +23,11 @@ public final class FileThread implements BackgroundWork, AutoCloseable {
   public void submit(Runnable task) {
     tasks.add(task, /* isDeletion= */ false);
     thread.wake();
+  }
+
+  @Override
+  public void pause() {
+    LockSupport.parkNanos(PAUSE_NANOS);
   }
 
   @Override

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 final class ZeroFillTest {
@@ -63,12 +64,54 @@ final class ZeroFillTest {
   void aNewFileIsSyncedAfterEachMegabyte() throws IOException {
     RecordingFile file = new RecordingFile();
 
-    ZeroFill.CHUNKS.writeInSteps(file, 512, 2L * DiskFile.BYTES_PER_SYNC + 1);
+    ZeroFill.CHUNKS.writeInSteps(file, 512, 2L * DiskFile.BYTES_PER_SYNC + 1, _ -> {});
 
     assertThat(file.writes)
         .startsWith("512..65536")
         .containsSequence("983040..1048576", "sync", "1048576..1114112")
         .endsWith("2031616..2097152", "sync", "2097152..2097153");
+  }
+
+  /** Returns the pauses in preparing a segment of 8 MiB, once the log has so many bytes. */
+  private static int pausesAfterWriting(int bytes) throws IOException {
+    List<Runnable> tasks = new ArrayList<>();
+    AtomicInteger pauses = new AtomicInteger();
+    BackgroundWork background =
+        new BackgroundWork() {
+          @Override
+          public void submit(Runnable task) {
+            tasks.add(task);
+          }
+
+          @Override
+          public void pause() {
+            pauses.incrementAndGet();
+          }
+        };
+    WalOptions options = new WalOptions(8 << 20);
+    try (WriteAheadLog log =
+        WriteAheadLog.open(
+            new SimulatedDisk(), Logs.DIRECTORY, Logs.IDENTITY, options, background)) {
+      GroupLog group = log.create(1, Logs.base(0, 0));
+      String payload = "x".repeat(100_000);
+      for (int index = 1; index <= bytes / payload.length(); index++) {
+        group.append(List.of(Logs.entry(index, /* term= */ 1, payload)));
+        log.sync();
+      }
+      tasks.forEach(Runnable::run);
+    }
+    return pauses.get();
+  }
+
+  @Test
+  void theFillingOfTheNextSegmentPausesOnlyWhileItIsAheadOfTheLog() throws IOException {
+    assertThat(pausesAfterWriting(4_300_000))
+        .as("half full: after all eight steps")
+        .isEqualTo(8 * SegmentAllocator.MAX_PAUSES_PER_STEP);
+    assertThat(pausesAfterWriting(6_400_000))
+        .as("three quarters full: after the last four")
+        .isEqualTo(4 * SegmentAllocator.MAX_PAUSES_PER_STEP);
+    assertThat(pausesAfterWriting(9_000_000)).as("full").isZero();
   }
 
   @Test
