@@ -20,7 +20,7 @@ class BenchArchitectureTest {
    * versions.
    */
   @Test
-  void driversAndLoadNeedNoLibraryThatADatabaseBringsToo() {
+  void driverAndLoadPackagesDependOnlyOnAllowedLibraries() {
     classes()
         .that()
         .resideInAnyPackage(
@@ -44,7 +44,7 @@ class BenchArchitectureTest {
   }
 
   @Test
-  void theDatabaseIsMeasuredFromOutside() {
+  void onlyMicrobenchmarksDependOnServerInternals() {
     noClasses()
         .that()
         .resideOutsideOfPackage("dev.flotilla.bench.micro..")

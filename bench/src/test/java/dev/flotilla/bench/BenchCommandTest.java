@@ -31,7 +31,7 @@ class BenchCommandTest {
   }
 
   @Test
-  void everyCommandExplainsItself() {
+  void helpSucceedsAndListsTheOptions() {
     assertThat(bench("--help")).isZero();
     assertThat(bench("run", "--help")).isZero();
     assertThat(out.toString()).contains("--value-bytes").contains("--protocol");

@@ -33,7 +33,7 @@ class ClusterDirectoryTest {
   }
 
   @Test
-  void whatIsNoClusterFileIsRefused() throws Exception {
+  void aMissingOrMalformedClusterFileIsRefused() throws Exception {
     assertThatThrownBy(() -> ClusterDirectory.read(directory)).isInstanceOf(IOException.class);
     write("{\"nodes\":");
     assertThatThrownBy(() -> ClusterDirectory.read(directory))

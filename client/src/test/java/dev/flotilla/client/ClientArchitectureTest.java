@@ -24,7 +24,7 @@ final class ClientArchitectureTest {
           .importPackages("dev.flotilla.client");
 
   @Test
-  void ofOurOwnModulesOnlyProtoIsKnownHere() {
+  void theClientDependsOnNoServerOrToolModule() {
     noClasses()
         .should()
         .dependOnClassesThat()
@@ -95,7 +95,7 @@ final class ClientArchitectureTest {
   }
 
   @Test
-  void theRingKnowsNothingButSlotsAndHashing() {
+  void theRingDependsOnlyOnSlotsAndClientProtos() {
     classes()
         .that()
         .resideInAPackage("..ring..")
@@ -140,7 +140,7 @@ final class ClientArchitectureTest {
   }
 
   @Test
-  void requestsLeadersAndScansKnowOnlyWhatLiesBelowThem() {
+  void routingPackagesDependOnlyOnLowerLayers() {
     String routing = "dev.flotilla.client.routing";
     layeredArchitecture()
         .consideringOnlyDependenciesInLayers()

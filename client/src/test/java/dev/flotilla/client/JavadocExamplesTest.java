@@ -118,7 +118,7 @@ class JavadocExamplesTest {
         Leadership.class,
         Watch.class
       })
-  void everyOperationHasOne(Class<?> type) throws IOException {
+  void everyPublicMethodAppearsInAnExample(Class<?> type) throws IOException {
     String examples = String.join("\n", examples());
     assertThat(
             Arrays.stream(type.getDeclaredMethods())

@@ -174,7 +174,7 @@ final class TransactionLoopTest {
   }
 
   @Test
-  void itRunsAgainWhenAnAbsentKeyHasAppeared() {
+  void aTransactionIsRetriedWhenAKeyReadAsAbsentIsCreated() {
     String seen =
         loop.run(tx -> {
           String value = text(tx.get("a"));
@@ -200,12 +200,12 @@ final class TransactionLoopTest {
   }
 
   @Test
-  void aResultOfReadsThatNeverHeldTogetherDoesNotLeave() {
+  void aResultComputedFromInconsistentReadsIsNeverReturned() {
     assertThat(loop.<String>run(this::tornRead)).isEqualTo("11");
   }
 
   @Test
-  void anExceptionLeavesOnlyIfItsReadsHoldAndWritesNothing() {
+  void anExceptionPropagatesOnlyAfterConsistentReadsAndWritesNothing() {
     assertThatIllegalArgumentException()
         .isThrownBy(() ->
             loop.run(tx -> {
@@ -217,7 +217,7 @@ final class TransactionLoopTest {
   }
 
   @Test
-  void anExceptionWhoseReadsCannotBeCheckedIsOnlyAttached() {
+  void anExceptionIsSuppressedIfItsReadsCannotBeValidated() {
     timesOut = KvRequest.Txn.class::isInstance;
 
     assertThatThrownBy(() ->
@@ -237,7 +237,7 @@ final class TransactionLoopTest {
   }
 
   @Test
-  void getAllIsOfOneInstantAlsoWithKeysThatWereReadBefore() {
+  void getAllIsConsistentWithKeysThatWereReadEarlier() {
     List<String> seen = new ArrayList<>();
 
     loop.run(tx -> {
@@ -297,7 +297,7 @@ final class TransactionLoopTest {
   }
 
   @Test
-  void itNeverRunsAgainAfterAnUnknownOutcome() {
+  void aTransactionIsNeverRetriedAfterAnUnknownOutcome() {
     timesOut = KvRequest::isWrite;
     Outcome<Integer> outcome =
         start(
@@ -420,7 +420,7 @@ final class TransactionLoopTest {
   }
 
   @Test
-  void cancellingDuringTheCommitFailsAndLeavesItsOutcome() throws InterruptedException {
+  void cancellingDuringTheCommitDoesNotChangeItsOutcome() throws InterruptedException {
     assertThat(startAndEnd(this::cancelledDuringTheCommit))
         .isCompletedWithValue(new Outcome.Applied<>(1));
   }

@@ -50,7 +50,7 @@ class AddTest {
   }
 
   @Test
-  void whatWasPutIsCountedOn() {
+  void addIncrementsANumberWrittenByPut() {
     replica.apply(put("n", "41"));
     assertThat(replica.apply(add("n", 1)).getNumber()).isEqualTo(42);
   }
@@ -74,7 +74,7 @@ class AddTest {
   }
 
   @Test
-  void aSumThatDoesNotFitHasNoEffect() {
+  void anAddThatOverflowsIsRefused() {
     replica.apply(put("n", Long.toString(Long.MAX_VALUE)));
     assertRefused(add("n", 1), Status.STATUS_OUT_OF_BOUNDS, Long.MAX_VALUE);
     assertThat(replica.apply(add("n", Long.MIN_VALUE)).getNumber()).isEqualTo(-1);
@@ -83,7 +83,7 @@ class AddTest {
   }
 
   @Test
-  void onlyACounterThatBeginsTakesTheTimeToLive() {
+  void theTtlAppliesOnlyWhenAddCreatesTheCounter() {
     replica.apply(add("n", Add.newBuilder().setDelta(1).setTtlMillis(1_000)));
     replica.waitMillis(600);
     replica.apply(add("n", Add.newBuilder().setDelta(1).setTtlMillis(1_000)));

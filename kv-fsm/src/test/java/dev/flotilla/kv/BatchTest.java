@@ -39,7 +39,7 @@ class BatchTest {
   private final KvReplica replica = KvReplica.owningAll();
 
   @Test
-  void writesHaveTheResultsAndEffectsThatTheyHaveAlone() {
+  void batchedWritesHaveTheSameResultsAndEffectsAsUnbatchedOnes() {
     Command[] writes = {
       put("a", "1"),
       put("a", "2", IF_ABSENT),
@@ -146,7 +146,7 @@ class BatchTest {
   }
 
   @Test
-  void whatDoesNotBelongInABatchIsSkipped() {
+  void invalidOrUnbatchableCommandsAreSkipped() {
     replica.apply(put("a", "1"));
     Command[] invalid = {
       take("a"),
@@ -179,7 +179,7 @@ class BatchTest {
   }
 
   @Test
-  void aNumberBelongsToOneCommand() {
+  void reusingASequenceNumberForAnotherCommandIsInvalid() {
     replica.apply(from(CLIENT, 1, batch(SLOT_OF_A, put("a", "1"))));
     // A format 1 command stores no fingerprint in its session, so any retry appears to match it.
     replica.applyRaw(

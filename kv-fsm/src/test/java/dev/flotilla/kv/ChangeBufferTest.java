@@ -17,7 +17,7 @@ class ChangeBufferTest {
   private final ChangeBuffer buffer = new ChangeBuffer();
 
   @Test
-  void itHoldsWhatAListHoldsWhileItGrowsAndWrapsAround() {
+  void matchesAListModelWhileGrowingAndWrappingAround() {
     List<Change> model = new ArrayList<>();
     for (int step = 0; step < 5_000; step++) {
       Change change =

@@ -147,7 +147,7 @@ class ChangeHistoryTest {
   }
 
   @Test
-  void aValueThatWouldFillASmallHistoryIsKeptBesideIt() {
+  void aLargeValueIsReadableFromAHistorySmallerThanTheValue() {
     ChangeHistory small = new ChangeHistory(256 << 10, new LargeValues(0));
     ByteString value = ByteString.copyFrom(new byte[1_000_000]);
     small.begin(1);
@@ -215,7 +215,7 @@ class ChangeHistoryTest {
   }
 
   @Test
-  void nobodyMissesAChangeThatWasWithdrawn() {
+  void aResetClearsTheCompactionCausedByAnOversizedChange() {
     ChangeHistory small = new ChangeHistory(1_024, new LargeValues(0));
     small.begin(1);
     small.put(
@@ -227,7 +227,7 @@ class ChangeHistoryTest {
   }
 
   @Test
-  void theHistoryIsBoundedAndSaysSo() {
+  void theHistoryIsBoundedAndReportsOlderRevisionsAsCompacted() {
     long from = replica.machine.applied().index() + 1;
     for (int i = 0; i < 10; i++) {
       replica.apply(put("large", "x".repeat(1 << 20)));

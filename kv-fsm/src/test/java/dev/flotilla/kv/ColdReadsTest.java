@@ -117,7 +117,7 @@ final class ColdReadsTest {
   }
 
   @Test
-  void theWritesOfAnEntryReadTheirRecordsTogether() {
+  void theWritesOfAnEntryPrefetchTheirRecords() {
     assertThat(cold.applyEntry(announced(additions())))
         .extracting(CommandResult::getNumber)
         .containsOnly(2L);
@@ -127,7 +127,7 @@ final class ColdReadsTest {
   }
 
   @Test
-  void soDoThoseOfABatch() {
+  void theWritesOfABatchPrefetchTheirRecords() {
     Command[] puts =
         IntStream.range(0, 200)
             .mapToObj(i -> put(key(3 * i), "x".repeat(50)))
@@ -176,7 +176,7 @@ final class ColdReadsTest {
   }
 
   @Test
-  void soDoesAList() {
+  void aListPrefetchesItsRecords() {
     assertThat(cold.query(list("k", KEYS)).getKeysList())
         .isEqualTo(plain.query(list("k", KEYS)).getKeysList());
 

@@ -147,7 +147,7 @@ class EvictionTest {
   }
 
   @Test
-  void aGoalIsNeverPassedNorKeptAfterItsReasonHasGone() {
+  void evictionStopsAtItsGoalAndIgnoresObsoleteGoals() {
     fill(names("k", 10));
     List<Victim> all = find(replica, goal(replica, "c/", 0), true).getVictimsList();
     EvictionGoal goal = goal(replica, "c/", 8 * BYTES);
@@ -172,7 +172,7 @@ class EvictionTest {
   }
 
   @Test
-  void aLargeKeyGoesForAFewBytesOnlyIfTheGroupIsToRoundUp() {
+  void aKeyLargerThanTheExcessIsEvictedOnlyWhenRoundingUp() {
     fill(names("k", 1));
     EvictionGoal goal = goal(replica, "c/", BYTES - 1);
 
@@ -240,7 +240,7 @@ class EvictionTest {
   }
 
   @Test
-  void aLateEvictionIsVoidOnceTheQuotaHasAnotherMeasure() {
+  void aLateEvictionIsIgnoredAfterTheQuotaSwitchesToExactSizes() {
     fill(names("k", 10));
     EvictionGoal goal = goal(replica, "c/", 0);
     List<Victim> victims = find(replica, goal, true).getVictimsList();

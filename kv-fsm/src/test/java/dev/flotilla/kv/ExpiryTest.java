@@ -22,7 +22,7 @@ class ExpiryTest {
   private final KvReplica replica = KvReplica.owningAll();
 
   @Test
-  void aKeyLivesUntilItsTime() {
+  void aKeyExpiresExactlyAtItsTtl() {
     replica.apply(putFor("k", "v", 500));
     assertThat(replica.get("k").getExpiresAtMillis()).isEqualTo(replica.nowMillis + 500);
     replica.tickAfter(499);
@@ -92,7 +92,7 @@ class ExpiryTest {
   }
 
   @Test
-  void writingAgainSetsTheTimeAnew() {
+  void anOverwriteReplacesOrClearsTheTtl() {
     replica.apply(putFor("a", "v", 500));
     replica.apply(putFor("b", "v", 500));
     replica.waitMillis(400);
@@ -142,7 +142,7 @@ class ExpiryTest {
   }
 
   @Test
-  void expiriesCloseTogetherShareAWake() {
+  void nearbyExpiriesShareOneWakeUp() {
     replica.apply(putFor("a", "v", 1_001));
     replica.apply(putFor("b", "v", 1_099));
     Wake wake = replica.machine.wake().orElseThrow();
@@ -156,7 +156,7 @@ class ExpiryTest {
    * An identical command is proposed again only after a pause, so each sweep's command must differ.
    */
   @Test
-  void whatOneSweepLeavesIsSweptWithoutAPause() {
+  void anUnfinishedSweepImmediatelyRequestsAnother() {
     Command[] many = new Command[600];
     Arrays.setAll(many, i -> putFor("k" + i, "v", 1_000));
     replica.applyEntry(many);

@@ -90,7 +90,7 @@ class FaultTest {
   }
 
   @Test
-  void aSnapshotThatFindsNoRoomLeavesTheOldState() throws Exception {
+  void aSnapshotInstallOnAFullDiskKeepsTheOldState() throws Exception {
     machine.apply(List.of(entry(1, machine.wake().orElseThrow().command())));
     disk.createDirectories("snapshot");
     machine.checkpoint("snapshot");

@@ -24,7 +24,7 @@ final class GarbageTest {
   private long seq;
 
   @Test
-  void newKeysLeaveTheFilesAloneAndReplacedOnesDoNot() {
+  void reclaimingSpaceRewritesTablesOnlyAfterOverwrites() {
     try (RocksDbResources resources = new RocksDbResources();
         KvReplica replica =
             new KvReplica(

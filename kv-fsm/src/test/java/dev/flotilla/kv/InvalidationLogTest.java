@@ -69,7 +69,7 @@ class InvalidationLogTest {
   }
 
   @Test
-  void itRunsOnlyOnceTheApplierHasReadIt() {
+  void theJournalStartsOnlyAfterAReadOnTheApplierThread() {
     apply(3);
     assertThat(journal.tryRead(NO_CURSOR, 0)).isNull();
     assertThat(first().getPosition()).isZero();
@@ -97,7 +97,7 @@ class InvalidationLogTest {
   }
 
   @Test
-  void itStopsWhenNobodyKeepsUp() {
+  void theJournalStopsWhenNoReaderKeepsUp() {
     for (List<Integer> batches : List.of(List.of(KEPT, 1), List.of(KEPT + 1))) {
       JournalPage page = first();
       batches.forEach(this::apply);
@@ -116,7 +116,7 @@ class InvalidationLogTest {
   }
 
   @Test
-  void aPositionThatItNeverGaveIsUnknown() {
+  void aPositionThatWasNeverIssuedIsUnknown() {
     JournalPage page = first();
     for (long position : List.of(1L, -1L, Long.MIN_VALUE, Long.MAX_VALUE)) {
       assertThat(read(page.toBuilder().setPosition(position).build()).getContinues()).isFalse();

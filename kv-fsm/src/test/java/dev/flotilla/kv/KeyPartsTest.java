@@ -105,7 +105,7 @@ final class KeyPartsTest {
   }
 
   @Test
-  void everyEndOfACollectionLeavesItsPartsToTheSweep() {
+  void partsOfADeletedReplacedOrExpiredCollectionAreSweptLater() {
     Command again = create("h", "", content(700, "n"));
     List<Runnable> ends =
         List.of(

@@ -62,7 +62,7 @@ class KvArchitectureTest {
    * or files.
    */
   @Test
-  void theStateMachineKnowsOnlyItsProtocolItsEngineAndItsWall() {
+  void theStateMachineDependsOnlyOnAllowedPackages() {
     classes()
         .that()
         .resideOutsideOfPackage("dev.flotilla.kv.engine")
@@ -97,7 +97,7 @@ class KvArchitectureTest {
   }
 
   @Test
-  void enginesDoNotKnowWhatTheyKeep() {
+  void enginesDoNotDependOnStateMachinesOrProtocols() {
     noClasses()
         .that()
         .resideInAPackage("dev.flotilla.kv.engine")
@@ -117,7 +117,7 @@ class KvArchitectureTest {
   }
 
   @Test
-  void stateMachinesShareOnlyWhatIsMadeForIt() {
+  void mvccAndSharedStateDoNotDependOnTheKvStateMachine() {
     noClasses()
         .that()
         .resideInAnyPackage("dev.flotilla.kv.state", "dev.flotilla.mvcc")
@@ -162,7 +162,7 @@ class KvArchitectureTest {
   }
 
   @Test
-  void onlyRecordsNameTheirKinds() {
+  void onlyTheRecordPackageAccessesRecordKinds() {
     noClasses()
         .that()
         .resideOutsideOfPackage(RECORD)
@@ -172,7 +172,7 @@ class KvArchitectureTest {
   }
 
   @Test
-  void ofTheNodeOnlyItsDiskIsSeenByEngines() {
+  void onlyTheEnvAndFsmPackagesOfRaftAreUsed() {
     noClasses()
         .should()
         .dependOnClassesThat(

@@ -80,14 +80,14 @@ class KvFuzzTest {
   private KvReplica other = KvReplica.owningAll();
 
   @Test
-  void commandsHaveOneAnswerEverywhere() {
+  void fuzzedCommandBytesGiveTheSameResultOnEveryReplica() {
     Fuzzer commands = Fuzzer.of("kv commands");
     COMMANDS.forEach(command -> commands.example(command.toByteArray()));
     commands.run(this::apply);
   }
 
   @Test
-  void strangeCommandsHaveOneAnswerEverywhere() {
+  void fuzzedTextFormatCommandsGiveTheSameResultOnEveryReplica() {
     texts("kv commands as text", COMMANDS).run(input -> apply(parsed(input, Command.newBuilder())));
   }
 
@@ -100,7 +100,7 @@ class KvFuzzTest {
   }
 
   @Test
-  void strangeQueriesChangeNothing() {
+  void fuzzedTextFormatQueriesChangeNothing() {
     one.apply(Commands.put("a", "1"));
     texts("kv queries as text", QUERIES).run(input -> query(parsed(input, Query.newBuilder())));
   }

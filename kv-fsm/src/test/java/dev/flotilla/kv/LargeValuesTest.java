@@ -191,7 +191,7 @@ final class LargeValuesTest {
 
   /** Simulates an earlier release, which changes records without updating their summaries. */
   @Test
-  void summariesCountNoLongerAfterAnEarlierReleaseHasWritten() {
+  void staleSummariesAreIgnoredAfterAnEarlierReleaseHasWritten() {
     Map<byte[], byte[]> summaries = new TreeMap<>(Arrays::compareUnsigned);
     disk.scan(new byte[] {-1, -1, 3}, (key, value) -> summaries.put(key, value) == null);
     assertThat(summaries).hasSize(KEYS + 1);

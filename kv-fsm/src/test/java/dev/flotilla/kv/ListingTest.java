@@ -79,7 +79,7 @@ class ListingTest {
   }
 
   @Test
-  void tellsWhatIsKnownOfAKey() {
+  void aListedKeyHasItsRevisionSizeAndExpiry() {
     replica.apply(put("k", "1"));
     replica.apply(Commands.putFor("k", "12345", 1_000));
     KeyInfo info = replica.query(list("", 10)).getKeys(0);
@@ -133,7 +133,7 @@ class ListingTest {
   }
 
   @Test
-  void theLimitsMustMakeSense() {
+  void outOfRangeLimitsAreInvalid() {
     KeyInterval all = KeyInterval.ofPrefix(utf8(""));
     for (int limit : new int[] {0, 1_001, -1}) {
       assertThat(replica.query(list("", limit)).getStatus()).isEqualTo(Status.STATUS_INVALID);

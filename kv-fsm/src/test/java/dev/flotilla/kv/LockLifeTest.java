@@ -52,7 +52,7 @@ final class LockLifeTest {
   }
 
   @Test
-  void aLargeTransactionsLocksAreNotOrdinary() {
+  void aLargeTransactionsLocksAreExcludedFromTheOrdinaryLockAge() {
     KvReplica replica = KvReplica.owningAll();
     LargeStep.Builder begin =
         LargeStep.newBuilder().setKind(LargeStep.Kind.KIND_BEGIN).setAttempt(attempt(1, "large"));

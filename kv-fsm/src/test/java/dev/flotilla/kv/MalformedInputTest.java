@@ -23,7 +23,7 @@ class MalformedInputTest {
   }
 
   @Test
-  void nothingToDoIsInvalid() {
+  void anEmptyOrUnknownOperationIsInvalid() {
     assertThat(replica.applyBytes(new byte[0]).getFirst().getStatus())
         .isEqualTo(Status.STATUS_INVALID);
     assertThat(replica.query(Query.getDefaultInstance()).getStatus())
@@ -53,7 +53,7 @@ class MalformedInputTest {
   }
 
   @Test
-  void aConditionThatIsSwitchedOffIsInvalid() {
+  void aConditionSetToFalseIsInvalid() {
     assertThat(
             replica
                 .apply(put("k", "v", Condition.newBuilder().setAbsent(false).build()))

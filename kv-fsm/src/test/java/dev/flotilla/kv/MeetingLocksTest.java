@@ -73,7 +73,7 @@ final class MeetingLocksTest {
   }
 
   @Test
-  void aTransactionLearnsOfTheOldestInItsWay() {
+  void aBlockedTransactionIsToldTheOldestLockHolder() {
     replica.applyEntry(prepare(SECOND, read("a")), prepare(FIRST, read("b")));
 
     assertThat(replica.apply(txn(read("a"), read("b"))).getLocked().getAttempt()).isEqualTo(FIRST);
@@ -159,7 +159,7 @@ final class MeetingLocksTest {
   }
 
   @Test
-  void aWriteTakesEffectAsOfItsPrepare() {
+  void aPreparedWriteIsEvaluatedAtItsPrepareTime() {
     replica.applyEntry(putFor("k", "v", 100), putFor("j", "v", 100));
     long preparedAt = replica.nowMillis;
     CommandResult prepared =

@@ -68,7 +68,7 @@ class MoveVisibilityTest {
   }
 
   @Test
-  void aPageThatLacksTheKeysOfAMoveIsFrozenOrOfAnotherEpoch() {
+  void aListPageRevealsAMoveByItsFrozenFlagOrEpoch() {
     source.apply(put("{t}a", "v"));
     move.copyPage();
     assertShows(source, 1, 1, false);

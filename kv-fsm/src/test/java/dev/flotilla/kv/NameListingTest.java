@@ -62,7 +62,7 @@ final class NameListingTest {
   }
 
   @Test
-  void itTakesOneStepForAKey() {
+  void listingNamesTakesOneEngineStepPerKey() {
     long before = replica.engine.usage().readSteps();
     assertThat(list(1_000, true)).hasSize(KEYS);
     assertThat(replica.engine.usage().readSteps() - before).isLessThan(KEYS + 10);

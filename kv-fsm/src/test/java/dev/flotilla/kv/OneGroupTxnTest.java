@@ -119,7 +119,7 @@ final class OneGroupTxnTest {
   }
 
   @Test
-  void theCoordinatorsFingerprintAloneTellsARetry() {
+  void aRetryIsRecognizedByTheCoordinatorsFingerprintAlone() {
     CommandResult first = replica.apply(from(1, 1, txn(add("a", 1), add("b", 1))));
     Command.Builder otherLayout = from(1, 1, txn(add("a", 1))).toBuilder();
 

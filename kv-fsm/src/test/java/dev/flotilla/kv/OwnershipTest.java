@@ -59,7 +59,7 @@ class OwnershipTest {
   }
 
   @Test
-  void slotsOfOthersAreRefusedWithTheEpochAndWithoutATrace() {
+  void anUnownedSlotIsRefusedWithTheEpochAndNoStateChange() {
     KvReplica replica = replica(KvOptions.unassigned());
     replica.apply(assign(12, BELOW, ABOVE));
     long hash = replica.machine.stateHash();
@@ -130,7 +130,7 @@ class OwnershipTest {
   }
 
   @Test
-  void anEpochFollowsTheOneBeforeIt() {
+  void anAssignmentThatSkipsAnEpochIsInvalid() {
     KvReplica replica = replica(KvOptions.unassigned());
     replica.apply(assign(5, THE_SLOT));
     assertThat(replica.apply(assign(7, BELOW)).getStatus()).isEqualTo(Status.STATUS_INVALID);
@@ -140,7 +140,7 @@ class OwnershipTest {
   }
 
   @Test
-  void anAssignmentThatMakesNoSenseIsInvalid() {
+  void aMalformedAssignmentIsInvalid() {
     KvReplica replica = replica(KvOptions.unassigned());
     long hash = replica.machine.stateHash();
     assertThat(replica.apply(assign(0, THE_SLOT)).getStatus()).isEqualTo(Status.STATUS_INVALID);

@@ -40,7 +40,7 @@ class PutGetDeleteTest {
   }
 
   @Test
-  void deletesAndTimeFreeRoom() {
+  void onlyDeletesAndTicksCountAsFreeingSpace() {
     assertThat(replica.machine.freesSpace(delete("k").toByteArray())).isTrue();
     assertThat(replica.machine.freesSpace(Commands.tick().toByteArray())).isTrue();
     assertThat(replica.machine.freesSpace(put("k", "").toByteArray())).isFalse();
@@ -117,7 +117,7 @@ class PutGetDeleteTest {
   }
 
   @Test
-  void deletedIsAbsent() {
+  void aDeletedKeyIsNotFound() {
     replica.apply(put("k", "v"));
     assertThat(replica.apply(delete("k")).getExisted()).isTrue();
     assertThat(replica.get("k").getStatus()).isEqualTo(Status.STATUS_NOT_FOUND);
@@ -168,7 +168,7 @@ class PutGetDeleteTest {
   }
 
   @Test
-  void aRevisionNeverComesBack() {
+  void aRevisionIsNotReusedAfterADelete() {
     replica.apply(put("k", "1"));
     replica.apply(delete("k"));
     assertThat(replica.apply(put("k", "2")).getRevision()).isEqualTo(3);

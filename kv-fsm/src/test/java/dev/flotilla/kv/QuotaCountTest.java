@@ -43,7 +43,7 @@ class QuotaCountTest {
   }
 
   @Test
-  void writesDuringTheWalkCountOnce() {
+  void writesDuringTheInitialCountAreCountedOnce() {
     replica.applyEntry(
         IntStream.range(100, 700).mapToObj(i -> put("a/" + i, "v")).toArray(Command[]::new));
     QuotaOrders.begin(replica, 1, counting("a/"));
@@ -109,7 +109,7 @@ class QuotaCountTest {
   }
 
   @Test
-  void eachKeyFindsItsOwnAmongTheMostQuotas() {
+  void keysMatchTheRightQuotaAtTheMaximumNumberOfQuotas() {
     set(
         replica,
         IntStream.range(100, 100 + QuotaLimits.MAX_QUOTAS)

@@ -135,7 +135,7 @@ class QuotaRefusalTest {
   }
 
   @Test
-  void writesGoOnWhenNobodySaysAgainThatItIsFull() {
+  void aQuotasFullStateExpiresAfterTenSecondsUnlessRenewed() {
     replica.waitMillis(9_999);
     assertThat(replica.apply(put("q/new", "x"))).isEqualTo(REFUSAL);
     replica.waitMillis(1);
@@ -143,7 +143,7 @@ class QuotaRefusalTest {
   }
 
   @Test
-  void theRefusalsOfABalancerAreAdded() {
+  void refusalsReportedByABalancerAreAddedToTheCounter() {
     Tick.Builder tick = Tick.newBuilder();
     tick.addRefusedBuilder().setPrefix(Commands.utf8("q/")).setCount(7);
     tick.addRefusedBuilder().setPrefix(Commands.utf8("q/")).setCount(-1);
@@ -160,7 +160,7 @@ class QuotaRefusalTest {
   }
 
   @Test
-  void aRemovalExcusesGrowthOnlyUntilTheQuotaIsOverfull() {
+  void aGrowingTransactionWithADeletePassesUntilTheQuotaIsOverfull() {
     Command judged =
         put("q/judged", "x").toBuilder().setPassesQuota(true).setReliesOnRemoval(true).build();
     fillAtLevel7(false);

@@ -69,7 +69,7 @@ final class RandomPartsTest {
   private long epoch = 1;
 
   @Test
-  void collectionsDoWhatMapsDo() {
+  void randomCollectionOperationsMatchAMapModel() {
     for (int round = 1; round <= 600; round++) {
       other.tickAfter(10);
       owner.tickAfter(10);

@@ -57,7 +57,7 @@ final class RandomTxnTest {
   private Map<String, Cell> cells = new HashMap<>();
 
   @Test
-  void transactionsDoWhatAMapDoes() {
+  void randomTransactionsMatchAMapModel() {
     for (int round = 1; round <= 1_500; round++) {
       replica.tickAfter(random.nextInt(30));
       cells.values().removeIf(cell -> cell.expiresAt != 0 && cell.expiresAt <= replica.nowMillis);

@@ -33,7 +33,7 @@ class RecordFormatTest {
   private static final HexFormat HEX = HexFormat.of();
 
   @Test
-  void keys() {
+  void keyEncodingsArePinned() {
     assertThat(hex(KeyCodec.slotRevisionKey(0x1234))).isEqualTo("123400");
     assertThat(hex(KeyCodec.session(0x1234, 1, -1)))
         .isEqualTo("1234100000000000000001ffffffffffffffff");
@@ -131,7 +131,7 @@ class RecordFormatTest {
   }
 
   @Test
-  void numbersOfEveryLengthComeBack() {
+  void numbersOfEveryLengthRoundTrip() {
     Random random = new Random(1);
     for (int i = 0; i < 1_000; i++) {
       long number = random.nextLong() >>> random.nextInt(1, 64);
@@ -146,7 +146,7 @@ class RecordFormatTest {
   }
 
   @Test
-  void sessionsComeBackAsTheyWere() {
+  void sessionsRoundTrip() {
     Random random = new Random(2);
     Session session = new Session(1, 2);
     for (int i = 0; i < 200; i++) {

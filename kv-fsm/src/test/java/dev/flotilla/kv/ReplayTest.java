@@ -45,13 +45,13 @@ class ReplayTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})
-  void h36_h57_everyLifeOfTheSameLogComesToTheSameState(long seed) {
+  void h36_h57_everyReplayOfTheSameLogReachesTheSameState(long seed) {
     replayed(new RandomLog(seed).entries(1_200)).liveThrough(seed, root, resources);
   }
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void everyLifeOfALogWithBackgroundExpiryComesToTheSameState(long seed) {
+  void everyReplayOfALogWithBackgroundExpiryReachesTheSameState(long seed) {
     List<CommittedEntry> log = new RandomLog(seed).entries(600);
     byte[] enable =
         Command.newBuilder()
@@ -117,7 +117,7 @@ class ReplayTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
-  void everyLifeOfALogWithTransactionsComesToTheSameState(long seed) {
+  void everyReplayOfALogWithTransactionsReachesTheSameState(long seed) {
     replayed(new RandomTxnLog(seed, OPTIONS).entries(400)).liveThrough(seed, root, resources);
   }
 

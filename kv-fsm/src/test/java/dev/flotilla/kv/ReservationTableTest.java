@@ -51,7 +51,7 @@ final class ReservationTableTest {
   }
 
   @Test
-  void theOldestBatchHasTheKey() {
+  void theOldestClaimOnAKeyWins() {
     claim(MIDDLE, "k");
     claim(OLD, "k");
     claim(YOUNG, "k");
@@ -92,7 +92,7 @@ final class ReservationTableTest {
   }
 
   @Test
-  void aBatchThatKeepsTryingClaimsForLongerButDoesNotProlongOthers() {
+  void aRenewedClaimLastsLongerWithoutExtendingOtherClaims() {
     claim(OLD, "k");
     replica.waitMillis(5_000);
     claim(OLD, "k");
@@ -155,7 +155,7 @@ final class ReservationTableTest {
   }
 
   @Test
-  void nobodyAwaitsABatchThatHasVanished() {
+  void waitingForACommitThatNeverAppliesTimesOut() {
     claim(MIDDLE, "k");
     assertThat(isRefused(of(MIDDLE, put("k", "v")))).isFalse();
     assertThat(hasTurn(OLD, "k")).isFalse();
@@ -166,7 +166,7 @@ final class ReservationTableTest {
   }
 
   @Test
-  void noEntryDependsOnAClaim() {
+  void claimsDoNotAffectHowLogEntriesAreApplied() {
     KvReplica follower = KvReplica.owningAll();
     claim(OLD, "k");
     Command write = of(YOUNG, put("k", "v"));
@@ -176,7 +176,7 @@ final class ReservationTableTest {
   }
 
   @Test
-  void aClaimThatFindsNoRoomIsIgnored() {
+  void aClaimIsIgnoredWhenTheTableIsFull() {
     String padding = "x".repeat(4_000);
     for (int i = 0; i < 2_100; i++) {
       claim(OLD, i + padding);

@@ -90,7 +90,7 @@ class SessionTest {
   }
 
   @Test
-  void everyFieldOfACommandCounts() {
+  void everyFieldOfACommandAffectsItsFingerprint() {
     List<Command> commands =
         List.of(
             Commands.add("k", 1),
@@ -146,7 +146,7 @@ class SessionTest {
   }
 
   @Test
-  void whatTheClientAcknowledgedIsNeverCarriedOutAgain() {
+  void anAcknowledgedCommandIsNeverExecutedAgain() {
     replica.apply(from(CLIENT, 1, put("k", "1")));
     replica.apply(from(CLIENT, 2, put("k", "2")));
     replica.apply(from(CLIENT, 3, 3, put("k", "3")));
@@ -288,7 +288,7 @@ class SessionTest {
   }
 
   @Test
-  void numbersThatAreNoneAreInvalid() {
+  void outOfRangeSequenceNumbersAreInvalid() {
     assertThat(replica.apply(from(CLIENT, 0, put("k", "v"))).getStatus())
         .isEqualTo(Status.STATUS_INVALID);
     assertThat(replica.apply(from(CLIENT, -1, put("k", "v"))).getStatus())

@@ -58,7 +58,7 @@ class TouchTest {
   }
 
   @Test
-  void onlyTheHolderOfARevisionTouches() {
+  void aConditionalTouchRequiresTheCurrentRevision() {
     long token = replica.apply(putFor("lock", "me", 100)).getRevision();
     replica.apply(touch("lock", 500, ifRevision(token), false));
     assertThat(replica.apply(touch("lock", 500, ifRevision(token + 1), false)).getStatus())
@@ -106,7 +106,7 @@ class TouchTest {
   }
 
   @Test
-  void aValueThatNoAnswerHasRoomForStays() {
+  void takeOrTouchOfAValueTooLargeToReturnHasNoEffect() {
     String large = "x".repeat(KeyResult.MAX_VALUE_BYTES + 1);
     replica.apply(put("k", large));
     long hash = replica.machine.stateHash();

@@ -122,7 +122,7 @@ final class TwoGroupTxnTest {
   }
 
   @Test
-  void aLateCopyOfThePrepareTakesALockThatNoDecisionLists() {
+  void aLateDuplicatePrepareIsAbortedAndHasNoSecondEffect() {
     Command prepare = prepare(FIRST, add("b", 1));
     CommandResult answer = anchor.apply(commit(1, FIRST, other.apply(prepare), add("a", 1)));
     assertThat(other.apply(prepare).getLocked().getAttempt()).isEqualTo(FIRST);
@@ -222,7 +222,7 @@ final class TwoGroupTxnTest {
   }
 
   @Test
-  void aFullDiskAcceptsForAWhileWhatLeadsToRoom() {
+  void touchAndPopStepsAreClassifiedAsLeadingToFreeSpace() {
     Command touch = Commands.touch("a", 1_000, Commands.ALWAYS, false);
     Command pop = put("b", "1").toBuilder().setMakesRoom(true).build();
 

@@ -60,7 +60,7 @@ final class TypedKeyTest {
   }
 
   @Test
-  void whatNeedsAStringFailsAndItsRetryGetsTheSameAnswer() {
+  void aStringOperationOnAHashFailsAndItsRetryGetsTheSameAnswer() {
     List<Command> commands =
         List.of(
             add("h", 1),
@@ -157,7 +157,7 @@ final class TypedKeyTest {
   }
 
   @Test
-  void aReadTellsTheTimeOfAGroupWithoutWrites() {
+  void aReadReturnsTheGroupsCurrentTimeWithoutAWrite() {
     replica.apply(putFor("k", "v", 900));
     replica.groupMillis = replica.nowMillis + 400;
 

@@ -47,7 +47,7 @@ class ValueLimitTest {
   }
 
   @Test
-  void aGroupWithoutItsFirstSettingsConfirmsNoRaise() {
+  void anUnassignedGroupRejectsRaisingTheLimit() {
     try (KvReplica fresh =
         new KvReplica(new InMemoryEngine(new SimulatedDisk(), "state"), KvOptions.unassigned())) {
       assertThat(raise(fresh, ValueLimits.MAX_BYTES, false)).isEqualTo(STATUS_INVALID);
@@ -59,7 +59,7 @@ class ValueLimitTest {
    * reject the step again.
    */
   @Test
-  void onlyAStepThatSaysSoHasRoomForTheLargestValue() {
+  void theLargestValueNeedsAStepFlaggedLarge() {
     raise(replica, ValueLimits.MAX_BYTES, false);
     Command.Builder step = txn(LARGEST).toBuilder();
 

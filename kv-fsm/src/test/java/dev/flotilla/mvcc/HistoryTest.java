@@ -97,7 +97,7 @@ class HistoryTest {
   }
 
   @Test
-  void aWatcherOfTheFutureGetsNothingAndKeepsItsPlace() {
+  void aFutureStartRevisionReturnsNoEventsAndDoesNotAdvance() {
     EventPage page = store.events(store.revision() + 5, 0).getEvents();
     assertThat(page.getEventsList()).isEmpty();
     assertThat(page.getNextRevision()).isEqualTo(store.revision() + 5);
@@ -190,7 +190,7 @@ class HistoryTest {
   }
 
   @Test
-  void oldHistoryGoesByItselfWhenTheSettingsSaySo() {
+  void automaticCompactionKeepsTheHistoryNearItsConfiguredLength() {
     try (TestStore other =
         new TestStore(new MvccSettings(1 << 20, 128, 10, 1 << 20, 2, 10, 16, 60_000, 60_000, 20))) {
       for (int i = 0; i < 200; i++) {

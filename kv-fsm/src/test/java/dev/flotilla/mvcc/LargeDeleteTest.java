@@ -70,7 +70,7 @@ final class LargeDeleteTest {
   }
 
   @Test
-  void moreThan64MebibytesGoInOneRevisionFromLevel3On() {
+  void deletingOver64MebibytesInOneRevisionNeedsLevel3() {
     fill(store, 100, 0);
     Command delete = MvccRequests.txn(MvccRequests.deleteAll());
     assertThat(store.apply(delete).getStatus()).isEqualTo(Status.STATUS_TOO_LARGE);

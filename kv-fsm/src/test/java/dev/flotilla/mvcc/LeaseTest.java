@@ -46,7 +46,7 @@ class LeaseTest {
   }
 
   @Test
-  void aRenewalStartsTheTimeAnew() {
+  void aRenewalRestartsTheTtl() {
     store.apply(MvccRequests.grant(7, 5));
     store.apply(MvccRequests.txn(MvccRequests.put("k", "v", 7)));
     for (int i = 0; i < 5; i++) {
@@ -117,7 +117,7 @@ class LeaseTest {
   }
 
   @Test
-  void idsThatTheStoreMakesUpArePositiveAndDiffer() {
+  void generatedLeaseIdsArePositiveAndUnique() {
     Set<Long> ids = new HashSet<>();
     for (int i = 0; i < 1_000; i++) {
       CommandResult granted = store.apply(MvccRequests.grant(0, 100));
@@ -147,7 +147,7 @@ class LeaseTest {
   }
 
   @Test
-  void whatIsLeftOfALeaseIsCountedDownWhileNothingIsWritten() {
+  void theRemainingTtlDecreasesWithoutWrites() {
     store.apply(MvccRequests.grant(7, 5));
     store.apply(MvccRequests.txn(MvccRequests.put("k", "v", 7)));
     store.nowMillis += 2_000;

@@ -120,7 +120,7 @@ class LimitsTest {
   }
 
   @Test
-  void aPageOfARangeEndsWhereItsReaderWants() {
+  void aRangePageEndsAtTheRequestedPageSize() {
     for (int i = 0; i < 3; i++) {
       store.apply(MvccRequests.txn(MvccRequests.put("k" + i, "v".repeat(15_000))));
     }
@@ -181,7 +181,7 @@ class LimitsTest {
   }
 
   @Test
-  void whatMakesRoomIsAcceptedWhenTheDiskIsNearlyFull() {
+  void deletesCompactionsRevokesAndRenewalsCountAsFreeingSpace() {
     for (Command command :
         List.of(
             MvccRequests.txn(MvccRequests.deleteAll()),
@@ -208,7 +208,7 @@ class LimitsTest {
   }
 
   @Test
-  void damagedCommandsAreAnsweredAlikeEverywhere() {
+  void corruptCommandsGiveTheSameResultOnEveryReplica() {
     Random random = new Random(30);
     try (TestStore other =
         new TestStore(new MvccSettings(50_000, 128, 10, 20_000, 2, 10, 16, 60_000, 60_000, 0))) {

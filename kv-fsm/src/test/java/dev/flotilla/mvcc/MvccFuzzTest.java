@@ -33,7 +33,7 @@ class MvccFuzzTest {
   private TestStore other = new TestStore();
 
   @Test
-  void commandsHaveOneAnswerEverywhere() {
+  void fuzzedCommandBytesGiveTheSameResultOnEveryReplica() {
     Fuzzer commands =
         Fuzzer.of("mvcc commands")
             // Unknown fields, a client id, and no operation.
@@ -46,7 +46,7 @@ class MvccFuzzTest {
   }
 
   @Test
-  void strangeCommandsHaveOneAnswerEverywhere() {
+  void fuzzedTextFormatCommandsGiveTheSameResultOnEveryReplica() {
     texts("mvcc commands as text", commands())
         .run(input -> apply(parsed(input, Command.newBuilder())));
   }
@@ -60,7 +60,7 @@ class MvccFuzzTest {
   }
 
   @Test
-  void strangeQueriesChangeNothing() {
+  void fuzzedTextFormatQueriesChangeNothing() {
     commands().forEach(one::apply);
     texts("mvcc queries as text", queries()).run(input -> query(parsed(input, Query.newBuilder())));
   }

@@ -74,7 +74,7 @@ final class ReadCostTest {
   }
 
   @Test
-  void aCompactionOfOtherKeysDoesNotMakeAReadDearer() {
+  void compactedVersionsOfOtherKeysDoNotIncreaseTheCostOfARead() {
     put("app/", 0, 1_000);
     for (int round = 0; round < 100; round++) {
       put("other/", 0, 125);

@@ -22,7 +22,7 @@ final class LauncherArchitectureTest {
 
   /** What commands share belongs in a package that has no command. */
   @Test
-  void onlyTheTreeOfCommandsKnowsThePackageOfACommand() {
+  void onlyTheCommandTreeDependsOnCommandPackages() {
     String tree = CommandTree.class.getPackageName();
     Set<String> packages =
         CLASSES.stream()

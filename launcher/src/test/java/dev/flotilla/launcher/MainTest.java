@@ -41,7 +41,7 @@ class MainTest {
   }
 
   @Test
-  void lostOutputIsAFailureUnlessNobodyReads() {
+  void anOutputErrorFailsTheCommandUnlessItIsABrokenPipe() {
     PrintStream err = System.err;
     System.setErr(new PrintStream(OutputStream.nullOutputStream()));
     try {

@@ -46,7 +46,8 @@ final class StartScriptLimitTest {
           4:cpu,memory:/a/b | memory/a/b/memory.limit_in_bytes=none memory/a/memory.limit_in_bytes=768 | 768
           3:cpu:/a;0::/a;4:memory:/b | memory/a/memory.limit_in_bytes=768                   | 6144
           """)
-  void theLeastLimitOnThePathCounts(String groups, String limits, int memory) throws Exception {
+  void theLowestMemoryLimitInTheCgroupHierarchyApplies(String groups, String limits, int memory)
+      throws Exception {
     InstalledScript script = InstalledScript.in(home);
     script.program(
         "flotilla",

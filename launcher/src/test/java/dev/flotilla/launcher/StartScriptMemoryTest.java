@@ -69,7 +69,7 @@ final class StartScriptMemoryTest {
 
   @ParameterizedTest
   @CsvSource({"512MiB, 192, 128", "1GiB, 512, 256", "2GiB, 1024, 512", "64GiB, 10240, 1024"})
-  void upFollowsTheVariable(String memory, int heap, int direct) throws Exception {
+  void upSizesTheJvmFromTheMemoryVariable(String memory, int heap, int direct) throws Exception {
     for (String flag : List.of("--fresh", "--single")) {
       assertThat(script.start(Map.of("FLOTILLA_MEMORY", memory), "up", flag).lines())
           .filteredOn(line -> line.matches("-Xmx.*|-XX:MaxDirect.*|warning.*"))
@@ -80,7 +80,7 @@ final class StartScriptMemoryTest {
   /** Release 0.6 ignored the variable in {@code up}, so no value may stop that command. */
   @ParameterizedTest
   @CsvSource({"256MiB, -Xmx192m, uses 512MiB", "plenty, -Xmx1g, ignores it"})
-  void upWarnsOfAValueThatItCannotFollow(String memory, String heap, String action)
+  void upWarnsOfAnUnusableMemoryVariable(String memory, String heap, String action)
       throws Exception {
     Started started = script.start(Map.of("FLOTILLA_MEMORY", memory), "up");
 
@@ -224,7 +224,7 @@ final class StartScriptMemoryTest {
   }
 
   @Test
-  void aPercentageIsAShareOfWhatTheProcessMayHave() throws Exception {
+  void aPercentageIsRelativeToTheTotalAvailableMemory() throws Exception {
     long all = mebibytes("100%");
     var system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
 

@@ -16,7 +16,7 @@ final class BalancerArchitectureTest {
           .importPackages("dev.flotilla.balancer");
 
   @Test
-  void onlyTheClientAndProtoAreKnownHere() {
+  void theBalancerDependsOnNoServerOrToolModule() {
     noClasses()
         .should()
         .dependOnClassesThat()
@@ -78,7 +78,7 @@ final class BalancerArchitectureTest {
   }
 
   @Test
-  void noProtocolKnowsAnother() {
+  void protocolPackagesDoNotDependOnEachOther() {
     slices()
         .matching("dev.flotilla.balancer.(api|compat|exchange|etcd|redis)..")
         .should()
@@ -87,7 +87,7 @@ final class BalancerArchitectureTest {
   }
 
   @Test
-  void whatTheProtocolsShareKnowsNoneOfThem() {
+  void sharedPackagesDoNotDependOnProtocolPackages() {
     noClasses()
         .that()
         .resideInAPackage("dev.flotilla.balancer.[access|calls|admission|http|lease|watch]..")

@@ -234,7 +234,7 @@ final class BalancerServerTest {
   }
 
   @Test
-  void aNodeThatDiesAndItsSuccessorAreToldApart() throws Exception {
+  void afterTheLeaderDiesWritesSucceedAndTheStatusNamesTheNewLeader() throws Exception {
     try (BalancerServer balancer = start(network)) {
       awaitReady(balancer);
       nodes.get(0).server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
@@ -246,7 +246,7 @@ final class BalancerServerTest {
   }
 
   @Test
-  void withoutALeaderItIsAliveAndNotReady() throws Exception {
+  void withoutALeaderTheBalancerIsLiveButNotReady() throws Exception {
     leader = 0;
     try (BalancerServer balancer = start(network)) {
       assertThat(get(balancer, "/livez").statusCode()).isEqualTo(200);
@@ -260,7 +260,7 @@ final class BalancerServerTest {
   }
 
   @Test
-  void itReachesTheClusterWhileOneNodeAnswersEvenWithoutALeader() throws Exception {
+  void reachzSucceedsWhileAnyNodeAnswersEvenWithoutALeader() throws Exception {
     leader = 0;
     try (BalancerServer balancer = start(network)) {
       for (FakeNode node : nodes) {
@@ -275,7 +275,7 @@ final class BalancerServerTest {
   }
 
   @Test
-  void metricsTellWhatHappened() throws Exception {
+  void metricsShowRequestsCircuitStateRingShareAndVersion() throws Exception {
     try (BalancerServer balancer = start(network)) {
       awaitReady(balancer);
       form(balancer, "k", "SET|k|v");

@@ -47,7 +47,7 @@ class RequestMetricsTest {
 
   /** Timing immediate rejections would improve the median latency during an outage. */
   @Test
-  void whatIsRefusedAtOnceIsCountedButNotTimed() {
+  void anImmediatelyRefusedRequestIsCountedButNotTimed() {
     metrics.refused(
         Op.of(CommandOperation.PUT),
         new KvAnswer.Failed(GROUP, 3, FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED, "no leader"));

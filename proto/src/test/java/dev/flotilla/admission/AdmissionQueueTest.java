@@ -169,7 +169,7 @@ class AdmissionQueueTest {
   }
 
   @Test
-  void aSilentGroupUsesUpTheTimeoutOfThoseWhoWait() {
+  void requestsQueuedForAnUnresponsiveGroupAreRefusedAtTheirTimeout() {
     List<Request> all = submit(10_000, WRITE);
 
     pass(2_975);

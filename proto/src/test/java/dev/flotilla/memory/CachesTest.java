@@ -69,7 +69,7 @@ final class CachesTest {
   }
 
   @Test
-  void fullCachesFitTogetherAndTheLastOneGetsItsPart() {
+  void fullCachesFitTheBudgetAndEachGetsAtLeastHalfItsLimit() {
     List<Cache> all = fillAll();
     assertThat(sum(all)).isBetween(plan.cacheBytes() - MIB, plan.cacheBytes());
     assertThat(all).allMatch(cache -> cache.bytes >= plan.limit(cache.account) / 2);
@@ -94,7 +94,7 @@ final class CachesTest {
   }
 
   @Test
-  void theCachesOfOneAccountDivideIt() {
+  void cachesOfOneAccountShareItsLimitEqually() {
     Cache first = new Cache(EVENT_CACHE).fill();
     Cache second = new Cache(EVENT_CACHE).fill();
     assertThat(List.of(first.bytes, second.bytes))

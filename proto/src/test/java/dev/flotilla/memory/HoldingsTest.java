@@ -12,7 +12,7 @@ final class HoldingsTest {
   private final List<String> released = new ArrayList<>();
 
   @Test
-  void everythingIsReleasedOnceEvenIfItComesAfterTheClose() {
+  void releasesRunOnceInReverseOrderEvenIfRegisteredAfterClose() {
     holdings.onClose(() -> released.add("older"));
     holdings.onClose(() -> released.add("newer"));
     holdings.close();

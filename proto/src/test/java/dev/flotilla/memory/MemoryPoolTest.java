@@ -113,7 +113,7 @@ final class MemoryPoolTest {
   }
 
   @Test
-  void anOverfullAccountLosesItsLargestHolderAndALastResortLast() {
+  void anOverfullAccountEvictsItsLargestHolderThatIsNotALastResort() {
     List<String> evicted = new ArrayList<>();
     long limit = plan.limit(OVERDRAFT);
     MemoryPool.Evictable spared =

@@ -20,7 +20,7 @@ final class SharedBuffersTest {
   }
 
   @Test
-  void aFullAccountStillSharesWhatItHas() {
+  void aFullAccountRefusesNewBuffersButSharesExistingOnes() {
     byte[] known = buffers.retain("known", null, () -> new byte[1_000]).content;
     pool.open(Account.EVENTS).resize(pool.freeBytes(Account.EVENTS));
     assertThat(buffers.tryRetain("new", new byte[1])).isNull();

@@ -17,7 +17,7 @@ final class NodeAddressTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "host", ":1", "host:", "host:x", "host:70000", "host:-1", "::1:7001"})
-  void anythingElseIsRefused(String text) {
+  void aMalformedAddressIsRefused(String text) {
     assertThatThrownBy(() -> NodeAddress.parse(text)).isInstanceOf(IllegalArgumentException.class);
   }
 

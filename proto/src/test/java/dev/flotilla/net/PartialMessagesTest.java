@@ -32,7 +32,7 @@ final class PartialMessagesTest {
   }
 
   @Test
-  void manyCallsWithAFewKilobytesFillTheMemoryToo() {
+  void manySmallPartialMessagesOverTheLimitCauseADisconnect() {
     for (int i = 0; i <= MAX_BYTES / 2_000; i++) {
       begin(ClientGrpc.getExchangeMethod()).inboundWireSize(2_000);
     }

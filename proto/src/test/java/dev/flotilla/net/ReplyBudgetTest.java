@@ -37,7 +37,7 @@ class ReplyBudgetTest {
   }
 
   @Test
-  void whatIsSentOrGoneMakesRoom() {
+  void releasingBytesOrClosingAnAccountFreesTheBudget() {
     ReplyBudget.Account first = open("first");
     fill(first);
     first.release(200);

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class BooleansTest {
   @ParameterizedTest
   @CsvSource({"true, false", "TRUE, False", "yes, no", "On, OFF", "1, 0"})
-  void bothAnswersHaveSeveralSpellings(String yes, String no) {
+  void trueAndFalseHaveSeveralSpellings(String yes, String no) {
     assertThat(Booleans.parse(yes + "\r")).isTrue();
     assertThat(Booleans.parse(" " + no)).isFalse();
   }

@@ -32,7 +32,7 @@ final class DurationsTest {
    * digits and the unit {@code d}, up to 2^53 ms.
    */
   @Test
-  void whatRelease03ReadKeepsItsMeaning() {
+  void durationsAcceptedByRelease03KeepTheirMeaning() {
     Map<String, Long> millis =
         Map.of("ms", 1L, "s", 1_000L, "m", 60_000L, "h", 3_600_000L, "d", 86_400_000L);
     millis.forEach((unit, each) -> {
@@ -63,7 +63,7 @@ final class DurationsTest {
   }
 
   @Test
-  void whatIsAmbiguousOverflowsOrVanishesIsRefusedWithItsReason() {
+  void ambiguousOverflowingOrRoundedToZeroDurationsAreRefusedWithAReason() {
     assertRefused("1M", "; M may mean months, so write min for minutes, or a number of days");
     assertRefused("P1M", "; M may mean months, so write min for minutes, or a number of days");
     assertRefused("1y", "; months and years differ in length, so write days, as in 30d");
@@ -89,7 +89,7 @@ final class DurationsTest {
   }
 
   @Test
-  void whatIsFormattedIsReadBack() {
+  void formatAndParseRoundTrip() {
     for (long micros : List.of(1L, 999L, 1000L, 50_000L, 1_000_000L, 90_000_000L, 5_400_000_000L)) {
       Duration duration = Duration.ofNanos(micros * 1000);
       assertThat(Durations.parse(Durations.format(duration))).isEqualTo(duration);

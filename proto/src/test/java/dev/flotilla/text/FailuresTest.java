@@ -30,7 +30,7 @@ final class FailuresTest {
   }
 
   @Test
-  void aBugKeepsItsName() {
+  void anUnexpectedExceptionIsDescribedWithItsClassName() {
     assertThat(Failures.describe(new NullPointerException("x")))
         .isEqualTo("NullPointerException: x");
   }

@@ -26,14 +26,14 @@ final class SizesTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"999999999999999GiB", "8388608TiB", "0.0001KiB", "1.000", "0.5B", "75%", "-1", ""})
-  void whatOverflowsVanishesOrIsUnclearIsRefused(String text) {
+  void invalidAmbiguousOrOverflowingSizesAreRefused(String text) {
     assertThatExceptionOfType(InvalidValueException.class)
         .isThrownBy(() -> Sizes.parse(text))
         .withMessageContainingAll("such as 4KiB", "found \"" + text + "\"");
   }
 
   @Test
-  void whatIsFormattedIsReadBack() {
+  void formatAndParseRoundTrip() {
     for (long bytes : List.of(0L, 1L, 1023L, 1024L, 5L << 20, 3L << 30, (1L << 30) + 1)) {
       assertThat(Sizes.parse(Sizes.format(bytes))).isEqualTo(bytes);
     }

@@ -41,13 +41,13 @@ final class TextLinesTest {
   }
 
   @Test
-  void aReturnInsideALineStaysUnlessTheFirstLineEndsWithOne() throws IOException {
+  void aCarriageReturnEndsALineOnlyIfTheFirstLineEndsWithOne() throws IOException {
     assertThat(text("a\nb\rc".getBytes(UTF_8))).isEqualTo("a\nb\rc\n");
     assertThat(text("a\rb\r\nc\rd\n".getBytes(UTF_8))).isEqualTo("a\nb\nc\nd\n");
   }
 
   @Test
-  void joinedFilesLoseAllTheirMarks() throws IOException {
+  void byteOrderMarksOfConcatenatedFilesAreStripped() throws IOException {
     assertThat(text("\ufeffa\n\ufeffb\n".getBytes(UTF_8))).isEqualTo("a\nb\n");
   }
 
@@ -61,7 +61,7 @@ final class TextLinesTest {
   }
 
   @Test
-  void whatIsNotTextIsNamed() {
+  void compressedOrTruncatedInputIsRefusedWithAReason() {
     assertThatThrownBy(() -> text(new byte[] {0x1f, (byte) 0x8b, 8, 0}))
         .hasMessageContaining("compressed");
     assertThatThrownBy(() -> text(Arrays.copyOf("abc".getBytes(UTF_16LE), 5)))
@@ -96,7 +96,7 @@ final class TextLinesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"REDIS2024\n", "BZh9\n", "PAR1\n", "*2\n", "FlotillaSnapshot\n"})
-  void aTextThatOnlyBeginsLikeSuchAFileIsRead(String password) throws IOException {
+  void textThatBeginsLikeAFileSignatureIsStillRead(String password) throws IOException {
     assertThat(text(password.getBytes(UTF_8))).isEqualTo(password);
   }
 

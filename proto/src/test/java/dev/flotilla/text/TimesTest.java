@@ -49,7 +49,7 @@ final class TimesTest {
         "+12026-03-01T14:04Z",
         "-0001-03-01T14:04Z"
       })
-  void whatRelease03ReadKeepsItsMeaning(String text) {
+  void timesAcceptedByRelease03KeepTheirMeaning(String text) {
     assertThat(Times.parse(text, NOW).toEpochMilli())
         .isEqualTo(OffsetDateTime.parse(text.replace(' ', 'T')).toInstant().toEpochMilli());
   }
@@ -71,7 +71,7 @@ final class TimesTest {
     "2026-12-26T23:59+19:00, no such time",
     "+999999999-01-01T00:00Z, no such time"
   })
-  void nothingIsGuessed(String text, String why) {
+  void anAmbiguousOrInvalidTimeIsRefusedWithAReason(String text, String why) {
     assertThatExceptionOfType(InvalidValueException.class)
         .isThrownBy(() -> Times.parse(text, NOW))
         .withMessageContainingAll("with its zone, such as", "found \"" + text + "\"", why);

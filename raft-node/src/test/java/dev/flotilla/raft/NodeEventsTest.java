@@ -32,7 +32,7 @@ final class NodeEventsTest {
   }
 
   @Test
-  void eventsAreNumberedAndThoseSeenAreNotGivenAgain() {
+  void eventsAreNumberedAndOnlyThoseAfterAGivenNumberAreReturned() {
     publish("one");
     wallMillis = 2_000;
     publish("two");
@@ -67,7 +67,7 @@ final class NodeEventsTest {
   }
 
   @Test
-  void theOldestAreForgotten() {
+  void theOldestEventsAreEvictedBeyondTheLimit() {
     for (int i = 0; i < NodeEvents.MAX_EVENTS + 10; i++) {
       publish("event " + i);
     }
@@ -76,7 +76,7 @@ final class NodeEventsTest {
   }
 
   @Test
-  void aFollowerHearsOfWhatHappenedBeforeAndOfWhatFollows() {
+  void aListenerReceivesPastAndFutureEvents() {
     publish("before");
     List<String> heard = new ArrayList<>();
     events.follow(event -> heard.add(event.getText()));

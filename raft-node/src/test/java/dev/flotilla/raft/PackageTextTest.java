@@ -48,7 +48,7 @@ final class PackageTextTest {
   }
 
   @Test
-  void theProgramCountsTo42() throws Exception {
+  void theDocumentedCounterExampleCompilesAndPrints42() throws Exception {
     String program = program();
     assertThat(program.lines().count()).isLessThanOrEqualTo(MAX_LINES);
     Path source = Files.writeString(folder.resolve("Counter.java"), program);

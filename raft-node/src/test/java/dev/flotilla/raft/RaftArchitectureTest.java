@@ -179,7 +179,7 @@ final class RaftArchitectureTest {
   }
 
   @Test
-  void snapshotsKnowNothingOfWhatDrivesThem() {
+  void theSnapshotPackageDependsOnNeitherNodeComponentsNorTheLog() {
     noClasses()
         .that()
         .resideInAPackage("dev.flotilla.raft.snapshot..")
@@ -199,7 +199,7 @@ final class RaftArchitectureTest {
   }
 
   @Test
-  void noTwoPackagesNeedEachOther() {
+  void packagesHaveNoCycles() {
     slices().assignedFrom(PACKAGES).should().beFreeOfCycles().check(MODULE);
   }
 

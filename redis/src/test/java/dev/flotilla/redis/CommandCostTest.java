@@ -61,7 +61,7 @@ class CommandCostTest {
     "SORT list LIMIT 0 1, [1]",
     "SORT_RO list BY nosort LIMIT 0 5000 GET x GET x GET x, nil"
   })
-  void muchWorkOnFewBytesLeavesTheLoop(String command, String expected) {
+  void cpuHeavyCommandsOnSmallDataRunOffTheEventLoop(String command, String expected) {
     redis.call("MSET", "a", "ab".repeat(2500), "b", "bc".repeat(2500));
     run("RPUSH list " + "1 ".repeat(10_000));
     AtomicInteger elsewhere = new AtomicInteger();

@@ -38,7 +38,7 @@ class OrderedCollectionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"lists", "sorted-sets", "streams", "consumer-groups"})
-  void answersAsRedisDid(String family) throws IOException {
+  void repliesMatchTheRecordedRedisTranscripts(String family) throws IOException {
     List<String> lines;
     try (InputStream in = getClass().getResourceAsStream("/transcripts/" + family + ".txt")) {
       String text = new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
@@ -125,7 +125,7 @@ class OrderedCollectionsTest {
   }
 
   @Test
-  void whatPassesALimitIsRefusedWithItsNameAndHasNoEffect() {
+  void aCommandThatExceedsALimitNamesTheLimitAndHasNoEffect() {
     redis.withoutLargeTransactions();
     String large = "x".repeat(RedisFixture.MAX_VALUE_BYTES + 1);
     run("ZADD z 1 a");

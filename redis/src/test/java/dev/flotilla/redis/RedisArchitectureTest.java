@@ -67,7 +67,7 @@ class RedisArchitectureTest {
   }
 
   @Test
-  void onlyTheMachineryAndTheListOfFamiliesKnowTheMachinery() {
+  void onlyTheEngineAndTheRootPackageDependOnEnginePackages() {
     noClasses()
         .that()
         .resideOutsideOfPackages(MACHINERY)
@@ -80,12 +80,12 @@ class RedisArchitectureTest {
   }
 
   @Test
-  void theMachineryKnowsNoFamily() {
+  void enginePackagesDoNotDependOnCommandFamilies() {
     assertWall(MACHINERY, FAMILIES);
   }
 
   @Test
-  void theFoundationsKnowNoFamily() {
+  void foundationPackagesDoNotDependOnCommandFamilies() {
     assertWall(FOUNDATIONS, FAMILIES);
   }
 
@@ -95,7 +95,7 @@ class RedisArchitectureTest {
   }
 
   @Test
-  void lanesKnowNoSession() {
+  void lanesAndReadsDoNotDependOnSessionsOrTheEngine() {
     assertWall(
         rooms("lane", "batch", "job", "large", "listing", "runtime"),
         rooms("read", "session", "engine"));
@@ -103,7 +103,7 @@ class RedisArchitectureTest {
   }
 
   @Test
-  void executionKnowsNoScheduling() {
+  void batchesDoNotDependOnLanesNorJobsOnEither() {
     assertWall(rooms("batch", "job"), rooms("lane"));
     assertWall(rooms("job"), rooms("batch"));
   }

@@ -160,7 +160,7 @@ class UnknownFormsTest {
 
   /** A 0.4.0 balancer is guaranteed to reject any bytes that follow the entry tree. */
   @Test
-  void groupsFollowTheFormOfOlderStreamsAndGoWithoutATrace() {
+  void consumerGroupsExtendTheOldStreamFormatAndRemovingThemRestoresIt() {
     String older = "01 28HEADER 00 010000 00 16 10ID 04 01660176";
     redis.pipeline("XADD k 1 f v", "XGROUP CREATE k g 1");
     assertThat(root()).isEqualTo(hex(older + "GROUPS"));
@@ -171,7 +171,7 @@ class UnknownFormsTest {
 
   /** A 0.5.0 balancer is guaranteed to reject a different format byte. */
   @Test
-  void deadlinesHaveTheirOwnFormatAndGoWithoutATrace() {
+  void fieldExpiriesUseANewFormatAndRemovingThemRestoresTheOldOne() {
     redis.pipeline("HSET k a 1 b 2", "HPEXPIREAT k " + 0x200_0000_0000L + " FIELDS 1 b");
     String none = "0000000000000000";
     assertThat(root())

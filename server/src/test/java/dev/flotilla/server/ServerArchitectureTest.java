@@ -20,7 +20,7 @@ final class ServerArchitectureTest {
   }
 
   @Test
-  void theServerKnowsNoCommandLine() {
+  void theServerDoesNotDependOnPicocliOrTheLauncher() {
     noClasses()
         .should()
         .dependOnClassesThat()

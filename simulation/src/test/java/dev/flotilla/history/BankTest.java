@@ -14,7 +14,7 @@ class BankTest {
   }
 
   @Test
-  void anInstantHasAllAccountsAndTheTotal() {
+  void anAuditDetectsAWrongTotalAnOverdraftAndAMissingAccount() {
     assertThat(bank.audit(balances(0, 20))).isEmpty();
     assertThat(bank.audit(balances(10, 20)))
         .containsExactly("the total is 30 instead of 20: {ann=10, bob=20}");
@@ -23,7 +23,7 @@ class BankTest {
   }
 
   @Test
-  void theEndShowsATransferThatWasLostOrAppliedTwice() {
+  void theFinalAuditDetectsALostOrDuplicatedTransfer() {
     bank.recordTransfer("ann", "bob", 3, TxnOutcome.COMMITTED);
     bank.recordTransfer("ann", "bob", 1, TxnOutcome.UNKNOWN);
     bank.recordTransfer("bob", "ann", 5, TxnOutcome.REFUSED);

@@ -34,7 +34,7 @@ class CalibrationTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("illegal")
-  void isIllegal(String name, HistoryBuilder told) {
+  void knownNonLinearizableHistoriesAreRejected(String name, HistoryBuilder told) {
     assertThat(checker.check(told.history())).isInstanceOf(Verdict.Violation.class);
   }
 

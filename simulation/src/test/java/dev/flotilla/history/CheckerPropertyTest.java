@@ -46,7 +46,7 @@ class CheckerPropertyTest {
   }
 
   @Test
-  void explanationsAreViolationsOfTheirOwn() {
+  void theReportedConflictingOperationsAloneFormAViolation() {
     SplittableRandom seeds = new SplittableRandom(SEED + 1);
     int explained = 0;
     for (int i = 0; i < 1_500; i++) {

@@ -17,7 +17,7 @@ class LinearizabilityCheckerTest {
       new LinearizabilityChecker(LinearizabilityChecker.Budget.DEFAULT);
 
   @Test
-  void aViolationNamesTheAnswerThatCannotBeAndTheFewThatForbidIt() {
+  void aViolationNamesTheCulpritAndOnlyTheConflictingOperations() {
     HistoryBuilder told = HistoryBuilder.nothing();
     for (int i = 1; i <= 50; i++) {
       Answer written = i == 1 ? created(1) : replaced(i);

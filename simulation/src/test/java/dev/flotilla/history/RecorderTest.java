@@ -77,7 +77,7 @@ class RecorderTest {
   }
 
   @Test
-  void boundsAreKept() {
+  void operationAndWorkerLimitsAreEnforced() {
     Recorder.Worker worker = recorder.worker();
     for (int i = 0; i < 5; i++) {
       worker.begin("k", put("v" + i)).refused();
@@ -100,7 +100,7 @@ class RecorderTest {
   }
 
   @Test
-  void threadsRecordAHistoryThatIsTrue() throws InterruptedException {
+  void operationsOfConcurrentThreadsAreAllRecorded() throws InterruptedException {
     Recorder shared = new Recorder(System::nanoTime, Recorder.Bounds.DEFAULT);
     AtomicLong register = new AtomicLong();
     List<Thread> threads = new ArrayList<>();

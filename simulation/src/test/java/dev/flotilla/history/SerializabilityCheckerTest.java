@@ -117,7 +117,7 @@ class SerializabilityCheckerTest {
   }
 
   @Test
-  void anUnknownOutcomeCountsOnceItIsSeenAndThenAsAWhole() {
+  void anInDoubtTransactionCountsAsCommittedOnceAnyWriteIsObserved() {
     var doubtful = begin(new Append("x", "a"), new Append("y", "a"));
     doubtful.attemptInDoubt();
     doubtful.refused();

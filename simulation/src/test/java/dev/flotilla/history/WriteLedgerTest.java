@@ -11,7 +11,7 @@ class WriteLedgerTest {
   private final WriteLedger ledger = new WriteLedger();
 
   @Test
-  void acknowledgedOnceOpenAtWillRefusedNever() {
+  void aLedgerIsCleanWithAckedWritesOnceUnknownOptionalAndRefusedAbsent() {
     ledger.recordAcked("a");
     ledger.recordUnknown("b");
     ledger.recordUnknown("c");

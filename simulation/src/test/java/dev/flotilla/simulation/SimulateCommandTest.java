@@ -16,7 +16,7 @@ import picocli.CommandLine;
 /** The manual's calls of {@code flotilla simulate}. */
 final class SimulateCommandTest {
   @Test
-  void eachIsParsedWordForWord() throws IOException {
+  void everySimulateCommandInTheManualParses() throws IOException {
     assertThat(ManualCalls.of("simulate"))
         .hasSizeGreaterThan(5)
         .allSatisfy(
@@ -25,7 +25,7 @@ final class SimulateCommandTest {
 
   /** {@link TwoJvmsTest} runs the command with the other profiles. */
   @Test
-  void thoseOfTheDefaultProfileRunWithOneSeedForTheirMinutes() throws IOException {
+  void theManualsDefaultProfileCommandsSucceedWithOneSeed() throws IOException {
     List<String> calls =
         ManualCalls.of("simulate").stream()
             .filter(call -> !call.contains("--profile"))

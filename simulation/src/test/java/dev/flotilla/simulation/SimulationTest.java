@@ -50,13 +50,13 @@ class SimulationTest {
   }
 
   @Test
-  void everythingHoldsForOrderedStoresToo() {
+  void invariantsHoldAndCoverageMarksAreReachedForMvccStores() {
     CoverageMarks marks = run(Profile.MVCC, Math.max(1, SEEDS / 5));
     requireMarks(marks, EnumSet.allOf(CoverageMark.class).stream().filter(CoverageMark::needsMvcc));
   }
 
   @Test
-  void everythingHoldsWhenGroupsAreAppliedInParallel() {
+  void invariantsHoldWhenGroupsAreAppliedInParallel() {
     run(Profile.PARALLEL, Math.max(8, SEEDS / 40));
   }
 
@@ -108,7 +108,7 @@ class SimulationTest {
   }
 
   @Test
-  void nothingGoesWrongWhereNothingGoesWrong() {
+  void faultFreeRunsPassWithoutUnknownOutcomes() {
     for (long seed = 1; seed <= Math.max(2, SEEDS / 30); seed++) {
       RunResult result = Simulation.run(seed, Profile.CALM);
       assertThat(result.passed()).as(() -> report(result, Profile.CALM)).isTrue();

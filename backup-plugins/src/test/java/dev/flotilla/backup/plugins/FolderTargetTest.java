@@ -87,7 +87,7 @@ final class FolderTargetTest extends TargetContract {
   }
 
   @Test
-  void whatRootWritesInAUsersFolderBelongsToThatUser() throws IOException {
+  void filesThatRootWritesInAUsersFolderBelongToThatUser() throws IOException {
     assumeTrue(Files.getAttribute(temp, "unix:uid").equals(0), "only root can give files away");
     Files.setAttribute(temp, "unix:uid", 4242);
     Files.setAttribute(temp, "unix:gid", 4243);
@@ -115,7 +115,7 @@ final class FolderTargetTest extends TargetContract {
   }
 
   @Test
-  void linksWithinItAreFollowedAndKept() throws IOException {
+  void symlinksInTheTargetAreFollowedAndKept() throws IOException {
     Target target = target();
     target.put("g/objects/a", new byte[1]);
     Path link = temp.resolve("new/backups/g/objects");
@@ -128,7 +128,7 @@ final class FolderTargetTest extends TargetContract {
   }
 
   @Test
-  void thePlaceIsTheSameThroughALinkAndBeforeTheFolderExists() throws IOException {
+  void canonicalLocationResolvesSymlinksBeforeTheFolderExists() throws IOException {
     Path link = Files.createSymbolicLink(temp.resolve("link"), temp);
     assertThat(new DirectoryTarget(link.resolve("a/b")).canonicalLocation())
         .isEqualTo(temp.toRealPath().resolve("a/b").toString());
@@ -147,7 +147,7 @@ final class FolderTargetTest extends TargetContract {
   }
 
   @Test
-  void aFileIsNoTarget() throws IOException {
+  void aRegularFileIsRejectedAsATarget() throws IOException {
     Target file = new DirectoryTarget(Files.createFile(temp.resolve("file")));
     assertThatThrownBy(file::directories).hasMessageContaining("not a folder");
   }

@@ -41,7 +41,7 @@ final class KeyFileTest {
   }
 
   @Test
-  void neitherBytesNorNamesTellTheContent() throws IOException {
+  void encryptionHidesThePlaintextAndKeysTheObjectNames() throws IOException {
     ObjectStore store = store(newKey("k"));
     store.put("a", SECRET);
     store.put("empty", new byte[0]);
@@ -54,7 +54,7 @@ final class KeyFileTest {
   }
 
   @Test
-  void theSizeOfAnObjectFollowsFromThatOfItsContent() throws IOException {
+  void storedSizeIsPredictedFromThePlaintextSize() throws IOException {
     ObjectStore store = store(newKey("k"));
     for (int size : new int[] {0, 1, 4039, 4040, 4041, 8119, 8120, 8121, 100_000}) {
       assertThat(store.storedSize(size)).isEqualTo(store.put("a", new byte[size]));
@@ -78,7 +78,7 @@ final class KeyFileTest {
   }
 
   @Test
-  void aCiphertextFitsOnlyItsNameAndItsWholeLength() throws Exception {
+  void decryptionFailsForAnotherNameOrATruncatedCiphertext() throws Exception {
     Encryption key = KeyFile.read(newKey("k"));
     byte[] bytes = key.encrypt("a", SECRET);
     assertThatThrownBy(() -> key.decrypt("b", bytes, 0, bytes.length))
@@ -167,7 +167,7 @@ final class KeyFileTest {
   }
 
   @Test
-  void noFileIsReplacedAndOtherFilesAreNoKeys() throws IOException {
+  void aFileThatIsNotAKeyFileIsRejectedAndNeverOverwritten() throws IOException {
     for (String content :
         List.of("", "password", "{}", "[1]", "{\"primaryKeyId\": 1, \"key\": []}")) {
       Path file = Files.writeString(temp.resolve("other"), content);

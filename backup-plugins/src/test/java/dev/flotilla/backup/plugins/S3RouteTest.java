@@ -43,7 +43,7 @@ final class S3RouteTest {
   }
 
   @Test
-  void aCompanysServerNeedsItsAuthorityAndIsReachedThroughATunnel() throws Exception {
+  void aPrivateCaNeedsItsBundleAndHttpsIsTunnelledThroughTheProxy() throws Exception {
     try (MockS3 s3 = MockS3.withTls(COMPANY.resolve("server.p12"));
         MockProxy proxy = new MockProxy(s3.endpoint(), "user:a+b@c")) {
       assertThatThrownBy(() -> use(s3, DIRECT)).hasMessageContaining("AWS_CA_BUNDLE");
@@ -90,7 +90,7 @@ final class S3RouteTest {
     "192.0.2.100, 192.0.2.128/25, false",
     "[::1], ::1, true"
   })
-  void noProxyKnowsDomainsPortsAndNetworks(String host, String noProxy, boolean exempt) {
+  void noProxySettingMatchesDomainsPortsAndNetworks(String host, String noProxy, boolean exempt) {
     assertThat(Proxies.isExempt(URI.create("https://" + host), noProxy)).isEqualTo(exempt);
   }
 
@@ -119,7 +119,7 @@ final class S3RouteTest {
   }
 
   @Test
-  void aStallIsWorthAnotherAttempt() throws IOException {
+  void aStalledRequestFailsAsTransient() throws IOException {
     try (MockS3 s3 = new MockS3();
         Target target = S3Target.open(settings(s3, KEY, DIRECT), Duration.ofMillis(50))) {
       s3.fault =

@@ -94,7 +94,7 @@ final class S3TargetTest {
   }
 
   @Test
-  void errorsThrottlingAndResetsAreOutlasted() throws IOException {
+  void serverErrorsThrottlingAndResetsAreRetried() throws IOException {
     List<Answer> answers =
         new ArrayList<>(
             List.of(
@@ -136,7 +136,7 @@ final class S3TargetTest {
         "RequestTimeoutException",
         "InternalError"
       })
-  void aPassingErrorIsOutlastedAlsoWithStatus400(String code) throws IOException {
+  void aTransientErrorWithStatus400IsRetried(String code) throws IOException {
     failNext(6, new Answer(400, code, "Try again."));
     store.put("g/a", CONTENT);
     failNext(6, new Answer(400, code, "Try again."));
@@ -144,14 +144,14 @@ final class S3TargetTest {
   }
 
   @Test
-  void aQuotaOfRequestsIsNoFullBucket() throws IOException {
+  void aRequestRateQuotaIsRetriedAndNotTreatedAsAFullBucket() throws IOException {
     failNext(2, new Answer(400, "ThrottlingException", "QuotaExceeded: requests per second."));
     store.put("g/a", CONTENT);
     assertThat(s3.objects).hasSize(1);
   }
 
   @Test
-  void whatTheSdkItselfFindsWorthAnotherAttemptPasses() {
+  void theSdksRetryableExceptionIsClassifiedAsTransient() {
     assertThat(S3Failures.of(RetryableException.create("The checksum differs."), true))
         .isInstanceOfSatisfying(
             TargetException.class,
@@ -167,7 +167,7 @@ final class S3TargetTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"RequestTimeTooSkewed", "RequestExpired", "RequestInTheFuture"})
-  void aWrongClockGetsAnotherAttemptAndIsThenNamed(String code) throws IOException {
+  void aClockSkewErrorIsRetriedAndThenReported(String code) throws IOException {
     failNext(1, new Answer(400, code, "Wrong time."));
     store.put("g/a", CONTENT);
     s3.fault = _ -> new Answer(400, code, "Wrong time.");
@@ -246,13 +246,13 @@ final class S3TargetTest {
   }
 
   @Test
-  void aServerThatMissesTheHeaderOfEncryptionLeadsToTheOption() {
+  void aMissingEncryptionHeaderErrorSuggestsTheSseOption() {
     s3.fault = _ -> new Answer(400, "InvalidArgument", "requires x-amz-server-side-encryption");
     assertFails(() -> store.put("g/a", CONTENT), Reason.UNAVAILABLE, "InvalidArgument", "--s3-sse");
   }
 
   @Test
-  void aDeniedKeyOfKmsIsNotBlamedOnTheBucket() throws IOException {
+  void aKmsAccessDenialNamesTheKmsPermission() throws IOException {
     store.put("g/a", CONTENT);
     Answer denied =
         new Answer(403, "AccessDenied", "User is not authorized to perform: kms:Decrypt");
@@ -367,7 +367,7 @@ final class S3TargetTest {
   }
 
   @Test
-  void thePlaceNamesTheServer() {
+  void canonicalLocationIncludesTheEndpoint() {
     assertThat(store.canonicalLocation()).isEqualTo("s3://acme/db at " + s3.endpoint());
   }
 }

@@ -40,7 +40,7 @@ final class CutTimesTest {
   }
 
   @Test
-  void everyTrueTimeRestoresBeforeAndAfterTheJumpAndWhileTheLeadShrinks() throws IOException {
+  void restoreByTimeIsCorrectWhileClusterTimeJumpsAheadAndConverges() throws IOException {
     rig.start();
     rounds(3);
     rig.cluster.lead = Duration.ofDays(30);
@@ -67,7 +67,7 @@ final class CutTimesTest {
   }
 
   @Test
-  void aNodeWhoseClockWasCorrectedConfirmsNoCommandThatIsBehind() throws IOException {
+  void restoreByTimeIsCorrectWithNodeClocksAheadAndTheServiceClockBehind() throws IOException {
     rig.cluster.setAhead = Duration.ofHours(2);
     rig.clock.jump(Duration.ofHours(-1));
     rig.start();
@@ -97,7 +97,7 @@ final class CutTimesTest {
   }
 
   @Test
-  void aTimeWithoutCutsStaysAGap() throws IOException {
+  void aPeriodWithoutCutsSplitsTheRestorableRange() throws IOException {
     rig.start();
     rounds(3);
     rig.cluster.pass(Duration.ofSeconds(89));
@@ -107,7 +107,7 @@ final class CutTimesTest {
   }
 
   @Test
-  void aTimeAfterTheArchiveIsRefusedAlthoughALabelHasIt() throws IOException {
+  void aTimeAfterTheNewestCutIsRefusedEvenIfCutLabelsRunAhead() throws IOException {
     rig.cluster.lead = Duration.ofSeconds(20);
     rig.start();
     rounds(8);
@@ -139,7 +139,7 @@ final class CutTimesTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 30})
-  void aCommandWhoseClockGoesBehindMovesNoTime(int leadDays) throws IOException {
+  void aBackwardJumpOfTheServiceClockDoesNotShiftRestoreTimes(int leadDays) throws IOException {
     rig.cluster.lead = Duration.ofDays(leadDays);
     rig.start();
     rounds(3);

@@ -52,13 +52,13 @@ final class LineageTest {
   }
 
   @Test
-  void aRestoredClusterIsTakenWhateverItsLabels() throws IOException {
+  void aRestoredClustersGenerationIsChosenOverItsParent() throws IOException {
     assertTaken(backUp(first.cluster.restored(2)));
     assertThat(newest().notices()).isEmpty();
   }
 
   @Test
-  void aRestoreOfARestoreDescendsFromBothAlsoThroughAnotherTarget() throws IOException {
+  void aGrandchildGenerationIsChosenEvenIfItsParentUsedAnotherTarget() throws IOException {
     ArchiveRig second = new ArchiveRig(first.cluster.restored(2), new MemoryTarget());
     second.create();
 
@@ -67,7 +67,7 @@ final class LineageTest {
   }
 
   @Test
-  void descentOutlastsTheInventoryOfTheParentAndOfTheChild() throws IOException {
+  void lineageSurvivesTheLossOfParentAndChildInventories() throws IOException {
     ArchiveRig second = backUp(first.cluster.restored(2));
     first.target.objects.delete(ObjectNames.inventory(ObjectNames.generation(1)));
     first.target.objects.delete(ObjectNames.inventory(ObjectNames.generation(2)));
@@ -77,7 +77,7 @@ final class LineageTest {
   }
 
   @Test
-  void aTrialRestoreBesideAClusterThatGoesOnNeedsAChoice() throws IOException {
+  void aGenerationMustBeNamedIfTheParentContinuesAfterARestore() throws IOException {
     backUp(first.cluster.restored(2));
     backUp(first.cluster);
 
@@ -88,7 +88,7 @@ final class LineageTest {
   }
 
   @Test
-  void ofTwoRestoresTheLaterIsTakenWithANoticeUntilTheOtherGoesOn() throws IOException {
+  void theLaterOfTwoRestoresIsChosenUntilTheEarlierOneBacksUpAgain() throws IOException {
     FakeSource earlier = first.cluster.restored(2);
     earlier.lead = Duration.ofDays(1);
     backUp(earlier);
@@ -106,7 +106,7 @@ final class LineageTest {
   }
 
   @Test
-  void aClusterThatWasFoundedAgainIsTakenWithANotice() throws IOException {
+  void aRecreatedClustersGenerationIsChosenWithANotice() throws IOException {
     assertTaken(backUp(new FakeSource("test", 2)));
     assertThat(newest().notices())
         .singleElement()
@@ -115,7 +115,7 @@ final class LineageTest {
   }
 
   @Test
-  void aChildWithoutACompleteBackupIsNamed() throws IOException {
+  void aChildGenerationWithoutABackupIsSkippedWithANotice() throws IOException {
     new ArchiveRig(first.cluster.restored(2), first.target.objects).start();
 
     assertThat(newest().generation()).isEqualTo(ObjectNames.generation(1));

@@ -113,7 +113,7 @@ final class RollForwardTest {
   }
 
   @Test
-  void noStepOfATransactionComesWithoutTheStepsBeforeIt() throws IOException {
+  void aTransactionStepIsReplayedOnlyAfterItsPrecedingSteps() throws IOException {
     write(2, 300, Command.newBuilder().setPrepare(Prepare.newBuilder().setAttempt(ATTEMPT)));
     write(
         1,

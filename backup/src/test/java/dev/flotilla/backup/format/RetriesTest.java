@@ -47,13 +47,13 @@ final class RetriesTest {
   }
 
   @Test
-  void theFirstStallIsToldAtOnce() throws IOException {
+  void theFirstStallIsLoggedImmediately() throws IOException {
     failTwice(Duration.ofSeconds(30));
     assertThat(log).startsWith("30 s: trying for up to 5 minutes to list it: no answer");
   }
 
   @Test
-  void twoQuickFailuresAreNotWorthALine() throws IOException {
+  void twoQuickFailuresAreNotLogged() throws IOException {
     failTwice(Duration.ofMillis(20));
     assertThat(log).isEmpty();
   }

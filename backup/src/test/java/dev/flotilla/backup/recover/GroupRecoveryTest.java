@@ -129,7 +129,7 @@ final class GroupRecoveryTest {
   }
 
   @Test
-  void nothingIsPromisedWhileTheVotersMayHaveChanged() throws IOException {
+  void thePlanWarnsOfLostWritesWhileMembershipIsUnsettled() throws IOException {
     loseHalfOfFour(0, 0);
     cluster.group(SOURCE).membershipSettled = false;
 
@@ -194,7 +194,7 @@ final class GroupRecoveryTest {
   }
 
   @Test
-  void metaComesFirstAndNeedsToKnowWhichOtherGroupsAreLost() throws IOException {
+  void metaMustBeRecoveredFirstWithAllLostNodesNamed() throws IOException {
     nodes.loseMajority(SOURCE, 0);
     nodes.loseMajority(META, 0);
     refuses(request("g1", "n2", "n3", "n8", "n9"), "meta has no majority either");
@@ -274,7 +274,7 @@ final class GroupRecoveryTest {
   }
 
   @Test
-  void nothingIsStoppedIfALostNodeReturnsWhileTheOperatorThinks() throws IOException {
+  void recoveryAbortsIfALostNodeReturnsBetweenPlanAndExecution() throws IOException {
     nodes.loseMajority(SOURCE, 0);
     try (RecoveryPlan plan = nodes.plan("g1", false)) {
       nodes.down.remove(2);

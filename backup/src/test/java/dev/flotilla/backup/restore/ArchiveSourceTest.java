@@ -18,7 +18,7 @@ final class ArchiveSourceTest {
   }
 
   @Test
-  void onlyAPointThatIsNoCutWarnsOfHalfTransactions() throws IOException {
+  void onlyARestorePointOutsideACutWarnsOfPartialTransactions() throws IOException {
     rig.start();
     rig.rounds(2);
     assertThat(notices(new RestoreGoal.NewestCut())).isEmpty();

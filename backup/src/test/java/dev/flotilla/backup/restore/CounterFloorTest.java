@@ -30,7 +30,7 @@ final class CounterFloorTest {
   }
 
   @Test
-  void aClockThatCannotStandForLostWritesGivesWayToAMargin() {
+  void theFloorUsesAFixedMarginWhenTheClockIsNotAheadOfTheCounters() {
     long imported = 1L << 52;
     assertThat(CounterFloor.of(imported, NOW, NOW)).isEqualTo(imported + (1L << 32));
     assertThat(CounterFloor.of(imported, NOW, NOW + SECOND))

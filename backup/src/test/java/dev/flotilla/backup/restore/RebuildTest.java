@@ -117,7 +117,7 @@ final class RebuildTest {
   /** One backup is restored twice, and each cluster takes writes that the next one loses. */
   @ParameterizedTest
   @ValueSource(ints = {2, 3})
-  void noNumberRepeats(int groups) throws IOException {
+  void indexesTermsRevisionsAndLeaseIdsNeverRepeatAcrossRestores(int groups) throws IOException {
     RecordedCluster old = RecordedCluster.of(3);
     old.put("old", "1");
     grant(old.group(ETCD));
@@ -157,7 +157,7 @@ final class RebuildTest {
   }
 
   @Test
-  void theFloorIsAboveImportedRevisionsAndAWishedOne() throws IOException {
+  void theFloorIsAboveImportedRevisionsAndARequestedMinimum() throws IOException {
     RecordedCluster old = RecordedCluster.of(1);
     long wished = 1L << 52;
     assertThat(
@@ -284,7 +284,7 @@ final class RebuildTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, ETCD})
-  void anUnknownCommandOfANodeEndsTheReplayAndOneOfAClientDoesNot(int id) throws IOException {
+  void anUnknownCommandFailsTheReplayOnlyIfANodeProposedIt(int id) throws IOException {
     RecordedGroup group = RecordedCluster.of(1).group(id);
     Replay replay = group.replay(RecordedCluster.workspace(), 1);
     List<byte[]> unknown = List.of(new byte[] {(byte) 0xc0, 0x0c, 1}); // field 200

@@ -33,7 +33,7 @@ final class RestoreOfCollectionsTest {
   /** A restore into one group keeps the files, whereas a restore into two groups rebuilds them. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void eachPointInTimeHasTheTypeAndThePartsOfThen(int groups) throws IOException {
+  void aRestoreGivesTheCollectionsPartsAsOfTheRestorePoint(int groups) throws IOException {
     Put.Builder create = put();
     for (int i = 0; i < 300; i++) {
       create.addEditsBuilder().setNumber(i).setContent(ByteString.copyFromUtf8("a"));

@@ -86,7 +86,7 @@ final class AddedGroupTest {
   }
 
   @Test
-  void theEndHasAGroupOfTheBackupThatTheLogHasNotMetYet() throws IOException {
+  void restoreToTheEndIncludesAGroupThatIsOnlyInTheBackup() throws IOException {
     List<ServiceTask> tasks = rig.start().tasks();
     addGroupDuringTheNextBackup();
     rig.rounds(1);
@@ -98,7 +98,7 @@ final class AddedGroupTest {
   }
 
   @Test
-  void theEndLacksAGroupThatWasRemovedBeforeTheBackup() throws IOException {
+  void restoreToTheEndOmitsAGroupRemovedBeforeTheBackup() throws IOException {
     List<ServiceTask> tasks = rig.start(Duration.ofSeconds(14), DAY, 1 << 30).tasks();
     rig.rounds(1);
     cluster.addGroup(4);
@@ -174,7 +174,7 @@ final class AddedGroupTest {
   }
 
   @Test
-  void firstEntriesThatTheNodesHaveGivenUpAreAGapWithANewBackup() throws IOException {
+  void compactionOfANewGroupsFirstEntriesCausesAGapAndANewBackup() throws IOException {
     startAndAddGroup();
     cluster.compactAll();
     rig.rounds(3);

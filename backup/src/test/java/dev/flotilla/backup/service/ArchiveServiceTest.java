@@ -71,7 +71,7 @@ final class ArchiveServiceTest {
   }
 
   @Test
-  void theClusterIsToldOfATaskWhileItKeepsFailing() throws IOException {
+  void aFailingTaskIsReportedToTheClusterUntilItRecovers() throws IOException {
     rig.start();
     rig.rounds(2);
     rig.target.down = true;
@@ -85,7 +85,7 @@ final class ArchiveServiceTest {
   }
 
   @Test
-  void beyondTheSpoolAndTheNodesLimitThereIsAGapAndANewBackup() throws IOException {
+  void aFullSpoolAndLogCompactionCauseAGapAndANewBackup() throws IOException {
     rig.start(DAY, DAY, 1000);
     rig.rounds(2);
     rig.target.down = true;
@@ -157,7 +157,7 @@ final class ArchiveServiceTest {
   }
 
   @Test
-  void aLongRunKeepsFewObjectsAndEveryPromisedTime() throws IOException {
+  void aLongRunKeepsFewObjectsAndCoversTheRetentionPeriod() throws IOException {
     Duration keep = Duration.ofMinutes(5);
     rig.start(Duration.ofMinutes(4), keep, 1 << 30);
     rig.rounds(200);
@@ -237,7 +237,7 @@ final class ArchiveServiceTest {
   }
 
   @Test
-  void aClusterWhoseFoldersWentBackDoesNotContinueTheLog() throws IOException {
+  void aRolledBackClusterStartsANewRestorableRange() throws IOException {
     rig.start();
     rig.rounds(5);
     ArchiveRig older = new ArchiveRig(new FakeSource("test", 1), rig.target.objects);
@@ -263,7 +263,7 @@ final class ArchiveServiceTest {
   }
 
   @Test
-  void aStopBeforeTheLogHasItsBackupIsNoSuccess() throws IOException {
+  void stoppingBeforeTheFirstCompleteBackupFails() throws IOException {
     ArchiveService service = rig.start();
     rig.cluster.write();
 
@@ -271,7 +271,7 @@ final class ArchiveServiceTest {
   }
 
   @Test
-  void aStopArchivesWhatAFullSpoolHadNoRoomFor() throws IOException {
+  void stoppingArchivesEntriesThatDidNotFitInTheSpool() throws IOException {
     ArchiveService service = rig.start(Duration.ofDays(1), Duration.ofDays(14), 100_000);
     rig.rounds(1);
     rig.cluster.write(1, 200_000);

@@ -61,7 +61,7 @@ final class DistantClusterTest {
   }
 
   @Test
-  void aGroupThatIsDownCostsOnlyTheCuts() throws IOException {
+  void aGroupThatIsDownStopsCutsButNotLogArchiving() throws IOException {
     rig.start();
     rig.rounds(1);
     rig.cluster.down.add(1);

@@ -42,7 +42,7 @@ final class RolledBackClusterTest {
   /** With two writes, the next cut has exactly the indexes and terms at which the archive ends. */
   @ParameterizedTest
   @ValueSource(ints = {0, 2, 9})
-  void aServiceThatStartsAfterwardsNoticesIt(int writes) throws IOException {
+  void aServiceStartedAfterARollbackDetectsIt(int writes) throws IOException {
     FakeSource copy = copyWhileTheServiceRuns();
     rig.rounds(3);
     Map.Entry<Long, Map<Integer, Long>> abandoned = rig.cluster.hashesAtCuts.lastEntry();
@@ -59,7 +59,7 @@ final class RolledBackClusterTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 2, 9})
-  void aServiceThatKeepsRunningNoticesIt(int writes) throws IOException {
+  void aRunningServiceDetectsARollback(int writes) throws IOException {
     FakeSource copy = copyWhileTheServiceRuns();
     rig.rounds(3);
     putBack(copy, writes);
@@ -118,7 +118,7 @@ final class RolledBackClusterTest {
   }
 
   @Test
-  void createTakesTheLivingHistoryAlthoughTheAbandonedOneWasAhead() throws IOException {
+  void theCurrentTimelineIsRestoredEvenIfTheAbandonedOneHasLaterLabels() throws IOException {
     rig.create();
     FakeSource copy = rig.cluster.copy();
     for (int times = 0; times < 2; times++) {
@@ -155,7 +155,7 @@ final class RolledBackClusterTest {
 
   @ParameterizedTest
   @ValueSource(ints = {4, 5})
-  void ofTwoCopiesThatAreEquallyFarOnlyOneContinuesTheLog(int level) throws IOException {
+  void onlyOneOfTwoClonesAtTheSamePositionContinuesTheLog(int level) throws IOException {
     rig.cluster.level = level;
     ArchiveRig clone = new ArchiveRig(copyWhileTheServiceRuns(), rig.target.objects);
     clone.cluster.pass(Duration.ofSeconds(1));

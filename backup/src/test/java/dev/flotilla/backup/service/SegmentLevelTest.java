@@ -29,7 +29,7 @@ final class SegmentLevelTest {
   }
 
   @Test
-  void aSegmentHasTheLevelOfItsCommandsBeforeTheServiceHasAskedAgain() throws IOException {
+  void aSegmentsLevelRisesAsSoonAsItContainsANewerCommand() throws IOException {
     rig.cluster.kind = GroupKind.GROUP_KIND_KV;
     rig.start();
     rig.rounds(2);
@@ -43,7 +43,7 @@ final class SegmentLevelTest {
   }
 
   @Test
-  void theCommandsOfAKeyspaceAreOtherMessages() throws IOException {
+  void etcdKeyspaceCommandsDoNotRaiseTheSegmentLevel() throws IOException {
     rig.start();
     rig.rounds(2);
     rig.cluster.write(1, OF_LEVEL_5.toByteString());

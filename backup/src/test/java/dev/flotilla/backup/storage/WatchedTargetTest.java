@@ -71,7 +71,7 @@ final class WatchedTargetTest {
   }
 
   @Test
-  void aWriteThatLandsInTheEmptiedTargetFailsAndProvesNothing() throws IOException {
+  void aTargetEmptiedDuringAWriteFailsThatWriteAndAllLaterCalls() throws IOException {
     target.put("g/a", CONTENT);
     target.put("g/inventory", CONTENT);
     rig.target.beforeWrite = this::empty;
@@ -85,7 +85,7 @@ final class WatchedTargetTest {
   }
 
   @Test
-  void aListingIsEnoughToKnowTheTarget() throws IOException {
+  void anEmptiedTargetIsDetectedAfterOnlyAListing() throws IOException {
     rig.target.objects.put("g/a", CONTENT);
     assertThat(target.list("g/")).hasSize(1);
     empty();

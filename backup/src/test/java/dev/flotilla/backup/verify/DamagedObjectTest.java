@@ -64,7 +64,7 @@ final class DamagedObjectTest {
   }
 
   @Test
-  void verifyNamesItAndNoRestoreIsWrong() throws IOException {
+  void verifyNamesEachDamagedObjectAndNoRestoreReturnsWrongData() throws IOException {
     ArchiveRig before = archive();
     List<Long> cuts = before.cuts();
     Map<Integer, Long> atEnd = before.restore(new RestoreGoal.End());
@@ -124,7 +124,7 @@ final class DamagedObjectTest {
 
   /** Tests the workaround that docs/operate/restore.md describes. */
   @Test
-  void withoutTheManifestOfADamagedBackupTheOneBeforeItReachesTheSameTime() throws IOException {
+  void deletingADamagedBackupsManifestLetsRestoreUseTheEarlierBackup() throws IOException {
     ArchiveRig rig = archive();
     rig.start();
     rig.rounds(2);

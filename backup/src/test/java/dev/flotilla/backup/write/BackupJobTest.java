@@ -24,7 +24,7 @@ final class BackupJobTest {
   private final ArchiveRig rig = new ArchiveRig();
 
   @Test
-  void aBackupIsItsCutAlthoughWritesGoOn() throws IOException {
+  void aBackupRestoresToItsCutDespiteConcurrentWrites() throws IOException {
     BackupManifest backup = rig.create().manifest();
     assertThat(backup.getGroups(0).getLogList()).isNotEmpty();
     assertThat(rig.restore(new RestoreGoal.Backup(backup.getId())))
@@ -57,7 +57,7 @@ final class BackupJobTest {
   }
 
   @Test
-  void itBeginsAgainWhenTheNodesCompactTheLog() throws IOException {
+  void aBackupRestartsWhenTheNodesCompactTheLog() throws IOException {
     rig.cluster.afterCheckpoint =
         () -> {
           rig.cluster.write();

@@ -48,7 +48,7 @@ final class CopiedTargetTest {
   }
 
   @Test
-  void soIsACopyThatIsKnownToBeElsewhereBeforeTheOriginalHasGoneOn() throws IOException {
+  void aDeclaredCopyBecomesASecondTargetOnceTheLeaseExpires() throws IOException {
     ArchiveRig copy = at("/copy", rig.target.objects.copy());
     assertThatThrownBy(() -> openKnowingThatItIsACopy(copy)).hasMessageContaining("lease");
 
@@ -64,17 +64,17 @@ final class CopiedTargetTest {
   }
 
   @Test
-  void soIsACopyWithTheSameNameElsewhere() throws IOException {
+  void aCopyWithTheSameLocationNameIsASecondTarget() throws IOException {
     assertASecondTarget(at("memory", rig.target.objects.copy()), "memory (2)");
   }
 
   @Test
-  void soIsAnEmptyTargetWithTheSameNameElsewhere() throws IOException {
+  void anEmptyTargetWithTheSameLocationNameIsASecondTarget() throws IOException {
     assertASecondTarget(at("memory", new MemoryTarget()), "memory (2)");
   }
 
   @Test
-  void anotherSpellingIsNotEvenIfTheEndOfTheLogIsLost() throws IOException {
+  void anotherPathToTheSameTargetSharesItsLeaseEvenIfTheLogTailIsLost() throws IOException {
     rig.rounds(1);
     rig.target.objects.delete(
         rig.target.names().stream().filter(name -> name.contains("/log/")).toList().getLast());

@@ -38,7 +38,7 @@ final class InterruptedWriterTest {
   }
 
   @Test
-  void theFirstBackup() throws IOException {
+  void aFirstBackupKilledAtAnyWriteCanBeRepeated() throws IOException {
     int writes =
         killAtEveryWrite(
             new ArchiveRig(),
@@ -52,7 +52,7 @@ final class InterruptedWriterTest {
   }
 
   @Test
-  void aLaterBackupHarmsNoEarlierOneAndLeavesNothingForGood() throws IOException {
+  void aKilledBackupHarmsNoEarlierOneAndItsLeftoversArePruned() throws IOException {
     ArchiveRig before = new ArchiveRig();
     before.create();
     before.create();
@@ -103,7 +103,7 @@ final class InterruptedWriterTest {
   }
 
   @Test
-  void droppingAGeneration() throws IOException {
+  void aGenerationDropKilledAtAnyWriteCanBeRepeated() throws IOException {
     ArchiveRig old = new ArchiveRig();
     old.start();
     old.rounds(3);
@@ -130,7 +130,7 @@ final class InterruptedWriterTest {
   }
 
   @Test
-  void theServiceAtEveryWriteToTheTargetAndToTheSpool() throws IOException {
+  void aServiceKilledAtAnyTargetOrSpoolWriteResumesWithoutAGap() throws IOException {
     for (boolean inSpool : List.of(false, true)) {
       int writes = 0;
       for (boolean killed = true; killed; writes++) {

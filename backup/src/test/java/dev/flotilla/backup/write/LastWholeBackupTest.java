@@ -46,7 +46,7 @@ final class LastWholeBackupTest {
 
   @ParameterizedTest
   @EnumSource
-  void itStaysWhenTheNewerOneIsNotWhole(Harm harm) throws IOException {
+  void pruningKeepsTheLastIntactBackupWhenANewerOneIsDamaged(Harm harm) throws IOException {
     BackupManifest oldest = backUp();
     BackupManifest whole = backUp();
     harm.apply(rig.target, rig.ownObject(backUp()));
@@ -56,7 +56,7 @@ final class LastWholeBackupTest {
 
   @ParameterizedTest
   @EnumSource
-  void itCannotBeDropped(Harm harm) throws IOException {
+  void theLastIntactBackupCannotBeDropped(Harm harm) throws IOException {
     BackupManifest whole = backUp();
     BackupManifest newer = backUp();
     String object = rig.ownObject(newer);
@@ -69,7 +69,7 @@ final class LastWholeBackupTest {
 
   @ParameterizedTest
   @EnumSource
-  void itsGenerationCannotBeDropped(Harm harm) throws IOException {
+  void theGenerationWithTheLastIntactBackupCannotBeDropped(Harm harm) throws IOException {
     BackupManifest whole = backUp();
     ArchiveRig restored = new ArchiveRig(new FakeSource("test", 2), rig.target.objects);
     restored.cluster.pass(DAY);
@@ -80,7 +80,7 @@ final class LastWholeBackupTest {
   }
 
   @Test
-  void itGoesWhenThatIsAskedForByName() throws IOException {
+  void theLastBackupIsDroppedWithAllowLast() throws IOException {
     String only = backUp().getId();
     try (WriterSession session = rig.session()) {
       assertThat(new Pruner(session, ArchiveRig.SILENT, false).drop(only, true).backups())
@@ -106,7 +106,7 @@ final class LastWholeBackupTest {
   }
 
   @Test
-  void theProofReadsOneBackupAndOnlyIfOneGoes() throws IOException {
+  void pruningVerifiesOnlyTheNewestBackupAndOnlyIfItDeletesOne() throws IOException {
     backUp();
     backUp();
     backUp();
@@ -134,7 +134,7 @@ final class LastWholeBackupTest {
   }
 
   @Test
-  void theServiceKeepsItAndTakesANewBackup() throws IOException {
+  void theServiceKeepsTheLastIntactBackupAndReplacesADamagedOne() throws IOException {
     BackupManifest whole = backUp();
     rig.start(DAY, Duration.ofSeconds(30), 1 << 30);
     rig.rounds(1);
@@ -160,7 +160,7 @@ final class LastWholeBackupTest {
   }
 
   @Test
-  void aListingThatLacksASegmentCostsNoPromisedTime() throws IOException {
+  void pruningWithASegmentMissingFromTheListingKeepsRetainedCuts() throws IOException {
     rig.start(Duration.ofSeconds(39), DAY, 1 << 30);
     rig.rounds(10);
     rig.cluster.expireLeases();
@@ -213,7 +213,7 @@ final class LastWholeBackupTest {
   }
 
   @Test
-  void aBackupWhoseManifestIsLockedStaysWholeAndTheOthersGo() throws IOException {
+  void aBackupWithALockedManifestStaysIntactWhileOthersArePruned() throws IOException {
     BackupManifest locked = backUp();
     backUp();
     BackupManifest newest = backUp();

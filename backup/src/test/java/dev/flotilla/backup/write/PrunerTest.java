@@ -98,7 +98,7 @@ final class PrunerTest {
   }
 
   @Test
-  void aDamagedMergedSegmentGoesInsteadOfItsOriginals() throws IOException {
+  void aDamagedMergedSegmentIsDeletedInsteadOfItsOriginals() throws IOException {
     rig.start();
     rig.rounds(4);
     List<Long> cuts = rig.cuts();

@@ -89,7 +89,7 @@ final class WriteOnceTargetTest {
   }
 
   @Test
-  void aServiceThatFindsLessThanItHadReportedSaysSo() throws IOException {
+  void aRestartedServiceLogsThatTheEndOfTheArchivedLogIsMissing() throws IOException {
     rig.start();
     rig.rounds(5);
     rig.target.objects.delete(names("/log/").getLast());

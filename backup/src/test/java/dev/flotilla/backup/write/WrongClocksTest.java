@@ -36,7 +36,7 @@ final class WrongClocksTest {
   }
 
   @Test
-  void theClustersTimeIsAhead() throws IOException {
+  void retentionIsCorrectWhenClusterTimeIsAhead() throws IOException {
     backUp();
     backUp();
     rig.clock.jumpCluster(MONTH);
@@ -45,7 +45,7 @@ final class WrongClocksTest {
   }
 
   @Test
-  void theCommandsClockWasAhead() throws IOException {
+  void retentionIsCorrectAfterTheCommandsClockWasAhead() throws IOException {
     backUp();
     rig.clock.jump(DECADE);
     backUp();
@@ -55,7 +55,7 @@ final class WrongClocksTest {
   }
 
   @Test
-  void theCommandsClockWasBehind() throws IOException {
+  void retentionIsCorrectAfterTheCommandsClockWasBehind() throws IOException {
     rig.clock.jump(MONTH.negated());
     backUp();
     rig.clock.jump(MONTH);
@@ -63,7 +63,7 @@ final class WrongClocksTest {
   }
 
   @Test
-  void theClustersTimeWasBehind() throws IOException {
+  void retentionIsCorrectAfterClusterTimeWasBehind() throws IOException {
     rig.clock.jumpCluster(MONTH.negated());
     backUp();
     rig.clock.jumpCluster(MONTH);
@@ -71,7 +71,7 @@ final class WrongClocksTest {
   }
 
   @Test
-  void aBackupOfAnEarlierReleaseHasOnlyItsLabel() throws IOException {
+  void retentionIsCorrectForOldBackupsWithoutAWallClockTime() throws IOException {
     backUpWithoutTheClock();
     rig.clock.jumpCluster(DECADE);
     backUpWithoutTheClock();
@@ -93,7 +93,7 @@ final class WrongClocksTest {
    * Release 0.3 stayed in the same generation when the nodes' data directories were rolled back.
    */
   @Test
-  void aLabelInTheFutureNeitherPushesOutTheNewestBackupNorStays() throws IOException {
+  void aFutureDatedBackupIsPrunedAndTheNewestOneIsKept() throws IOException {
     BackupManifest.Builder abandoned = rig.create().manifest().toBuilder();
     long future = abandoned.getCut().getMillis() + DECADE.toMillis();
     abandoned.setId(ObjectNames.backupId(future)).getCutBuilder().setMillis(future);

@@ -17,7 +17,7 @@ final class DiskTrendTest {
   }
 
   @Test
-  void oneSampleProvesNothing() {
+  void aSingleSampleDoesNotCountAsLevellingOff() {
     assertThat(levelsOff(100)).isFalse();
   }
 

@@ -41,7 +41,7 @@ final class BulkLoadTest {
   }
 
   @Test
-  void aValueFollowsFromItsKeyAlone() {
+  void valuesAreDeterministicPerKey() {
     assertThat(KEYS.value(7))
         .hasSize(100)
         .isEqualTo(new BulkKeys(100).value(7))

@@ -47,7 +47,7 @@ class DistributionTest {
   }
 
   @Test
-  void latestPrefersTheNewestAndFollowsThem() {
+  void latestPrefersTheNewestKeysAsTheKeyCountGrows() {
     int[] seen = counts(Distribution.LATEST, 1_000, 100_000);
     assertThat(seen[999]).isGreaterThan(seen[998]).isGreaterThan(10_000);
     assertThat(seen[998]).isGreaterThan(seen[900]);
@@ -73,7 +73,7 @@ class DistributionTest {
   }
 
   @Test
-  void zipfianNumbersComeAsOftenAsTheLawSays() {
+  void zipfianFrequenciesMatchZipfsLaw() {
     int count = 1_000;
     int draws = 1_000_000;
     Zipfian zipfian = new Zipfian(new SplittableRandom(7));
@@ -97,7 +97,7 @@ class DistributionTest {
   }
 
   @Test
-  void aGrowingCountIsFollowed() {
+  void zipfianDrawsStayInRangeAsTheCountGrows() {
     Zipfian zipfian = new Zipfian(new SplittableRandom(1));
     for (int count = 1; count < 3_000; count++) {
       assertThat(zipfian.next(count)).isBetween(0L, count - 1L);

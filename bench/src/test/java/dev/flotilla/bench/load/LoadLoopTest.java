@@ -97,7 +97,7 @@ class LoadLoopTest {
   }
 
   @Test
-  void whatWaitsForAClientCountsFromWhenItWasDue() throws IOException {
+  void backloggedOperationsMeasureLatencyFromTheirScheduledTime() throws IOException {
     // Four clients: all but four of the stall's operations wait in the backlog. A closed loop would
     // have seen four slow answers, and a tail of 1 ms at the 99.9th percentile.
     Histogram latencies =
@@ -109,7 +109,7 @@ class LoadLoopTest {
   }
 
   @Test
-  void aClosedLoopWouldNotHaveSeenIt() throws IOException {
+  void aClosedLoopHidesAStallFromTheTailPercentiles() throws IOException {
     Histogram latencies =
         run(new StallingDriver(4, SECONDS, 2 * SECONDS), ArrivalSchedule.CLOSED_LOOP, 10 * SECONDS);
 
@@ -118,7 +118,7 @@ class LoadLoopTest {
   }
 
   @Test
-  void whatFindsTheBacklogFullIsCountedAndNotStarted() throws IOException {
+  void operationsDroppedFromAFullBacklogAreCounted() throws IOException {
     Histogram latencies =
         run(new StallingDriver(4, SECONDS, 2 * SECONDS), fixed(1_000, 100), 10 * SECONDS);
     assertThat(stats.dropped()).isBetween(880L, 900L);
@@ -128,7 +128,7 @@ class LoadLoopTest {
   }
 
   @Test
-  void moreThanTheDatabaseCanDoShowsAsABacklogThatStaysFull() throws IOException {
+  void overloadKeepsTheBacklogFullAndDropsTheExcess() throws IOException {
     // Two clients at 1 ms per operation complete 2,000 operations per second.
     run(new StallingDriver(2, 0, 0), fixed(3_000, 50), 10 * SECONDS);
     assertThat(stats.dropped()).isCloseTo(10_000L, within(100L));

@@ -125,7 +125,7 @@ class LoadRunTest {
   }
 
   @Test
-  void aDriverThatBreaksBreaksTheRun() {
+  void aDriverThatFailsToOpenFailsTheRun() {
     assertThatThrownBy(() ->
             run.load(
                 _ -> {

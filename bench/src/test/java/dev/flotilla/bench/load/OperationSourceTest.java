@@ -57,7 +57,7 @@ class OperationSourceTest {
   }
 
   @Test
-  void loopsDrawDifferentlyAndTheSameSeedTheSame() {
+  void drawsAreReproduciblePerLoopAndDifferBetweenLoops() {
     OperationSource.Factory factory = uniform(Mix.SET, data);
     LoadOperation.Set first = (LoadOperation.Set) factory.create(0, 2).next(0);
     LoadOperation.Set other = (LoadOperation.Set) factory.create(1, 2).next(0);

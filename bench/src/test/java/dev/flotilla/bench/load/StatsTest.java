@@ -55,7 +55,7 @@ class StatsTest {
   }
 
   @Test
-  void failuresKeepTheirFirstSampleAndStayFew() {
+  void failureCodesAreBoundedAndKeepTheirFirstSample() {
     stats.recordFailure(failure("A", "first"));
     stats.recordFailure(failure("A", "second"));
     assertThat(stats.failures().get("A").first().sample()).isEqualTo("first");

@@ -79,7 +79,7 @@ final class EtcdClientTest {
   }
 
   @Test
-  void whatWasPutIsRead() throws IOException {
+  void aGetReturnsTheValueThatWasPut() throws IOException {
     try (Driver driver = driver(2, 1)) {
       driver.submit(0, new LoadOperation.Set(bytes("k"), bytes("v")));
       answers.await(driver, 1);
@@ -91,7 +91,7 @@ final class EtcdClientTest {
   }
 
   @Test
-  void anotherValueOrNoneIsWrong() throws IOException {
+  void aWrongOrMissingValueIsAMismatch() throws IOException {
     try (Driver driver = driver(3, 1)) {
       driver.submit(0, new LoadOperation.Set(bytes("k"), bytes("v")));
       answers.await(driver, 1);
@@ -127,7 +127,7 @@ final class EtcdClientTest {
   }
 
   @Test
-  void anErrorIsAFailureByItsName() throws IOException {
+  void aGrpcErrorIsReportedWithItsStatusName() throws IOException {
     try (Driver driver = driver(1, 1)) {
       driver.submit(0, new LoadOperation.Set(bytes("refused"), bytes("v")));
       answers.await(driver, 1);

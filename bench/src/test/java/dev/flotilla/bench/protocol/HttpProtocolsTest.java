@@ -97,7 +97,7 @@ class HttpProtocolsTest {
   }
 
   @Test
-  void aRefusalIsKnownToHaveHadNoEffectOnlyIfItSaysSo() {
+  void anErrorCountsAsNotAppliedOnlyIfItsBodySaysSo() {
     for (HttpProtocol protocol : List.of(form, rest)) {
       String member = protocol == form ? "error_code" : "code";
       String refusal = "{\"" + member + "\":\"OVERLOADED\",\"outcome\":\"not_applied\"}";

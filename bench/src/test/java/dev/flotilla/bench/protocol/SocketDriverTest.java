@@ -186,7 +186,7 @@ class SocketDriverTest {
   }
 
   @Test
-  void nonsenseIsAFailure() throws Exception {
+  void aNonHttpResponseIsAFailure() throws Exception {
     service.intercept((_, _) -> new FakeHttpServer.Raw(bytes("220 mail ready\r\n\r\n")));
     try (SocketDriver<?> driver = driver(1)) {
       answers.one(driver, SET);

@@ -37,7 +37,7 @@ final class RedisPageTest {
   }
 
   @Test
-  void blockedWorkersCostWhatTheyAddToAnIdleCluster() {
+  void blockedWorkerCostIsCpuUseMinusTheIdleBaseline() {
     Map<String, Double> cores =
         Map.of(RedisRow.CPU_WITH_WORKERS, 6.5, RedisRow.CPU_WITHOUT_WORKERS, 5.0);
 

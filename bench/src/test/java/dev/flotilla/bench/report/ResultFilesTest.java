@@ -206,7 +206,7 @@ final class ResultFilesTest {
   }
 
   @Test
-  void storedResultsAreWrittenAgainAsTheyAre() throws IOException {
+  void storedResultsRoundTripByteForByte() throws IOException {
     Path stored = MANUAL.root().resolve("docs/internals/benchmarks/release-redis.jsonl");
     Path copy = folder.resolve("copy.jsonl");
 

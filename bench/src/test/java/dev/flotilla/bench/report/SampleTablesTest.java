@@ -42,7 +42,7 @@ final class SampleTablesTest {
   }
 
   @Test
-  void aDetailThatIsZeroIsAResult() {
+  void aZeroDetailValueIsShownInTheTable() {
     assertThat(brief(turn(0, "one", 100, 0, 0))).contains("| 2.00 | 0 |");
   }
 

@@ -26,7 +26,7 @@ final class ProcessesTest {
   }
 
   @Test
-  void closingEndsWhatWasStartedAndWhatThatStarted() throws IOException {
+  void closingKillsStartedProcessesAndTheirDescendants() throws IOException {
     Process shell;
     List<ProcessHandle> children;
     try (Processes processes = processes()) {
@@ -50,7 +50,7 @@ final class ProcessesTest {
   }
 
   @Test
-  void nothingStartsAfterTheEnd() throws IOException {
+  void startingAProcessAfterCloseFails() throws IOException {
     Processes processes = processes();
     processes.close();
     assertThatThrownBy(() -> processes.start("late", List.of("true"), Map.of()))
@@ -77,7 +77,7 @@ final class ProcessesTest {
   }
 
   @Test
-  void aSystemThatIsNotBuiltIsMissingWithAWord() {
+  void anUnbuiltSystemFailsWithAMessageThatNamesIt() {
     BenchEnvironment environment = new BenchEnvironment(folder, folder, 28_080);
     ServerStarter system = new CompetitorServers.Java("rival", "Main", "rival-server", 0);
     assertThatThrownBy(() -> system.version(environment))

@@ -101,7 +101,7 @@ final class BuildsTest {
   }
 
   @Test
-  void theSystemsOfAllBuildsThatWaitArePausedDuringATurnEvenIfItFails() throws Exception {
+  void idleSystemsArePausedDuringATrialAndResumedEvenIfItFails() throws Exception {
     Map<String, Long> pids = new ConcurrentHashMap<>();
     try (Builds builds = builds("a", "b")) {
       builds.run(

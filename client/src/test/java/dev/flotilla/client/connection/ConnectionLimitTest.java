@@ -72,7 +72,7 @@ final class ConnectionLimitTest {
   }
 
   @Test
-  void whoLeavesMakesRoom() throws IOException {
+  void closingAConnectionAdmitsANewOne() throws IOException {
     int port = server();
     Socket leaving = openSocket(port);
     assertThat(isTaken(leaving)).isTrue();

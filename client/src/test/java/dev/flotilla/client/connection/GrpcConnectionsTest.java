@@ -77,7 +77,7 @@ final class GrpcConnectionsTest {
   }
 
   @Test
-  void aNodeThatWasNotConfiguredIsReachedOnceItIsWanted() throws Exception {
+  void anUnconfiguredNodeIsReachableOnceItsAddressIsSet() throws Exception {
     String first = serve("first", false);
     open(Map.of(1, first));
     Reply refused = command(4).get(20, TimeUnit.SECONDS);
@@ -120,7 +120,7 @@ final class GrpcConnectionsTest {
   }
 
   @Test
-  void whatIsUnderWayToANodeThatLeavesIsStillAnswered() throws Exception {
+  void inFlightRequestsToARemovedNodeAreStillAnswered() throws Exception {
     open(Map.of(1, serve("one", true)));
     CompletableFuture<Reply> answer = command(1);
     Awaitility.await().until(() -> !held.isEmpty());
@@ -136,7 +136,7 @@ final class GrpcConnectionsTest {
   }
 
   @Test
-  void butNotForEver() throws Exception {
+  void inFlightRequestsToARemovedNodeEndAsUnknownAfterAGracePeriod() throws Exception {
     open(Map.of(1, serve("one", true)));
     CompletableFuture<Reply> answer = command(1);
     Awaitility.await().until(() -> !held.isEmpty());
@@ -149,7 +149,7 @@ final class GrpcConnectionsTest {
   }
 
   @Test
-  void anAddressThatIsNoneIsAMistakeInAFileAndNothingInAnAnswer() throws Exception {
+  void anInvalidAddressIsRejectedAtStartupButToleratedInAnUpdate() throws Exception {
     String first = serve("first", false);
     assertThatIllegalArgumentException().isThrownBy(() -> open(Map.of(1, "nowhere")));
     open(Map.of(1, first));

@@ -227,7 +227,7 @@ final class NodeClientTest {
   }
 
   @Test
-  void aRequestToNobodyIsNotAppliedAtOnce() throws Exception {
+  void aRequestToAStoppedNodeFailsFastAsNotApplied() throws Exception {
     ScriptedNode gone = node(ScriptedNode.Exchange::answerAll);
     gone.close();
 
@@ -256,7 +256,7 @@ final class NodeClientTest {
   }
 
   @Test
-  void aNodeOfAnotherClusterTakesNothing() throws Exception {
+  void aRequestToANodeOfAnotherClusterIsNotApplied() throws Exception {
     ScriptedNode node =
         node(exchange ->
             ScriptedNode.endWith(

@@ -27,7 +27,7 @@ class PingsTest {
   }
 
   @Test
-  void aNearNodeIsKnownAtOnceAndAskedSeldom() {
+  void aNearNodeNeedsOnePingAndIsThenPingedRarely() {
     ping(1);
 
     assertThat(pings.roundTripNanos()).isEqualTo(MILLIS);
@@ -36,7 +36,7 @@ class PingsTest {
   }
 
   @Test
-  void aSlowStartIsNoDistance() {
+  void slowWarmUpPingsDoNotCountTowardsTheRoundTrip() {
     for (int millis : new int[] {300, 80, 20}) {
       assertThat(ping(millis)).isZero();
       assertThat(pings.roundTripNanos()).isZero();
@@ -73,7 +73,7 @@ class PingsTest {
   }
 
   @Test
-  void aFarNodeIsAskedEverMoreSeldom() {
+  void pingsToAFarNodeBackOffExponentially() {
     assertThat(LongStream.range(0, 12).map(unused -> ping(150)))
         .containsExactly(0L, 0L, 0L, 0L, 100L, 200L, 400L, 800L, 1_600L, 3_200L, 5_000L, 5_000L);
     assertThat(pings.roundTripNanos()).isEqualTo(150 * MILLIS);

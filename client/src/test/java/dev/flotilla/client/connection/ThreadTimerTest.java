@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.client.routing.RouterEnvironment.Cancellable;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -44,7 +46,7 @@ final class ThreadTimerTest {
   }
 
   @Test
-  void whatIsCancelledDoesNotRunAndWhatThrowsStopsNobodyElse() throws InterruptedException {
+  void aCancelledTaskDoesNotRunAndAThrowingTaskDoesNotStopOthers() throws InterruptedException {
     try (ThreadTimer timer = new ThreadTimer("timer")) {
       Cancellable cancelled = timer.after(20 * MILLI, () -> ran.add("cancelled"));
       timer.after(
@@ -63,10 +65,16 @@ final class ThreadTimerTest {
   }
 
   @Test
-  void nothingIsTakenAfterTheEnd() {
+  void closingEndsTheThreadWithoutRunningALaterTask() throws Exception {
     ThreadTimer timer = new ThreadTimer("timer");
+    CompletableFuture<Thread> thread = new CompletableFuture<>();
+    timer.after(0, () -> thread.complete(Thread.currentThread()));
+    Thread running = thread.get(30, TimeUnit.SECONDS);
+
     timer.close();
-    timer.after(0, () -> ran.add("late")).cancel();
+    timer.after(0, () -> ran.add("late"));
+
+    assertThat(running.join(Duration.ofSeconds(30))).isTrue();
     assertThat(ran).isEmpty();
   }
 }

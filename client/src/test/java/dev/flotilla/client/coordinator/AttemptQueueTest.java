@@ -27,7 +27,7 @@ class AttemptQueueTest {
   }
 
   @Test
-  void nobodyOvertakesAnOlderOneThatWantsTheKey() {
+  void noAttemptOvertakesAnOlderOneWaitingForTheSameKey() {
     AttemptQueue.Ticket first = enter(1, "", "a", PATIENT);
     AttemptQueue.Ticket locker = enter(2, "aab", "", PATIENT);
     AttemptQueue.Ticket sharer = enter(3, "", "a", PATIENT);
@@ -53,7 +53,7 @@ class AttemptQueueTest {
   }
 
   @Test
-  void oneThatRunsOutOfTimeMakesRoom() {
+  void anAttemptThatTimesOutUnblocksThoseBehindIt() {
     AttemptQueue.Ticket holder = enter(1, "a", "", PATIENT);
     AttemptQueue.Ticket hasty = enter(2, "ab", "", 1_000);
     AttemptQueue.Ticket behind = enter(3, "b", "", PATIENT);

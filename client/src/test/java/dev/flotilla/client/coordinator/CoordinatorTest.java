@@ -49,7 +49,7 @@ class CoordinatorTest extends TxnScene {
   }
 
   @Test
-  void whatNoClusterWouldTakeIsRefusedWithItsOperationAndCause() {
+  void anInvalidTransactionIsRefusedWithTheOperationIndexAndCause() {
     Command tick = Command.newBuilder().setTick(Tick.getDefaultInstance()).build();
     Command.Builder restored = put(Y, 1).toBuilder();
     restored.getPutBuilder().setRestoredRevision(5);
@@ -62,7 +62,7 @@ class CoordinatorTest extends TxnScene {
   }
 
   @Test
-  void fromLevelSixOnAStepSaysThatItIsLarge() {
+  void fromLevelSixALargeValueIsAllowedAndItsStepIsFlaggedLarge() {
     Command largest = put(X, ValueLimits.MAX_BYTES);
     assertRefused(List.of(largest), 0, FailureCode.TOO_LARGE, "4194304");
     router = router(RouterOptions.defaults(), Levels.V0_5);
@@ -76,7 +76,7 @@ class CoordinatorTest extends TxnScene {
   }
 
   @Test
-  void theLimitsThemselvesAreAllowed() {
+  void transactionsExactlyAtTheLimitsAreValid() {
     assertThat(new KvRequest.Txn(Collections.nCopies(1_000, add(X))).validate()).isNull();
     assertThat(new KvRequest.Txn(Collections.nCopies(16_384, add(X)), 1, true).validate()).isNull();
     assertThat(new KvRequest.Txn(List.of(put("k", TxnLimits.MAX_BYTES - 1))).validate()).isNull();
@@ -84,7 +84,7 @@ class CoordinatorTest extends TxnScene {
   }
 
   @Test
-  void belowItsLevelNothingIsSentAndTheAnswerSaysWhatToRun() {
+  void belowTheRequiredLevelATransactionIsRefusedWithAFinalizeHint() {
     router = router(RouterOptions.defaults(), Levels.V0_3);
     Command.Builder keepsTtl = put(X, 1).toBuilder();
     keepsTtl.getPutBuilder().setKeepTtl(true);
@@ -178,7 +178,7 @@ class CoordinatorTest extends TxnScene {
   }
 
   @Test
-  void closingEndsTheLocksAndDecisionsOfWhatIsUnderWayAndStartsNothing() {
+  void closingFinishesRunningTransactionsAndRejectsQueuedAndNewOnes() {
     CompletableFuture<KvAnswer> running = txn(add(X), add(Y));
     CompletableFuture<KvAnswer> queued = txn(add(X), add(Y));
     CompletableFuture<Void> closed = router.closeTransactions();

@@ -57,7 +57,7 @@ class DistantTxnTest extends TxnScene {
   }
 
   @Test
-  void aYoungerAttemptLeavesItsKeysFreeUntilTheOlderOneHasAskedAgain() {
+  void aYoungerAttemptReleasesItsLocksAndBacksOffBeforeRetrying() {
     var unused = txn(add(X), add(Y));
     answerLate("prepare", 2, ok(1).addLocks(lock(Y, 5)));
     answerLate("commit", 1, lockedBy(X, OLDER));

@@ -47,7 +47,7 @@ class LockedKeyTest extends TxnScene {
   }
 
   @Test
-  void aWriteWaitsWithItsNumberAndEndsAsKeyLocked() {
+  void aBlockedWriteRetriesWithTheSameSequenceNumberAndEndsAsKeyLocked() {
     CompletableFuture<KvAnswer> answer =
         router.execute(new KvRequest.Write(add(X)), CallOptions.DEFAULT);
     List<Command> copies = new ArrayList<>();
@@ -96,7 +96,7 @@ class LockedKeyTest extends TxnScene {
   }
 
   @Test
-  void aWriteThatItsBatchHasSkippedWaitsAlone() {
+  void aWriteSkippedInABatchIsRetriedWithoutDelayingTheOthers() {
     List<CompletableFuture<KvAnswer>> answers =
         router.executeAll(
             List.of(new KvRequest.Write(add(X)), new KvRequest.Write(add(X2))),

@@ -65,7 +65,7 @@ class OrderedTxnTest extends TxnScene {
   }
 
   @Test
-  void aCommitInDoubtAsksTheSessionWithoutItsClaim() {
+  void anInDoubtCommitThatMeetsAClaimIsResentWithoutItsOwnClaim() {
     CompletableFuture<KvAnswer> answer = ordered(add(X));
     Step first = take("commit", GROUP_OF_X);
     first.lose();

@@ -84,7 +84,7 @@ class PerGroupReadTest extends TxnScene {
   }
 
   @Test
-  void aSmallAnswerThatIsFullIsAskedForAgainAndALargeOneIsFinal() {
+  void aTruncatedAnswerIsRefetchedOnceWithTheLargeLimit() {
     CompletableFuture<KvAnswer> answer = loose(withParts(X, 2), get(Y), get(Z));
     QueryResult.Builder onePart =
         read(ok().addResults(ok().setNumber(1).addParts(StoredPart.getDefaultInstance())));
@@ -128,7 +128,7 @@ class PerGroupReadTest extends TxnScene {
   }
 
   @Test
-  void itDoesNotFailForSizeEvenThen() {
+  void aReadThroughTheLogThatIsTooLargeFallsBackToAQuery() {
     CompletableFuture<KvAnswer> answer = loose(get(X));
     commitAfterLocks().answer(status(Status.STATUS_VALUE_TOO_LARGE).setFailedOp(0));
     take("query", 1).answer(read(ok(7)));

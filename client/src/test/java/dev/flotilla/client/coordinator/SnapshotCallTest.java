@@ -71,7 +71,7 @@ class SnapshotCallTest extends TxnScene {
   }
 
   @Test
-  void afterTwoChangesItTakesLocksAndStoresNothing() {
+  void afterTwoFailedValidationsASnapshotTakesLocksAndStoresNothing() {
     CompletableFuture<KvAnswer> answer = txn(get(X), get(Y));
     for (int i = 0; i < 2; i++) {
       round(read(10, 1), read(20, 2));
@@ -111,7 +111,7 @@ class SnapshotCallTest extends TxnScene {
   }
 
   @Test
-  void aMoveInTheSecondRoundStartsItOverWithTheNewOwners() {
+  void aSlotMoveInTheSecondRoundRestartsTheSnapshotAtTheNewOwners() {
     CompletableFuture<KvAnswer> answer = txn(get(X), get(Y));
     round(read(10, 1), read(20, 2));
     move(Y, 1);
@@ -122,7 +122,7 @@ class SnapshotCallTest extends TxnScene {
   }
 
   @Test
-  void aFailedConditionEndsItAfterOneRound() {
+  void aFailedConditionEndsTheSnapshotAfterOneRound() {
     CompletableFuture<KvAnswer> answer = txn(get(X), get(Y));
     round(
         read(10, 1),

@@ -82,7 +82,7 @@ class TxnCallTest extends TxnScene {
   }
 
   @Test
-  void oneForgetServesManyTransactions() {
+  void forgetCommandsOfSeveralTransactionsAreBatched() {
     for (int i = 0; i < 3; i++) {
       var unused = txn(add(X), add(Y));
       prepared().answer(ok(1, 2).addLocks(lock(Y, 5)));
@@ -109,7 +109,7 @@ class TxnCallTest extends TxnScene {
   }
 
   @Test
-  void aFailureInPrepareIsAnsweredOnlyByTheSession() {
+  void aPrepareFailureIsRecordedAtTheAnchorBeforeItIsReturned() {
     CompletableFuture<KvAnswer> answer = txn(add(X), add(Y), add(Z));
     CommandResult.Builder failure = status(Status.STATUS_OUT_OF_BOUNDS).setFailedOp(2).setNumber(9);
     take("prepare", 2).answer(ok(1).addLocks(lock(Y, 5)));
@@ -135,7 +135,7 @@ class TxnCallTest extends TxnScene {
   }
 
   @Test
-  void anAnswerWithoutItsOwnDecisionDropsTheLocks() {
+  void aCommitReplyWithoutADecisionForThisAttemptDropsItsLocks() {
     CompletableFuture<KvAnswer> answer = txn(add(X), add(Y));
     prepared().answer(ok(1, 19));
 
@@ -156,7 +156,7 @@ class TxnCallTest extends TxnScene {
   }
 
   @Test
-  void afterADoubtARefusalNeitherDropsTheLocksNorEndsAsKeyLocked() {
+  void aRefusalAfterAnInDoubtCommitKeepsTheLocksAndEndsAsUnknown() {
     CompletableFuture<KvAnswer> answer = txn(add(X), add(Y));
     prepared().lose();
     answerUntilDone(
@@ -171,7 +171,7 @@ class TxnCallTest extends TxnScene {
   }
 
   @Test
-  void aDoubtOutlivesItsAttempt() {
+  void anInDoubtCommitKeepsTheOutcomeUnknownInLaterAttempts() {
     CompletableFuture<KvAnswer> answer = txn(add(X), add(Y));
     prepared().lose();
     take("commit", 1).answer(status(Status.STATUS_FENCED).setFence(YOUNGER));
@@ -186,7 +186,7 @@ class TxnCallTest extends TxnScene {
   }
 
   @Test
-  void theSessionsAnswerEndsADoubt() {
+  void anInDoubtCommitIsResolvedByResendingIt() {
     CompletableFuture<KvAnswer> answer = txn(add(X), add(Y));
     Step first = prepared();
     first.lose();
@@ -218,7 +218,7 @@ class TxnCallTest extends TxnScene {
   }
 
   @Test
-  void aPrepareThatMeetsItsOwnCopyStartsAnew() {
+  void aPrepareBlockedByItsOwnDuplicateStartsANewAttempt() {
     var unused = txn(add(X), add(Y));
     Step first = take("prepare", 2);
     CommandResult.Builder own = lockedBy(Y, 0);
@@ -250,7 +250,7 @@ class TxnCallTest extends TxnScene {
   }
 
   @Test
-  void theOlderKeepsItsLocksForASecond() {
+  void anOlderTransactionKeepsItsLocksForASecondWhileBlocked() {
     var unused = txn(add(X), add(Y), add(Z));
     Step first = take("prepare", 2);
     first.answer(ok(1).addLocks(lock(Y, 5)));
@@ -268,7 +268,7 @@ class TxnCallTest extends TxnScene {
   }
 
   @Test
-  void theYoungerDropsItsLocksFirstAndKeepsItsAge() {
+  void aYoungerTransactionDropsItsLocksAndRetriesWithTheSameBallot() {
     var unused = txn(add(X), add(Y));
     Step commit = prepared();
     commit.answer(lockedBy(X, OLDER));
@@ -346,7 +346,7 @@ class TxnCallTest extends TxnScene {
   }
 
   @Test
-  void aDecisionWhoseAnswerIsForgottenIsUnknownAndDropsNothing() {
+  void aCommitWhoseSessionExpiredIsUnknownAndKeepsItsLocks() {
     CompletableFuture<KvAnswer> answer = txn(add(X), add(Y));
     prepared().answer(status(Status.STATUS_SESSION_EXPIRED).addLocks(lock(Y, 5)));
 

@@ -35,7 +35,7 @@ class BalancerSourceTest {
   }
 
   @Test
-  void aProxysPathIsKeptAndOneThatNobodyServesIsIgnored() throws IOException {
+  void aProxyPathPrefixIsUsedAndAnUnservedPathFallsBackToTheRoot() throws IOException {
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     for (String prefix : List.of("", "/shop")) {

@@ -92,7 +92,7 @@ class DiscoveryTest {
   }
 
   @Test
-  void patienceEndsAtTheDeadlineWithEveryReason() {
+  void discoveryFailsAtTheDeadlineWithEachSourcesError() {
     assertThatThrownBy(() -> find(null, source("nobody"), source("late")).join())
         .hasCauseInstanceOf(DiscoveryException.class)
         .hasMessageContaining("no cluster was found within 1000 ms. it: nobody; it: late");
@@ -115,7 +115,7 @@ class DiscoveryTest {
   }
 
   @Test
-  void anotherClusterAndHalfAClusterAreNotTaken() {
+  void aWrongClusterIdOrAnIncompleteLayoutIsRejected() {
     assertThatThrownBy(() -> find("c2", source(LAYOUT.toProto())).join())
         .hasMessageContaining("it belongs to cluster 'c1', not to 'c2'");
     assertThat(asked).isEqualTo(1);

@@ -112,7 +112,7 @@ final class CallFormatTest {
 
   @ParameterizedTest
   @MethodSource("writes")
-  void noUnknownFieldArrives(Command write) {
+  void unknownFieldsAreStrippedFromAWrite(Command write) {
     Call call = (Call) withUnknownFields(sent(write));
 
     assertThat(received(call).toByteString()).isEqualTo(write.toByteString());
@@ -136,7 +136,7 @@ final class CallFormatTest {
 
   @ParameterizedTest
   @MethodSource("writes")
-  void anOperationOfATransactionArrivesWholeOrIsNamed(Command write) {
+  void aTransactionRoundTripsAndAnInvalidOperationIsRejectedByIndex(Command write) {
     KvRequest.Txn txn = new KvRequest.Txn(List.of(write));
     assertThat(CallFormat.decode(CallFormat.encode(txn).build())).isEqualTo(txn);
 
@@ -204,7 +204,7 @@ final class CallFormatTest {
           touch { condition { present: false } }  | touch { condition { present: true } }
           id { seq: 7 acked_below: 7 } put {}     | put {}
           """)
-  void aCallBecomesTheCommandThatItAlwaysHas(String call, String command) throws Exception {
+  void theMappingFromCallsToCommandsIsPinned(String call, String command) throws Exception {
     assertThat(received(TextFormat.parse(call, Call.class)))
         .isEqualTo(TextFormat.parse(command, Command.class));
   }

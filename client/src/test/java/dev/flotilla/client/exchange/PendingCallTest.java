@@ -27,7 +27,7 @@ final class PendingCallTest {
   }
 
   @Test
-  void aRefusedRetrySaysNothingOfAnAttemptInDoubt() {
+  void aRefusedRetryAfterAnInDoubtAttemptStaysUnknown() {
     call.attemptFailed(FailureCode.TIMEOUT, true, "lost");
 
     assertThat(afterDenial().outcome()).isEqualTo(OutcomeCode.UNKNOWN);

@@ -20,7 +20,7 @@ class WatchPositionTest {
   }
 
   @Test
-  void otherTextsAreNoPosition() {
+  void malformedOrOversizedPositionsAreRejected() {
     assertThat(List.of("", "1:2,", "1:2,,3:4", "1:-2", "a", text(4_097)))
         .allMatch(text -> WatchPosition.parse(text).isEmpty());
   }

@@ -46,7 +46,7 @@ final class BackupRecordsTest {
   }
 
   @Test
-  void aGenerationIsLeftOnceAndTheNextDescendsFromIt() {
+  void leavingAGenerationIsIdempotentAndRecordsItAsAnAncestor() {
     record = BackupRecord.newBuilder().addAncestors(6).build();
     apply(step(STEP_ACQUIRE, 1).setProgress(ArchiveProgress.newBuilder().setRestorableMillis(9)));
     long parent = record.getGeneration();
@@ -61,7 +61,7 @@ final class BackupRecordsTest {
   }
 
   @Test
-  void aSecondWriterWaitsForTheExpiryAndTheFirstIsThenTold() {
+  void aSecondWriterGetsTheLeaseAfterExpiryAndTheFirstCannotRenew() {
     apply(step(STEP_ACQUIRE, 1));
     long generation = record.getGeneration();
     apply(step(STEP_ACQUIRE, 1));
@@ -184,7 +184,7 @@ final class BackupRecordsTest {
   }
 
   @Test
-  void backupsOnTwoOccasionsAreAScheduleThatIsNeverForgotten() {
+  void aTargetWithRecurringBackupsIsNeverEvictedFromTheRecord() {
     backUp("nightly");
     nowMillis += 60_000;
     assertThat(backUp("nightly").getBackupIntervalMillis()).isZero();
@@ -202,7 +202,7 @@ final class BackupRecordsTest {
   }
 
   @Test
-  void howFarTheTimeWasAheadStaysWithItsLabelFromLevel5On() {
+  void aBackupsClockOffsetIsRecordedFromLevel5On() {
     ArchiveProgress.Builder progress = ArchiveProgress.newBuilder().setBackupMillis(nowMillis);
     UpdateRecordRequest report = step(STEP_ACQUIRE, 1).setProgress(progress).build();
     Function<Integer, BackupRecord> at =

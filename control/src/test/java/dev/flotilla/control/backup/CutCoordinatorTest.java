@@ -153,7 +153,7 @@ final class CutCoordinatorTest implements CutCalls {
   }
 
   @Test
-  void aLeaderThatDoesNotConfirmVoidsTheCutAndLeavesTheLimit() {
+  void anUnconfirmedHoldVoidsTheCutWithoutChangingTheHoldLimit() {
     deposed.add(2);
     assertVoid(cluster.state, "the leader of g2 did not confirm");
     deposed.clear();

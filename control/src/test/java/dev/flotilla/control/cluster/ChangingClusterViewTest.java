@@ -106,7 +106,7 @@ final class ChangingClusterViewTest {
   }
 
   @Test
-  void aNodeThatIsDownIsNoSpareButAFinding() {
+  void aSpareNodeThatIsDownIsReportedAndNotListedAsSpare() {
     cluster.down.add(4); // before the first poll, so no poll learns the node's name
     assertThat(poll().withState(cluster.state).spareNodes()).containsExactly("n5", "n6");
 
@@ -155,7 +155,7 @@ final class ChangingClusterViewTest {
   }
 
   @Test
-  void aNodeWithoutReplicasThatIsExpectedToStopIsNoFinding() {
+  void aPausedOrDrainingNodeWithoutReplicasIsNotReportedAsDown() {
     cluster.apply(
         new StateChange(cluster.state)
             .put(FakeCluster.node(4).toBuilder().setPaused(true).build())

@@ -37,7 +37,7 @@ final class ClusterMonitorTest {
   }
 
   @Test
-  void findsTheMembersThatAnswersNameAndAsksEachOnce() {
+  void discoversNodesFromReportedMembersAndAsksEachOnce() {
     nodes.host(1, 2);
     nodes.host(2, 1, 3);
     nodes.host(3, 1);
@@ -60,7 +60,7 @@ final class ClusterMonitorTest {
   }
 
   @Test
-  void remembersWhatANodeSaidLastAndWhichEventsAreOld() {
+  void keepsASilentNodesLastStatusAndReportsEachEventOnce() {
     nodes.host(1);
     assertThat(fetchView("a:1").events()).hasSize(1);
     assertThat(fetchView("a:1").events()).isEmpty();

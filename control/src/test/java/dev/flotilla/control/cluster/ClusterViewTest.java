@@ -146,7 +146,7 @@ final class ClusterViewTest {
   }
 
   @Test
-  void withoutAMajorityItIsSaidWhatIsMissing() {
+  void aGroupWithoutAQuorumReportsItsShortfallAndMissingVoters() {
     answers(1, replica(Role.ROLE_FOLLOWER, 4, 100));
     silent(2);
     silent(3);
@@ -176,7 +176,7 @@ final class ClusterViewTest {
   }
 
   @Test
-  void theLeaderNamesTheMembersAndOthersStandBesideThem() {
+  void membersComeFromTheLeaderAndOtherReplicasAreListedSeparately() {
     answers(
         2,
         replica(Role.ROLE_LEADER, 6, 10)
@@ -220,7 +220,7 @@ final class ClusterViewTest {
   }
 
   @Test
-  void eventsOfNodesAreSortedByTimeAndSayNothingTwice() {
+  void nodeEventsAreSortedByTimeAndFollowerEventsAreOmitted() {
     NodeStatus.Builder node = NodeStatus.newBuilder().setNode(1).setName("n1");
     node.addEvents(event(20, EventKind.EVENT_KIND_LEADER, "n1 leads g1"));
     node.addEvents(event(10, EventKind.EVENT_KIND_CAMPAIGN, "n1 asks for votes"));

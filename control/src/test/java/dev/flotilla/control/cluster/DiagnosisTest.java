@@ -144,7 +144,7 @@ final class DiagnosisTest {
   }
 
   @Test
-  void aLeaderThatOnlyItsFollowersReachIsNoElection() {
+  void aLeaderThatNoBalancerReachesIsReportedAsANetworkProblem() {
     group(G1, ALL_SLOTS, N1, N2, N3);
     leads = false;
     answer(N2, N3);
@@ -220,7 +220,7 @@ final class DiagnosisTest {
   }
 
   @Test
-  void asManyNodesAreToBeStartedAsAMajorityNeeds() {
+  void theAdviceSaysHowManyNodesToStartForAMajority() {
     group(G1, ONE_SLOT, N1, N2, N3, N4, N5);
     leads = false;
     answer(N1);
@@ -329,7 +329,7 @@ final class DiagnosisTest {
   }
 
   @Test
-  void whereTheDataOfAMajorityIsLostNothingIsToBeStarted() {
+  void dataLossOnAMajoritySuggestsRecoveryInsteadOfStartingNodes() {
     group(G1, ONE_SLOT, N1, N2, N3);
     leads = false;
     answer(N1, N2, N3);
@@ -360,7 +360,7 @@ final class DiagnosisTest {
   }
 
   @Test
-  void aGroupThatSurvivesNoLossIsNamedIfAnotherSurvivesOne() {
+  void aGroupWithoutFaultToleranceIsReportedOnlyIfAnotherHasIt() {
     group(G1, ONE_SLOT, N1);
     group(G2, ONE_SLOT, N2, N3);
     answer(N1, N2, N3);

@@ -29,7 +29,7 @@ final class EventFormatterTest {
           planner | transfer group 1 to node 2 | group 1: done | CONFIGURATION | the planner asked n1 to transfer g1 to n2 (g1: done)
           planner | move the replica of g1 from n2 | given-up | CONFIGURATION | the planner has given up its step to move the replica of g1 from n2
           """)
-  void aRequestIsToldWithNamesAndWithoutPorts(
+  void anAdminRequestIsFormattedWithNamesAndWithoutPorts(
       String caller, String text, String result, ClusterEvent.Kind kind, String sentence) {
     ClusterEvent event =
         of(
@@ -44,7 +44,7 @@ final class EventFormatterTest {
   }
 
   @Test
-  void aStartIsToldWithoutItsSettings() {
+  void aStartEventIsFormattedWithoutItsSettings() {
     NodeEvent.Builder started = NodeEvent.newBuilder().setKind(EventKind.EVENT_KIND_STARTED);
 
     assertThat(of(started.setText("n1 runs 0.3.0 for g1 meta, heartbeat 50 ms")).text())

@@ -104,7 +104,7 @@ class ClusterDriverTest {
   }
 
   @Test
-  void aGroupThatIsKeptAtTheLastMomentStays() {
+  void aGroupReAddedJustBeforeItsRemovalCommitsStaysActive() {
     cluster.operations.removeGroup("g2", false, NOW).join();
     cluster.finishMoves();
     cluster.beforeCommit = () -> cluster.operations.addGroup(NewGroup.named("g2"), NOW).join();

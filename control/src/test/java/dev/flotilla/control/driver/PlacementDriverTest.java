@@ -122,7 +122,7 @@ class PlacementDriverTest {
   }
 
   @Test
-  void theFilesSettingsAreOnlyTheFirstOnes() {
+  void storedSettingsOverrideTheClusterFileAfterARestart() {
     set("dead-after", "1h");
     drive().close();
     drive();
@@ -250,7 +250,7 @@ class PlacementDriverTest {
    * unless the total size changes.
    */
   @Test
-  void aShareTurnsRoundOnlyForOtherData() {
+  void aRebalanceIsReversedOnlyAfterTheTotalDataSizeChanges() {
     cluster.bytes.putAll(Map.of(1, 3 * GIB, 2, GIB));
     drive();
     cluster.pass(WAIT.plusSeconds(2));

@@ -72,7 +72,7 @@ final class ReplicaPlanTest {
   }
 
   @Test
-  void onlyTheNamedDiskFoundsAGroupAndOnlyWhileItIsNew() {
+  void onlyTheRecordedDiskBootstrapsAGroupAndOnlyWhileItIsFounding() {
     ClusterState founding = state(spec(GroupState.GROUP_STATE_FOUNDING), 0, 0, 1, NODE);
     ReplicaPlan.Open founder = ofEmptyNode(founding, DISK).open().getFirst();
     assertThat(founder.isNew()).isTrue();
@@ -111,7 +111,7 @@ final class ReplicaPlanTest {
   }
 
   @Test
-  void theFirstMembersOfTheFileDeleteNoFounder() {
+  void aFounderMissingFromTheClusterFilesMembersIsNotDeleted() {
     // The migration from format 1 bootstraps a group on different nodes than the cluster file
     // lists.
     ClusterState fromFile = state(spec(GroupState.GROUP_STATE_ACTIVE), 0, 0, 1, 3);

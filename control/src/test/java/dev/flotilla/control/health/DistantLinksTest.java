@@ -17,7 +17,7 @@ class DistantLinksTest {
   }
 
   @Test
-  void betweenSitesThatDegradesNoNode() {
+  void aLongerRoundTripBetweenSitesDegradesNoNode() {
     HealthScene scene = afterRouteGrew(60);
     for (int second = 0; second < 60; second++) {
       scene.cluster.pass(Duration.ofSeconds(1));
@@ -31,7 +31,7 @@ class DistantLinksTest {
   }
 
   @Test
-  void withinADataCentreItDoes() {
+  void aLongerRoundTripWithinADataCentreDegradesTheNode() {
     HealthScene scene = afterRouteGrew(1);
     scene.cluster.pass(Duration.ofSeconds(90));
 

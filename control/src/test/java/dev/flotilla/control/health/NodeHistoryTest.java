@@ -16,7 +16,7 @@ final class NodeHistoryTest {
   private long nowNanos;
 
   @Test
-  void aNodeThatRunsWellIsSickAfterTwoReports() {
+  void aHealthyNodeIsDegradedAfterTwoReportsThatNoBalancerReachesIt() {
     report(20, Score.PERFECT, 0);
     report(2, NO_BALANCER, 0);
     assertThat(history.shouldDegrade(SETTINGS)).isTrue();

@@ -41,7 +41,7 @@ final class ScoresTest {
   }
 
   @Test
-  void aScoreFallsFromHalfTheLimitOn() {
+  void aSlowFsyncLowersTheScoreAndNamesTheSymptom() {
     fsyncMillis(120, 1, 1);
     assertThat(score(1))
         .isEqualTo(
@@ -111,7 +111,7 @@ final class ScoresTest {
   }
 
   @Test
-  void aNodeOfAnEarlierReleaseScoresFullAndASilentOneNothing() {
+  void aNodeOfAnEarlierReleaseScoresPerfectAndASilentOneUnresponsive() {
     fsyncMillis(1, 1);
     node(3);
     assertThat(score(3)).isEqualTo(Score.PERFECT);

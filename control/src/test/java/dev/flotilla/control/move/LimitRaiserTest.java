@@ -59,7 +59,7 @@ class LimitRaiserTest {
   }
 
   @Test
-  void belowLevelSixNothingIsOrdered() {
+  void raisingTheValueLimitIsRefusedBelowLevelSix() {
     setLevel(Levels.V0_4);
 
     assertThat(scene.cluster.operations.raiseValueLimit(BYTES, false))

@@ -24,7 +24,7 @@ class MoveRateEstimatorTest {
   }
 
   @Test
-  void anOutageBetweenTwoMovesDoesNotSlowThePace() {
+  void anOutageBetweenTwoMovesDoesNotLowerTheEstimatedRate() {
     moveOneSlotIn(Duration.ofSeconds(4));
     nanos += Duration.ofMinutes(10).toNanos();
     moveOneSlotIn(Duration.ofSeconds(4));
@@ -32,7 +32,7 @@ class MoveRateEstimatorTest {
   }
 
   @Test
-  void aLongMoveDoes() {
+  void aLongMoveLowersTheEstimatedRate() {
     moveOneSlotIn(Duration.ofSeconds(4));
     moveOneSlotIn(Duration.ofMinutes(10));
     assertThat(millisPerSlot()).isEqualTo(600_000);

@@ -96,7 +96,7 @@ class QuotaEnforcerTest {
   }
 
   @Test
-  void writesGoOnWithoutAKeeper() {
+  void writesAreAcceptedAgainAfterTheEnforcerStops() {
     write("t/", 10);
     setQuotas(quota("t/", 5, false));
     pass(2);
@@ -109,7 +109,7 @@ class QuotaEnforcerTest {
   }
 
   @Test
-  void aSilentGroupCountsForTenSeconds() {
+  void aSilentGroupsUsageCountsForTenSeconds() {
     String tag = tagOf(1);
     write("t/" + tagOf(2), 10);
     setQuotas(quota("t/", 10, false));
@@ -182,7 +182,7 @@ class QuotaEnforcerTest {
   }
 
   @Test
-  void ofAFewLargeKeysOnlyOneGoes() {
+  void aQuotaExceededByOneByteEvictsOnlyOneKey() {
     setQuotas(quota("c/", 4, true).toBuilder().setBytes(4 * KEY_BYTES - 1).build());
     write("c/" + tagOf(1), 2);
     write("c/" + tagOf(2), 2);
@@ -192,7 +192,7 @@ class QuotaEnforcerTest {
   }
 
   @Test
-  void aCacheRefusesOnlyWhileItsEvictionKeepsLosing() {
+  void anEvictingQuotaRefusesWritesOnlyWhileEvictionKeepsFailing() {
     setQuotas(quota("c/", 10, true));
     // Corrupt every response that lists eviction candidates, so that the enforcer cannot evict.
     scene.tamper =
@@ -213,7 +213,7 @@ class QuotaEnforcerTest {
   }
 
   @Test
-  void withoutAQuotaNobodyIsAsked() {
+  void withoutAQuotaNoGroupIsPolled() {
     pass(5);
     int idle = scene.calls;
     pass(5);
@@ -292,7 +292,7 @@ class QuotaEnforcerTest {
   }
 
   @Test
-  void laterEvictionsSpareTheStreamThatAnAllowanceStandsFor() {
+  void evictionSparesAStreamThatIsCoveredByTheAllowance() {
     write("t/", 90);
     writeStream("t/stream");
     setLevel(Levels.V0_6);

@@ -162,7 +162,7 @@ class SlotMoverTest {
   }
 
   @Test
-  void movesRestOnlyWhileClientsAreServedAndAsTheOperatorSays() {
+  void movesAreThrottledOnlyUnderClientLoadAndAsConfigured() {
     long idle = millisToMove(false, 10);
     assertThat(idle).isLessThan(2_000);
     assertThat(millisToMove(true, 10)).isGreaterThan(3 * idle);

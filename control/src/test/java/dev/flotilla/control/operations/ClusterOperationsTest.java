@@ -76,7 +76,7 @@ class ClusterOperationsTest {
   }
 
   @Test
-  void aDryRunSaysTheSameAndChangesNothing() {
+  void aDryRunReturnsTheSameResultAndChangesNothing() {
     long before = cluster.state.revision();
     ChangeResult dry = operations.addGroup(NewGroup.named("g4"), DRY_RUN).join();
     assertThat(cluster.state.revision()).isEqualTo(before);
@@ -120,7 +120,7 @@ class ClusterOperationsTest {
   }
 
   @Test
-  void ofTwoOperatorsOnlyOneRemovesALastButOneGroup() {
+  void concurrentRemovalsCannotRemoveTheLastGroup() {
     operations.removeGroup("g1", false, NOW).join();
     cluster.beforeCommit = () -> operations.removeGroup("g2", false, NOW).join();
     assertThatThrownBy(() -> operations.removeGroup("g3", false, NOW).join())
@@ -303,7 +303,7 @@ class ClusterOperationsTest {
   }
 
   @Test
-  void timeLeftFollowsTheRateSoFarWhileTheDriverMayRecordNoPace() {
+  void belowLevel5TimeLeftIsEstimatedFromTheAverageRate() {
     int total = moveAThousandSlotsAtLevel(Levels.V0_3);
     cluster.pass(Duration.ofSeconds(100));
 
@@ -332,7 +332,7 @@ class ClusterOperationsTest {
   }
 
   @Test
-  void aGroupOfOneVoterIsNoModelForTheNext() {
+  void aNewGroupGetsThreeVotersEvenIfTheLastOneHasOne() {
     add("g4", "n1").join();
     assertThat(add("g5").join().nodes()).as("while it is founded").hasSize(3);
     GroupSpec.Builder small = cluster.state.groupSpecs().get(4).toBuilder();

@@ -55,7 +55,7 @@ class QuotaChangesTest {
   }
 
   @Test
-  void thereAreAtMost256() {
+  void atMost256QuotasAreAllowed() {
     IntStream.range(0, 256).forEach(i -> set(i + "/", false));
 
     assertRefused("more/", false, "256 quotas");
@@ -63,7 +63,7 @@ class QuotaChangesTest {
   }
 
   @Test
-  void nothingIsWrittenWhileTheClusterCanGoBack() {
+  void aQuotaIsRefusedUntilTheUpgradeIsFinalized() {
     ClusterLevel before = ClusterLevel.newBuilder().setLevel(Levels.V0_4).build();
     cluster.apply(new StateChange(cluster.state).put(before));
 

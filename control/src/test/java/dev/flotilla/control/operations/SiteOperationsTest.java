@@ -115,7 +115,7 @@ class SiteOperationsTest {
 
   /** The link from east to central is down, and the caller, in west, reaches both. */
   @Test
-  void aVoterThatDoesNotHearItsLeaderIsNoReserveForThatLeader() {
+  void aVoterCutOffFromItsLeaderDoesNotCountTowardsThatLeadersQuorum() {
     set("east,central,west").join();
     cluster.troubles.put(
         2,
@@ -154,7 +154,7 @@ class SiteOperationsTest {
   }
 
   @Test
-  void aNewGroupIsDecidedAgainWhenTheSettingComesBetween() {
+  void addingAGroupIsRevalidatedIfSitesAreSetConcurrently() {
     cluster.down.add(3);
     cluster.beforeCommit = () -> set("east,central,west").join();
 

@@ -265,7 +265,7 @@ class PlannerTest {
   }
 
   @Test
-  void onlySoManyReplicasMoveAtOnce() {
+  void maxMovesLimitsConcurrentReplicaMoves() {
     aNewNode();
     cluster.addNodes("", "");
     assertThat(due()).hasSize(3);
@@ -336,7 +336,7 @@ class PlannerTest {
   }
 
   @Test
-  void aLeadershipGoesToNoNodeThatWouldHandItOnForItsFullDisk() {
+  void leadershipIsNotTransferredToANodeWithAFullDisk() {
     cluster.addNodes("", "", "", "", "").addGroup(1, 2, 3).addGroup(4, 5, 2);
     cluster.group(2).bytes = ModelCluster.DISK;
     cluster.node(1).health = DEGRADED;

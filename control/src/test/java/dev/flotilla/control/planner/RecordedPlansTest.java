@@ -28,7 +28,7 @@ class RecordedPlansTest {
   private static final int ROUNDS = 6;
 
   @Test
-  void withoutSitesEveryPlanIsAsBefore() throws IOException {
+  void withoutSitesPlansMatchThoseRecordedFromRelease040() throws IOException {
     assertThat(plans())
         .isEqualTo(Files.readAllLines(Path.of("src/test/resources/plans-0.4.0.txt")));
   }

@@ -177,7 +177,7 @@ class SitesPlannerTest {
   }
 
   @Test
-  void aPauseHoldsPreferAndFewTransfersRunAtOnce() {
+  void transfersToThePreferredSiteObeyThePauseAndAConcurrencyLimit() {
     cluster.addNodes("a", "b", "c");
     for (int i = 0; i < 40; i++) {
       cluster.addGroup(2, 1, 3);
@@ -213,7 +213,7 @@ class SitesPlannerTest {
   }
 
   @Test
-  void aDrainWaitsTooAndANodeInAnUnlistedZoneGetsNothing() {
+  void aDrainWaitsRatherThanGiveASiteAMajorityOrUseAnUnlistedZone() {
     cluster.addNodes("a", "b", "c", "a", "d", "").addGroup(1, 2, 3).addGroup(1, 2, 3);
     cluster.node(3).spec.setState(NodeState.NODE_STATE_DRAINING);
 
@@ -236,7 +236,7 @@ class SitesPlannerTest {
   }
 
   @Test
-  void spreadEndsAMajorityAndKeepsAVoterInEachOfTheFirstTwoSites() {
+  void spreadRemovesASitesMajorityAndPutsVotersInTheFirstTwoSites() {
     cluster.set("sites", "a,b,c,d").addNodes("a", "b", "c", "d", "a", "b");
     cluster.addGroup(1, 5, 2).addGroup(1, 3, 4);
 

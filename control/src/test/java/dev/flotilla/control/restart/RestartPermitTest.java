@@ -47,7 +47,7 @@ final class RestartPermitTest {
   }
 
   @Test
-  void ofTwoWhoDecideAtOnceOneGetsAYes() {
+  void onlyOneOfTwoConcurrentRequestsGetsThePermit() {
     meta.beforeCommit = () -> taken(bob, 3);
 
     assertThat(refusal(ann, 2)).isNotEmpty();
@@ -68,7 +68,7 @@ final class RestartPermitTest {
   }
 
   @Test
-  void aReplicaMoveThatBeginsInBetweenWins() {
+  void aConcurrentReplicaMoveMakesThePermitRequestFail() {
     ReplicaMove move = ReplicaMove.newBuilder().setFrom(3).setTo(4).build();
     meta.beforeCommit =
         () ->

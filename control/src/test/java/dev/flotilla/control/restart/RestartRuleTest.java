@@ -56,7 +56,7 @@ final class RestartRuleTest {
   }
 
   @Test
-  void fiveVotersCanSpareASecondButNotAThird() {
+  void fiveVotersAllowARestartWithOneNodeDownButNotWithTwo() {
     scene = new RestartScene(5);
     scene.down.add(5);
     assertThat(obstacles(2)).isEmpty();
@@ -66,7 +66,7 @@ final class RestartRuleTest {
   }
 
   @Test
-  void aGroupWithoutALeaderStopsItsOwnNodesOnly() {
+  void aLeaderlessGroupBlocksRestartsOfItsOwnNodesOnly() {
     scene.replica(1).setRole(Role.ROLE_CANDIDATE);
 
     assertThat(obstacles(2)).containsExactly("g1 has no leader");

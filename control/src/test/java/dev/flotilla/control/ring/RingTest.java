@@ -18,7 +18,7 @@ final class RingTest {
 
   /** Slot placement is a compatibility contract, so these numbers must never change. */
   @Test
-  void slotsStandWhereTheyAlwaysStood() {
+  void slotPositionsArePinned() {
     assertThat(Long.toHexString(Ring.slotPosition(0))).isEqualTo("1982e3a7bb241055");
     assertThat(Long.toHexString(Ring.slotPosition(1))).isEqualTo("65cd25028f98f158");
     assertThat(Long.toHexString(Ring.slotPosition(16_383))).isEqualTo("c198af1491bfbc39");

@@ -89,7 +89,7 @@ final class EtcdSnapshotFileTest {
   }
 
   @Test
-  void everyFlippedBitAndEveryCutIsFound() throws IOException {
+  void everyBitFlipAndTruncationIsDetected() throws IOException {
     byte[] file = write(FILES, 4);
     for (int at = 0; at < file.length; at++) {
       byte[] flipped = file.clone();

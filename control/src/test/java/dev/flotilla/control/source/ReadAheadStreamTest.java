@@ -22,7 +22,7 @@ final class ReadAheadStreamTest {
   }
 
   @Test
-  void piecesAreUnderWayTogetherAndArriveInOrder() throws IOException {
+  void chunksAreFetchedConcurrentlyAndDeliveredInOrder() throws IOException {
     Set<Integer> asked = ConcurrentHashMap.newKeySet();
     CompletableFuture<Boolean> allAsked = new CompletableFuture<>();
     ReadAheadStream.ChunkFetcher together =
@@ -67,7 +67,7 @@ final class ReadAheadStreamTest {
   }
 
   @Test
-  void closingEndsWhatIsUnderWay() throws Exception {
+  void closingInterruptsFetchesInFlight() throws Exception {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch ended = new CountDownLatch(1);
     ReadAheadStream.ChunkFetcher hanging =

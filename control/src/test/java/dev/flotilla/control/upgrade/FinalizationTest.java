@@ -73,7 +73,7 @@ final class FinalizationTest implements StateStore {
   }
 
   @Test
-  void aMemberThatIsOldOrDownStopsItEvenWithForce() {
+  void anOldOrUnreachableNodeBlocksFinalizationEvenWithForce() {
     nodes.get(2).clearNewestLevel();
     nodes.remove(3);
     assertThat(run(true))

@@ -79,7 +79,7 @@ final class AgingEngineTest {
   }
 
   @Test
-  void aScanPassesNoMarkerBeyondItsBound() {
+  void aScanReadsNoTombstonesBeyondItsUpperBound() {
     put("l", 0, 10, 1);
     put("m", 0, 5_000, 1);
     engine.flush();

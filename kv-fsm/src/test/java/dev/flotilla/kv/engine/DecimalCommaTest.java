@@ -22,7 +22,7 @@ final class DecimalCommaTest {
 
   @Test
   @Timeout(120)
-  void spaceIsReclaimedWhereNumbersHaveAComma() throws Exception {
+  void spaceIsReclaimedInALocaleWithADecimalComma() throws Exception {
     assumeTrue(Files.isExecutable(LOCALEDEF), "glibc's localedef is needed");
     Path source =
         Files.writeString(

@@ -75,7 +75,7 @@ final class DeferredWritesTest {
   }
 
   @Test
-  void aCheckpointThatFindsNoRoomFailsAlone() throws IOException {
+  void aCheckpointThatFailsOnAFullDiskLeavesTheEngineUsable() throws IOException {
     disk.createDirectories("checkpoint");
     write("before");
     Runnable finish = engine.startCheckpoint("checkpoint");

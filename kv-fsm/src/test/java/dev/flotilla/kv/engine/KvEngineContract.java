@@ -130,7 +130,7 @@ abstract class KvEngineContract {
   }
 
   @Test
-  void aScanBeginsAtItsKeyAndEndsWhenTheVisitorHasEnough() {
+  void aScanStartsAtItsKeyAndStopsWhenTheVisitorReturnsFalse() {
     engine.write(
         new KvBatch()
             .put(bytes("a"), bytes("1"))
@@ -148,13 +148,13 @@ abstract class KvEngineContract {
   }
 
   @Test
-  void anEmptyBatchIsNothing() {
+  void anEmptyBatchWritesNothing() {
     engine.write(new KvBatch());
     assertThat(dump()).isEmpty();
   }
 
   @Test
-  void whatWasFlushedSurvivesACrash() {
+  void flushedWritesSurviveACrash() {
     engine.write(new KvBatch().put(bytes("a"), bytes("1")));
     engine.flush();
     engine.write(new KvBatch().delete(bytes("a")).put(bytes("b"), bytes("2")));
@@ -195,7 +195,7 @@ abstract class KvEngineContract {
   }
 
   @Test
-  void aCheckpointHoldsWhatWasThereAndNothingLater() throws Exception {
+  void aCheckpointContainsEarlierWritesButNotLaterOnes() throws Exception {
     engine.write(new KvBatch().put(bytes("a"), bytes("1")));
     engine.flush();
     engine.write(new KvBatch().put(bytes("b"), bytes("2")));
@@ -265,7 +265,7 @@ abstract class KvEngineContract {
   }
 
   @Test
-  void aClosedEngineRefuses() {
+  void aClosedEngineRejectsReadsAndWrites() {
     KvEngine closed = engine;
     closed.close();
     assertThatThrownBy(() -> closed.get(bytes("a"))).isInstanceOf(IllegalStateException.class);
@@ -276,7 +276,7 @@ abstract class KvEngineContract {
   }
 
   @Test
-  void behavesAsASortedMapOverALongRandomLife() throws Exception {
+  void randomOperationsAndCrashesMatchASortedMapModel() throws Exception {
     Random random = new Random(7);
     NavigableMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
     NavigableMap<byte[], byte[]> durable = new TreeMap<>(Arrays::compareUnsigned);

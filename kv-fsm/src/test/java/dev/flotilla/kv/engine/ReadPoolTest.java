@@ -115,7 +115,7 @@ final class ReadPoolTest {
   }
 
   @Test
-  void nobodyWaitsForReadsThatAFullPoolRejects() {
+  void aPrefetchRejectedByAFullPoolCompletesImmediately() {
     ReadPool full =
         SlowDisk.readPool(_ -> {
           throw new RejectedExecutionException();
@@ -126,7 +126,7 @@ final class ReadPoolTest {
   }
 
   @Test
-  void aWriteReplacesWhatWasPrefetched() {
+  void aWriteReplacesPrefetchedValues() {
     try (KvEngine engine = cached()) {
       fill(engine, 1);
       announceAll(engine);
@@ -138,7 +138,7 @@ final class ReadPoolTest {
   }
 
   @Test
-  void soDoesAnInstall() throws IOException {
+  void aCheckpointInstallReplacesPrefetchedValues() throws IOException {
     try (KvEngine engine = cached()) {
       fill(engine, 1);
       Files.createDirectory(root.resolve("checkpoint"));

@@ -32,7 +32,7 @@ final class RocksDbBackgroundTest {
   }
 
   @Test
-  void writesGoOnDuringAFlushWhichCountsOnlyWhenItHasEnded() throws Exception {
+  void writesContinueDuringAFlushWhichIsReportedOnlyOnceItEnds() throws Exception {
     try (RocksDatabase database = create()) {
       put(database, 1);
       database.db.pauseBackgroundWork();

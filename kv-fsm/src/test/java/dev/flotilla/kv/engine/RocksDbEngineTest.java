@@ -141,7 +141,7 @@ class RocksDbEngineTest extends KvEngineContract {
   }
 
   @Test
-  void aFirstOpeningCutOffBeginsAgain() throws Exception {
+  void anInterruptedFirstOpenStartsOverWithAnEmptyStore() throws Exception {
     Path home = root.resolve("another/state");
     Files.createDirectories(home.resolve("db-1"));
     Files.writeString(home.resolve("db-1").resolve("CURRENT"), "half");
@@ -211,7 +211,7 @@ class RocksDbEngineTest extends KvEngineContract {
   }
 
   @Test
-  void manyEnginesShareOneProcessAndEndInAnyOrder() throws Exception {
+  void enginesThatShareResourcesCloseAndReopenIndependently() throws Exception {
     KvEngine[] engines = new KvEngine[9];
     for (int i = 0; i < engines.length; i++) {
       engines[i] = new RocksDbEngine(root, "n" + i, resources);

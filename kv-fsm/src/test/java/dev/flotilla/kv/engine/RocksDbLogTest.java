@@ -147,7 +147,7 @@ final class RocksDbLogTest {
   }
 
   @Test
-  void afterAWriteHasBypassedTheLogAllDoUntilAFlush() throws IOException {
+  void onceAWriteBypassesTheLogLaterWritesBypassItUntilAFlush() throws IOException {
     Path directory = root.resolve("other");
     RocksDbLog log = new RocksDbLog(directory, "first");
     boolean withoutRoom = log.takesNextWrite(true); // a missing directory has no usable space

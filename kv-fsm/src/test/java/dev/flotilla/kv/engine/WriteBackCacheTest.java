@@ -57,7 +57,7 @@ final class WriteBackCacheTest {
   }
 
   @Test
-  void theLastValueCounts() {
+  void theLastWriteOfAKeyWins() {
     for (String value : new String[] {"1", "2", "longer", "", "3", "longer than any before"}) {
       cache.put(bytes("a"), bytes(value));
       assertThat(cache.get(bytes("a"))).isEqualTo(bytes(value));
@@ -70,7 +70,7 @@ final class WriteBackCacheTest {
   }
 
   @Test
-  void whatIsUsedStaysAndWhatIsNotGoes() {
+  void recentlyReadRecordsStayAndUnreadOnesAreEvicted() {
     cache.putClean(bytes("used"), bytes("1"));
     cache.putClean(bytes("unused"), bytes("2"));
     for (int i = 0; i < 10_000; i++) {
@@ -84,7 +84,7 @@ final class WriteBackCacheTest {
   }
 
   @Test
-  void keepsAboutAsMuchAsItHasRoomFor() {
+  void cleanRecordsFillMostOfTheCapacityButNeverExceedIt() {
     for (int i = 0; i < 1_000; i++) {
       cache.putClean(bytes("key-" + i), new byte[97]);
     }
@@ -97,7 +97,7 @@ final class WriteBackCacheTest {
   }
 
   @Test
-  void whatWasReadDoesNotStandInTheWayOfWhatWasWritten() {
+  void cleanRecordsNeverEvictADirtyRecord() {
     cache.put(bytes("a"), bytes("1"));
     int kept = 0;
     while (cache.putClean(bytes("key-" + kept), new byte[97])) {
@@ -160,7 +160,7 @@ final class WriteBackCacheTest {
   }
 
   @Test
-  void highBytesComeLast() {
+  void frozenKeysAreSortedAsUnsignedBytes() {
     cache.put(new byte[] {(byte) 0x80, 0, 0, 0, 0, 1}, bytes(""));
     cache.put(new byte[] {0x7F, 0, 0, 0, 0, 1}, bytes(""));
     List<Byte> firsts = new ArrayList<>();
@@ -178,7 +178,7 @@ final class WriteBackCacheTest {
    * in between.
    */
   @Test
-  void losesNothingThatIsNotWrittenAndInventsNothing() {
+  void randomOperationsLoseNoDirtyRecordAndReturnNoWrongValue() {
     Random random = new Random(11);
     Map<String, byte @Nullable []> model = new TreeMap<>();
     Map<String, byte @Nullable []> unwritten = new TreeMap<>();
@@ -268,7 +268,7 @@ final class WriteBackCacheTest {
 
   /** Clean records also collide in buckets, and are evicted without being written back. */
   @Test
-  void whatWasOnlyReadIsNeverMixedUp() {
+  void aCleanRecordIsNeverReturnedForAnotherKey() {
     Random random = new Random(13);
     WriteBackCache large = new WriteBackCache(256 << 10);
     for (int step = 0; step < 300_000; step++) {
@@ -283,7 +283,7 @@ final class WriteBackCacheTest {
   }
 
   @Test
-  void forgetsWhatItIsTold() {
+  void invalidateRemovesACleanRecord() {
     cache.putClean(bytes("a"), bytes("1"));
     cache.invalidate(bytes("a"));
     cache.invalidate(bytes("never there"));
@@ -291,7 +291,7 @@ final class WriteBackCacheTest {
   }
 
   @Test
-  void forgetsRecordsThatAreCrowdedOutToo() {
+  void invalidateRemovesEveryRecordOfACrowdedCache() {
     WriteBackCache large = new WriteBackCache(1 << 20);
     int records = 0;
     while (large.putClean(bytes("k" + records), bytes("1")) && records < 6_000) {
@@ -304,7 +304,7 @@ final class WriteBackCacheTest {
   }
 
   @Test
-  void knowsNothingAfterClear() {
+  void clearDiscardsDirtyRecords() {
     cache.put(bytes("a"), bytes("1"));
     cache.clear();
     assertThat(cache.get(bytes("a"))).isNull();
@@ -313,21 +313,21 @@ final class WriteBackCacheTest {
   }
 
   @Test
-  void whatIsHandedOutIsTheCallersOwn() {
+  void getReturnsADefensiveCopy() {
     cache.put(bytes("a"), bytes("1"));
     cache.get(bytes("a"))[0] = 'x';
     assertThat(cache.get(bytes("a"))).isEqualTo(bytes("1"));
   }
 
   @Test
-  void refusesASizeThatIsNone() {
+  void aCapacityThatIsTooSmallIsRefused() {
     assertThatThrownBy(() -> new WriteBackCache(100))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("100");
   }
 
   @Test
-  void oneSegmentAtATime() {
+  void onlyOneSegmentCanBeFrozenAtATime() {
     cache.put(bytes("a"), bytes("1"));
     cache.freeze();
     assertThatThrownBy(cache::freeze).isInstanceOf(IllegalStateException.class);

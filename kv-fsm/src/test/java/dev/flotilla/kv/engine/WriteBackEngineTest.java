@@ -66,7 +66,7 @@ class WriteBackEngineTest extends SimulatedDiskContract {
   }
 
   @Test
-  void readsTheSameAsWithoutItWhateverComesInBetween() {
+  void readsMatchAModelUnderRandomPutsDeletesAndOversizedBatches() {
     Random random = new Random(7);
     Map<String, byte[]> model = new HashMap<>();
     try (KvEngine engine = writeBack(new InMemoryEngine(new SimulatedDisk(), "elsewhere"))) {
@@ -122,7 +122,7 @@ class WriteBackEngineTest extends SimulatedDiskContract {
   }
 
   @Test
-  void aWriteThatFindsNoRoomLeavesNothingAndGoesThroughLater() {
+  void aWriteToAFullDiskHasNoEffectAndWritesResumeOnceThereIsSpace() {
     SimulatedDisk small = new SimulatedDisk();
     try (KvEngine engine = writeBack(new InMemoryEngine(small, "elsewhere", 1_000))) {
       small.setQuotaBytes(500);
@@ -159,7 +159,7 @@ class WriteBackEngineTest extends SimulatedDiskContract {
 
   /** H36: the underlying engine never exposes part of a write batch. */
   @Test
-  void h36_theEngineBelowAlwaysStandsAtTheEndOfAWrite() {
+  void h36_theUnderlyingEngineNeverHoldsAPartialBatch() {
     KvEngine below = new InMemoryEngine(new SimulatedDisk(), "elsewhere");
     try (KvEngine engine = writeBack(below)) {
       Random random = new Random(36);
@@ -210,7 +210,7 @@ class WriteBackEngineTest extends SimulatedDiskContract {
   }
 
   @Test
-  void aFailureBelowIsNotForgotten() {
+  void aFailureOfTheUnderlyingEngineFailsALaterWrite() {
     SimulatedDisk failing = new SimulatedDisk();
     try (KvEngine engine = writeBack(new InMemoryEngine(failing, "elsewhere", 100))) {
       engine.write(new KvBatch().put(bytes("a"), new byte[200]));

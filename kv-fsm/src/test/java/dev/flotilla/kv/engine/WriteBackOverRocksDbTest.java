@@ -33,7 +33,7 @@ final class WriteBackOverRocksDbTest extends RocksDbEngineTest {
   }
 
   @Test
-  void readsAndScansSeeEveryWriteWhileItIsOnItsWay() {
+  void readsAndScansSeeEveryWriteWhileTheCacheDrains() {
     Random random = new Random(5);
     NavigableMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
     try (KvEngine engine = new WriteBackEngine(otherStore(), DRAINS, BYTES, SCANNED_PREFIX)) {

@@ -22,7 +22,7 @@ final class KeyOperationsTest {
       Command.getDescriptor().getRealOneofs().getFirst();
 
   @Test
-  void exactlyTheOperationsOnAKeyHaveAnExecution() {
+  void exactlyTheSingleKeyOperationsHaveAnImplementation() {
     assertThat(emptyCommands())
         .isNotEmpty()
         .allSatisfy(command ->

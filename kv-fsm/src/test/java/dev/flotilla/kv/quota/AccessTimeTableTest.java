@@ -12,7 +12,7 @@ class AccessTimeTableTest {
   private final AccessTimeTable uses = new AccessTimeTable(ENTRIES * Long.BYTES);
 
   @Test
-  void tenMillionKeysFitItsMemoryAndLeaveTheHotOnes() {
+  void theTableStaysBoundedUnderTenMillionKeysAndKeepsTheHotOnes() {
     uses.setActive(true);
     SplittableRandom random = new SplittableRandom(1);
     long[] hot = random.longs(100).toArray();

@@ -54,7 +54,7 @@ final class BackupOptionsTest {
   }
 
   @Test
-  void anotherServerIsAskedByPath() {
+  void aCustomEndpointUsesPathStyleAddressing() {
     S3Settings other = settings(KEYS, "s3://bucket/", "--s3-endpoint=http://127.0.0.1:9000");
     assertThat(other.pathStyle()).isTrue();
     assertThat(other.prefix()).isEmpty();
@@ -65,7 +65,7 @@ final class BackupOptionsTest {
   }
 
   @Test
-  void theVariablesNameAProxyAnAuthorityAndARole() {
+  void environmentVariablesSetTheProxyCaBundleAndWebIdentityRole() {
     Map<String, String> pod =
         Map.of(
             "AWS_ROLE_ARN", "arn:r\n",

@@ -88,7 +88,7 @@ final class BackupPluginBuildTest {
 
   @ParameterizedTest
   @CsvSource({"bench, bench, BenchMain", "simulate, simulation, SimulateCommand"})
-  void aToolOfTheCheckoutHasItsOwnJarsAndDoesNotGetItsName(
+  void aCheckoutToolRunsWithItsOwnJarsAndWithoutTheCommandNameAsArgument(
       String command, String module, String mainClass) throws Exception {
     assertThat(start(command + " --help"))
         .endsWith(
@@ -99,7 +99,7 @@ final class BackupPluginBuildTest {
   }
 
   @Test
-  void anInstallationHasThemBelowItsOtherJars() throws Exception {
+  void anInstallationUsesThePluginsInLibBackupWithoutABuild() throws Exception {
     Path lib = Files.createDirectory(root.resolve("lib")).toRealPath();
     assertThat(start("backup list s3://b")).contains("-Dflotilla.backupPlugins=" + lib + "/backup");
     assertThat(root.resolve("built")).doesNotExist();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class TargetLocationsTest {
   @Test
-  void aFolderIsAnotherTargetOnlyIfItIsHereAndHasOtherFiles(@TempDir Path root) throws IOException {
+  void foldersAreDistinctTargetsUnlessLinkedEmptyOrAbsent(@TempDir Path root) throws IOException {
     Path here = Files.createDirectories(root.resolve("here/generation")).getParent();
     Path copy = Files.createDirectories(root.resolve("copy/generation")).getParent();
     Path link = Files.createSymbolicLink(root.resolve("link"), here);

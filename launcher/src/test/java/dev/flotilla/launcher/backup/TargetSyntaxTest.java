@@ -81,7 +81,7 @@ final class TargetSyntaxTest {
           ' s3://acme/db' | space
           '/srv/db ' | space
           """)
-  void aSpellingThatWouldBecomeALocalFolderIsRefusedWithTheRightOne(String target, String words) {
+  void aMisspeltTargetIsRefusedWithAHintInsteadOfBecomingALocalFolder(String target, String words) {
     assertRefused(options(), target, words);
   }
 
@@ -109,7 +109,7 @@ final class TargetSyntaxTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"host:backups", "s3:acme/db", "~/x", "$BACKUPS/db", "acme/db"})
-  void aFolderThatAnEarlierReleaseHasFilledGoesOnWithAWarning(String name) throws IOException {
+  void anExistingBackupFolderWithAnAmbiguousNameOpensWithAWarning(String name) throws IOException {
     Files.createDirectories(temp.resolve(name).resolve(GENERATION));
     StringWriter err = new StringWriter();
     TargetOptions options = new TargetOptions(Map.of(), temp);
@@ -148,7 +148,7 @@ final class TargetSyntaxTest {
   }
 
   @Test
-  void anEndpointIsOnlyTheServer() {
+  void anEndpointThatIncludesTheBucketOrCredentialsIsRefused() {
     assertRefused(
         options("--s3-endpoint=http://127.0.0.1:1/acme/"),
         "s3://acme/db",
@@ -172,7 +172,7 @@ final class TargetSyntaxTest {
   }
 
   @Test
-  void aGenerationIsNoTargetButATargetMayHoldAnother() throws IOException {
+  void aTargetInsideAGenerationIsRefusedButOneInsideATargetIsAllowed() throws IOException {
     Path generation = temp.resolve(GENERATION);
     Files.createDirectories(generation.resolve("objects"));
     Path link = Files.createSymbolicLink(temp.resolve("newest"), generation);
@@ -184,14 +184,14 @@ final class TargetSyntaxTest {
   }
 
   @Test
-  void aNodesFolderHoldsNoTarget() throws IOException {
+  void aTargetInsideANodesFolderIsRefused() throws IOException {
     Files.createFile(temp.resolve("IDENTITY"));
     Files.createFile(temp.resolve("LOCK"));
     assertRefused(options(), temp.resolve("a/backups").toString(), "the folder of a node");
   }
 
   @Test
-  void everyCommandRefusesAlike() {
+  void everyBackupCommandRefusesAMalformedS3Url() {
     for (String command :
         List.of(
             "backup create",
@@ -210,7 +210,7 @@ final class TargetSyntaxTest {
   }
 
   @Test
-  void aPlaceWithoutBackupsNamesItsFolders() throws IOException {
+  void theErrorForATargetWithoutBackupsListsItsSubfolders() throws IOException {
     Files.createDirectories(temp.resolve("prod").resolve(GENERATION));
     for (int i = 0; i < 6; i++) {
       Files.createDirectory(temp.resolve("test" + i));
@@ -226,7 +226,7 @@ final class TargetSyntaxTest {
   }
 
   @Test
-  void aRestoreFromNowhereSaysWhatToCheck() {
+  void aRestoreFromAMissingTargetSaysWhatToCheck() {
     CommandRun run = new CommandRun();
     assertThat(run.run("restore", "--describe", temp.resolve("typo").toString()))
         .isEqualTo(ExitCode.FAILED);

@@ -80,7 +80,7 @@ class CertCommandTest {
   }
 
   @Test
-  void anotherCallMakesOnlyWhatIsMissing() throws Exception {
+  void aSecondCreateIssuesOnlyMissingCertificates() throws Exception {
     run(ExitCode.DONE, "create");
     X509Certificate before = certificate("n1");
     run(ExitCode.DONE, "create", "user/anna", "n1");
@@ -103,7 +103,7 @@ class CertCommandTest {
   }
 
   @Test
-  void aRevokedCertificateStaysSoAfterOthersAreRevoked() throws Exception {
+  void aCertificateStaysRevokedAfterAnotherIsRevoked() throws Exception {
     run(ExitCode.DONE, "create");
     run(ExitCode.DONE, "revoke", "n1");
     run(ExitCode.DONE, "revoke", "n2");
@@ -129,7 +129,7 @@ class CertCommandTest {
   }
 
   @Test
-  void aCertificateOfAnEarlierAuthorityIsNotPassedOverInSilence() throws Exception {
+  void revokeFailsWithAdviceIfAnEarlierCaIssuedOneOfTheCertificates() throws Exception {
     run(ExitCode.DONE, "create");
     run(ExitCode.DONE, "renew", "ca");
     run(ExitCode.DONE, "renew");
@@ -140,7 +140,7 @@ class CertCommandTest {
 
   /** A full disk or a broken copy leaves such a file. */
   @Test
-  void anEmptiedListRevokesNobodysRevocation() throws Exception {
+  void anEmptyCrlFileIsRefusedWhenCredentialsAreLoaded() throws Exception {
     run(ExitCode.DONE, "create");
     run(ExitCode.DONE, "revoke", "n1");
     Files.writeString(temp.resolve("tls/ca.crl"), "");
@@ -152,7 +152,7 @@ class CertCommandTest {
   }
 
   @Test
-  void anEarlierAuthorityStaysWhileItIsNeeded() throws Exception {
+  void anEarlierCaCannotBeRevokedUntilItsCertificatesAreRenewed() throws Exception {
     run(ExitCode.DONE, "create");
     run(ExitCode.DONE, "renew", "ca");
     assertThat(certificates.authorities()).hasSize(2);

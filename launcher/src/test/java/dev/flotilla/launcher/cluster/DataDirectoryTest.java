@@ -105,7 +105,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void anotherShapeIsRefusedWithTheFlagsThatFit() throws Exception {
+  void aDifferentLayoutIsRefusedWithTheFlagsOfTheExistingOne() throws Exception {
     prepare(8080, 3, 3);
     assertThatExceptionOfType(CommandFailure.class)
         .isThrownBy(() -> prepare(8080, 1, 5))
@@ -120,7 +120,7 @@ class DataDirectoryTest {
 
   /** {@code --groups 1 --nodes-per-group 1} would start the same cluster, but in a larger JVM. */
   @Test
-  void theFlagThatFitsOneNodeIsSingle() throws Exception {
+  void theAdviceForAnExistingOneNodeClusterNamesTheSingleFlag() throws Exception {
     prepare(8080, 1, 1);
     assertThatExceptionOfType(CommandFailure.class)
         .isThrownBy(() -> prepare(8080, 3, 3))
@@ -177,7 +177,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void someoneElsesFolderIsNotTaken() throws Exception {
+  void aFolderWithUnrelatedFilesIsRefused() throws Exception {
     Files.writeString(directory.path().resolve("thesis.tex"), "x");
     assertThatExceptionOfType(CommandFailure.class)
         .isThrownBy(() -> prepare(8080, 3, 3))

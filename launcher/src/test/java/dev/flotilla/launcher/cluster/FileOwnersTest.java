@@ -102,7 +102,7 @@ final class FileOwnersTest {
   }
 
   @Test
-  void rootMayStartAgainWhereItsFilesGoToAnotherUser() {
+  void rootMayRestartOnAFileSystemThatMapsItsFilesToAnotherUser() {
     owners.put(folder.resolve("LOCK"), "nobody");
     assertThat(refusal(() -> as("root").checkLocalCluster(folder))).contains("belongs to nobody");
 

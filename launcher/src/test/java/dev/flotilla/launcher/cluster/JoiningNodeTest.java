@@ -94,7 +94,7 @@ class JoiningNodeTest {
   }
 
   @Test
-  void theNextStartOfTheClusterHasItTooAndMovesItWithTheOthers() throws Exception {
+  void aJoinedNodeSurvivesARestartAndItsPortsFollowTheBasePort() throws Exception {
     ClusterConfig.Node node = enter(joining("n10", "g1"));
     assertThat(prepare(BASE).node("n10")).contains(node);
     ClusterConfig.Node moved = prepare(BASE + 100).node("n10").orElseThrow();
@@ -104,7 +104,7 @@ class JoiningNodeTest {
   }
 
   @Test
-  void itMayJoinAGroupMoreLater() throws Exception {
+  void aNodeMayJoinAnotherGroupLater() throws Exception {
     directory = new DataDirectory(Files.createDirectory(temp.resolve("two")));
     directory.prepare(new LocalLayout(BASE, 2, 3), Overrides.none());
     assertThat(enter(joining("n10", "g1")).joins()).containsExactly(1);
@@ -113,7 +113,7 @@ class JoiningNodeTest {
   }
 
   @Test
-  void whatMakesNoSenseIsRefusedAndTheFileIsLeftAlone() throws Exception {
+  void anInvalidNameOrGroupIsRefusedAndTheClusterFileIsUnchanged() throws Exception {
     String before = Files.readString(directory.configFile());
     assertThatExceptionOfType(ServerException.class)
         .isThrownBy(() -> enter(joining("n10", "g7")))

@@ -66,7 +66,7 @@ class ProcessFileTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"", "{", "null", "[]", "7", "{}", "{\"nodes\":[null]}", "{\"cluster\":{\"a\":1}}"})
-  void aFileOfSomethingElseIsNamed(String text) throws IOException {
+  void aFileWithOtherContentIsReportedAsUnreadable(String text) throws IOException {
     assertUnreadable(text);
   }
 
@@ -81,7 +81,7 @@ class ProcessFileTest {
   }
 
   @Test
-  void aFileWithoutEndIsNotReadToItsEnd() throws IOException {
+  void anOversizedOrDeeplyNestedFileIsReportedAsUnreadable() throws IOException {
     assertUnreadable("[".repeat(100_000));
     assertUnreadable(" ".repeat((4 << 20) + 1));
   }

@@ -27,21 +27,21 @@ class RunningLauncherTest {
   }
 
   @Test
-  void nothingRunsWhereNothingIs() throws IOException {
+  void aMissingDirectoryHasNoLauncherAndIsNotCreated() throws IOException {
     Path none = directory.resolve("none");
     assertThat(RunningLauncher.find(none, RunningLauncher::lockHolder)).isEmpty();
     assertThat(none).doesNotExist();
   }
 
   @Test
-  void aFileThatWasLeftBehindIsNoCluster() throws IOException, InterruptedException {
+  void aStaleProcessFileWithoutALockIsIgnored() throws IOException, InterruptedException {
     writeFile(ProcessHandle.current().pid());
     new DataDirectory(directory).lock(Duration.ZERO).close();
     assertThat(RunningLauncher.find(directory, RunningLauncher::lockHolder)).isEmpty();
   }
 
   @Test
-  void aHolderOfTheLockThatTheFileDoesNotNameIsNotToBeSignalled()
+  void findFailsIfTheLockHolderIsNotThePidInTheProcessFile()
       throws IOException, InterruptedException {
     writeFile(4_000_000);
     try (DirectoryLock _ = new DataDirectory(directory).lock(Duration.ZERO)) {
@@ -56,7 +56,7 @@ class RunningLauncherTest {
   }
 
   @Test
-  void aHolderThatIsNotHereIsNotToBeSignalled() throws IOException {
+  void findFailsIfTheLockHolderIsNotAVisibleProcess() throws IOException {
     // A PID from another PID namespace refers to a different process here, or to none.
     writeFile(Integer.MAX_VALUE);
     assertThatExceptionOfType(CommandFailure.class)
@@ -67,7 +67,7 @@ class RunningLauncherTest {
   }
 
   @Test
-  void aCommandLineThatIsSeenMustBeOurs() {
+  void aProcessCountsAsFlotillaUnlessItsArgumentsShowAnotherProgram() {
     assertThat(RunningLauncher.isFlotilla(Optional.empty())).isTrue();
     assertThat(RunningLauncher.isFlotilla(Optional.of(new String[0]))).isTrue();
     assertThat(

@@ -16,7 +16,7 @@ class StartScriptCommandTest {
   @TempDir Path temp;
 
   @Test
-  void aSessionOfItsOwnIsBest() {
+  void detachingPrefersSetsidAndFallsBackToNohup() {
     assertThat(StartScript.detachedCommand(COMMAND, name -> true))
         .containsExactly("setsid", "flotilla", "up");
     assertThat(StartScript.detachedCommand(COMMAND, name -> name.equals("nohup")))
@@ -25,7 +25,8 @@ class StartScriptCommandTest {
   }
 
   @Test
-  void allItPrintsIsInTheFileFromTheBeginning() throws IOException, InterruptedException {
+  void stdoutAndStderrOfADetachedProcessOverwriteTheOutputFile()
+      throws IOException, InterruptedException {
     Path output = Files.writeString(temp.resolve("up.out"), "of the last time\n");
     Process process =
         StartScript.startDetached(

@@ -147,7 +147,7 @@ class CommandTreeTest {
   }
 
   @Test
-  void theClusterThatIsNamedIsMeantAndNotTheOneInTheFolder() {
+  void everyAliasOfTheClusterOptionAcceptsABalancerAddress() {
     answers(200, "{\"done\":true,\"message\":\"n2 leads g1\"}");
     String url = "127.0.0.1:" + balancer.getAddress().getPort();
     for (String option : List.of("-c", "--cluster", "--config", "--data-dir")) {
@@ -157,7 +157,7 @@ class CommandTreeTest {
   }
 
   @Test
-  void whatOnlyNodesOrOnlyThisMachineCanDoRefusesABalancer() {
+  void commandsThatNeedNodesOrADataDirectoryRefuseABalancerAddress() {
     assertThat(data("members")).isEqualTo(ExitCode.USAGE);
     assertThat(run.err()).contains("needs the addresses of the nodes");
     assertThat(data("stop")).isEqualTo(ExitCode.USAGE);
@@ -166,7 +166,7 @@ class CommandTreeTest {
   }
 
   @Test
-  void aFolderWithoutAClusterIsNoOther() {
+  void aFolderWithoutAClusterFailsInsteadOfUsingAnotherCluster() {
     assertThat(run("set", "k", "v", "--cluster", temp.toString())).isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).contains("No cluster runs from " + temp);
   }
@@ -182,7 +182,7 @@ class CommandTreeTest {
   }
 
   @Test
-  void anAbsentKeyIsThree() {
+  void anAbsentKeyExitsWithNotFound() {
     answers(404, "{\"code\":\"NOT_FOUND\",\"outcome\":\"applied\"}");
     assertThat(data("get", "k")).isEqualTo(ExitCode.NOT_FOUND);
     assertThat(data("delete", "k")).isEqualTo(ExitCode.NOT_FOUND);
@@ -208,14 +208,14 @@ class CommandTreeTest {
   }
 
   @Test
-  void anAnswerWithoutEndIsNotKept() {
+  void anOversizedResponseIsRefused() {
     answers(200, "x".repeat(33 << 20));
     assertThat(data("get", "k")).isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).contains("longer than any");
   }
 
   @Test
-  void aValueMayBeginWithAnAt() throws IOException {
+  void anArgumentWithALeadingAtSignIsNotExpandedAsAFile() throws IOException {
     Path file = java.nio.file.Files.writeString(temp.resolve("alice"), "s3cret");
     data("set", "owner", "@" + file);
     data("cas", "--absent", "owner", "@" + file);
@@ -225,7 +225,7 @@ class CommandTreeTest {
   }
 
   @Test
-  void aConditionThatFailsIsFour() {
+  void aFailedConditionExitsWithCompareFailed() {
     answers(412, "");
     assertThat(data("set", "k", "v", "--if-revision", "7")).isEqualTo(ExitCode.COMPARE_FAILED);
     assertThat(data("set", "k", "v", "--if-absent")).isEqualTo(ExitCode.COMPARE_FAILED);
@@ -233,7 +233,7 @@ class CommandTreeTest {
   }
 
   @Test
-  void noQuorumIsFiveAndSaysWhetherItHappened() {
+  void noLeaderOrATimeoutExitsWithNoQuorumAndReportsTheOutcome() {
     answers(
         503,
         "{\"code\":\"NO_LEADER\",\"outcome\":\"not_applied\",\"detail\":\"Group g1 has no"
@@ -246,7 +246,7 @@ class CommandTreeTest {
   }
 
   @Test
-  void otherRefusalsAreOne() {
+  void aTooLargeValueExitsWithFailedAndShowsTheErrorCode() {
     answers(
         413,
         "{\"code\":\"TOO_LARGE\",\"outcome\":\"not_applied\",\"detail\":\"The value is too"
@@ -256,7 +256,7 @@ class CommandTreeTest {
   }
 
   @Test
-  void noBalancerIsOneAndSaysHowToStartOne() {
+  void anUnreachableBalancerExitsWithFailedAndSuggestsUp() {
     balancer.stop(0);
     assertThat(data("get", "k")).isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).contains("flotilla up");
@@ -270,14 +270,14 @@ class CommandTreeTest {
   }
 
   @Test
-  void errorsAreJsonWhereAnswersAre() {
+  void jsonOutputAlsoFormatsErrorsAsJson() {
     answers(404, "{\"code\":\"NOT_FOUND\"}");
     data("get", "k", "-o", "json");
     assertThat(run.err()).startsWith("{\"error\":\"There is no key k.\"");
   }
 
   @Test
-  void misuseIsTwo() {
+  void invalidArgumentsAreUsageErrors() {
     assertThat(run()).isEqualTo(ExitCode.USAGE);
     assertThat(run("gett")).isEqualTo(ExitCode.USAGE);
     assertThat(run("get")).isEqualTo(ExitCode.USAGE);
@@ -289,7 +289,7 @@ class CommandTreeTest {
   }
 
   @Test
-  void aBadClusterFileIsSeventyEight() throws IOException {
+  void anInvalidClusterFileExitsWithBadConfiguration() throws IOException {
     Path file = Files.writeString(temp.resolve("c.yaml"), "cluster: x\nnodes: 3\ngroups: []\n");
     assertThat(run("node", "--config", file.toString(), "--name", "n1"))
         .isEqualTo(ExitCode.BAD_CONFIGURATION);
@@ -303,7 +303,7 @@ class CommandTreeTest {
   }
 
   @Test
-  void aBalancersStatusIsATableOfGroupsAndFiveWithoutALeader() {
+  void statusPrintsATableOfGroupsAndExitsWithNoQuorumIfOneHasNoLeader() {
     answers(
         200,
         "{\"groups\":[{\"name\":\"g1\",\"kind\":\"kv\",\"leader\":\"h:7001\",\"leaderNode\":\"n1\",\"term\":3,"
@@ -316,7 +316,7 @@ class CommandTreeTest {
   }
 
   @Test
-  void aCommandRunsWithoutTheOthers() {
+  void executeRunsTheNamedSubcommand() {
     answers(200, "v");
     String url = "http://127.0.0.1:" + balancer.getAddress().getPort();
     assertThat(CommandTree.execute(run.terminal, "get", "k", "--cluster", url))

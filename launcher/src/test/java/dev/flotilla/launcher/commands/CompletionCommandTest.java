@@ -37,7 +37,7 @@ class CompletionCommandTest {
   }
 
   @Test
-  void bashIsTaughtEveryCommand() {
+  void theBashScriptCompletesCommandsAndOptions() {
     assertThat(run("completion", "bash")).isEqualTo(ExitCode.DONE);
     assertThat(out())
         .startsWith("#!")
@@ -46,7 +46,7 @@ class CompletionCommandTest {
   }
 
   @Test
-  void zshIsToldToTakeScriptsForBashFirst() {
+  void theZshScriptLoadsBashcompinit() {
     assertThat(run("completion", "zsh")).isEqualTo(ExitCode.DONE);
     assertThat(out()).startsWith("# zsh").contains("bashcompinit\n", "_complete_flotilla");
   }
@@ -58,7 +58,7 @@ class CompletionCommandTest {
   }
 
   @Test
-  void anotherShellIsMisuse() {
+  void anUnsupportedOrMissingShellIsAUsageError() {
     assertThat(run("completion", "fish")).isEqualTo(ExitCode.USAGE);
     assertThat(run("completion")).isEqualTo(ExitCode.USAGE);
   }

@@ -62,7 +62,7 @@ final class ClusterUpgradeTest {
   }
 
   @Test
-  void anElectionIsWaitedForAndIsNoMatterOfVersions() throws InterruptedException {
+  void anElectionIsAwaitedAndNotBlamedOnVersions() throws InterruptedException {
     electionUntil = 2_000;
     assertThat(await(true).obstacles(true)).isEmpty();
 
@@ -71,7 +71,7 @@ final class ClusterUpgradeTest {
   }
 
   @Test
-  void aSilentMemberIsNamedAtOnceAndIsNoMatterOfVersions() throws InterruptedException {
+  void anUnreachableMemberIsReportedAtOnceAndNotBlamedOnVersions() throws InterruptedException {
     answers = false;
 
     assertThat(ClusterUpgrade.advice(await(false), false)).startsWith("Every member must answer");

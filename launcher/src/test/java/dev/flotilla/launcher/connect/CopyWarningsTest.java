@@ -15,7 +15,7 @@ final class CopyWarningsTest {
       new CopyWarnings(new HttpApi(URI.create(balancer.url()), Duration.ofMinutes(1)));
 
   @Test
-  void refusedQuestionsAreNotTakenForNone() {
+  void aDeniedCheckProducesAWarning() {
     balancer.token = "secret";
 
     assertThat(warnings.etcdKeysWarning().orElseThrow()).contains("could not be checked");
@@ -25,7 +25,7 @@ final class CopyWarningsTest {
   }
 
   @Test
-  void releaseWithoutQuotasHasNone() {
+  void aReleaseWithoutTheQuotaApiProducesNoQuotaWarning() {
     balancer.answerNext("GET", 404, "{\"outcome\":\"not_applied\"}");
 
     assertThat(warnings.redisQuotaWarnings()).isEmpty();

@@ -33,7 +33,7 @@ final class ReadinessTest {
   }
 
   @Test
-  void anotherCauseKeepsItsRemedy() {
+  void aFullDiskIsReportedWithItsRemedyAndNotAsASlowStart() {
     NodeStatus.Builder full = NodeStatus.newBuilder().setNode(1).setDiskFull(true);
     full.addReplicas(
         ReplicaStatus.newBuilder().setGroup(1).setRole(Role.ROLE_LEADER).setAppliedIndex(7));

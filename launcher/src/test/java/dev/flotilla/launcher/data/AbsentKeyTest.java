@@ -37,7 +37,7 @@ final class AbsentKeyTest {
   }
 
   @Test
-  void aPersonIsToldOfRedissPrefixIfTheClusterHasSuchKeys() {
+  void aTerminalGetsAHintAboutTheRedisPrefixIfTheClusterHasRedisKeys() {
     assertThat(getAtATerminal("bull:id", "text")).doesNotContain(HINT);
 
     balancer.put("redis/0/bull:id", "1");
@@ -48,7 +48,7 @@ final class AbsentKeyTest {
   }
 
   @Test
-  void aScriptWaitsForNoList() {
+  void withoutATerminalAnAbsentKeyTriggersNoListRequest() {
     balancer.put("redis/0/bull:id", "1");
 
     assertThat(new CommandRun().run("get", "bull:id", "-c", balancer.url()))

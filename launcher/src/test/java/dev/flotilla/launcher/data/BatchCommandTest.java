@@ -35,7 +35,7 @@ class BatchCommandTest {
   }
 
   @Test
-  void whatBecameOfEachLineIsSaidInOrder() {
+  void theResultOfEachLineIsPrintedInOrder() {
     balancer.put("old", "hello");
     assertThat(batch("SET new 1\n\n# a comment\nSET old 2\nGET new\nDELETE none\nGET none\n"))
         .isEqualTo(ExitCode.DONE);
@@ -51,7 +51,7 @@ class BatchCommandTest {
   }
 
   @Test
-  void aLineThatFailsIsOneAndIsNamed() {
+  void aFailedLineIsReportedByNumberAndFailsTheCommand() {
     assertThat(batch("GET a\nFETCH a\nSET b 1\n")).isEqualTo(ExitCode.FAILED);
     assertThat(run.outLines())
         .startsWith("1: absent")
@@ -84,7 +84,7 @@ class BatchCommandTest {
   }
 
   @Test
-  void jsonIsADocumentALine() {
+  void jsonOutputIsOneDocumentPerLine() {
     assertThat(batch("SET a 1\nNONSENSE\n", "-o", "json")).isEqualTo(ExitCode.FAILED);
     assertThat(run.outLines()).hasSize(2);
     assertThat(run.outLines().getFirst())
@@ -107,7 +107,7 @@ class BatchCommandTest {
   }
 
   @Test
-  void nothingIsDone() {
+  void emptyInputSucceedsWithoutARequest() {
     assertThat(batch("")).isEqualTo(ExitCode.DONE);
     assertThat(balancer.requests).isEmpty();
   }
@@ -121,14 +121,14 @@ class BatchCommandTest {
   }
 
   @Test
-  void anAnswerOfAnotherKindIsAnUnknownOutcome() {
+  void aTruncatedResponseIsAnUnknownOutcome() {
     balancer.answerNext("POST", 200, "{\"results\":[{\"status\":201");
     assertThat(batch("SET a 1\n")).isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).contains("Line 1: ", "whether it took effect is unknown");
   }
 
   @Test
-  void whatStandsBeforeAReadErrorIsSent() {
+  void completeLinesBeforeAReadErrorAreSent() {
     InputStream broken =
         new InputStream() {
           private final byte[] bytes = "SET a 1\nSET b".getBytes(StandardCharsets.UTF_8);
@@ -190,7 +190,7 @@ class BatchCommandTest {
   }
 
   @Test
-  void optionsOfRedisStayInTheValueWithAWarningWhoseLineWorks() {
+  void redisOptionsStayInTheValueAndAWarningShowsTheJsonEquivalent() {
     assertThat(batch("GET a\nSET session:1 tok EX 60\n")).isEqualTo(ExitCode.DONE);
 
     assertThat(balancer.text("session:1")).isEqualTo("tok EX 60");
@@ -229,7 +229,7 @@ class BatchCommandTest {
   }
 
   @Test
-  void theBodyOfTheRouteRunsAndEachOperationHasItsPlace() {
+  void httpBatchBodiesAreAcceptedAndEachOperationIsNumbered() {
     String lines =
         """
         {"ops":[{"op":"put","key":"a","value":"}"},{"op":"get","key":"a"}]}

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class BatchLineFuzzTest {
 
   @Test
-  void textLines() {
+  void fuzzedTextLinesYieldValidJsonOrAPrintableError() {
     Fuzzer.of("batch lines")
         .examples(
             "SET a 1",
@@ -27,7 +27,7 @@ class BatchLineFuzzTest {
   }
 
   @Test
-  void jsonLines() {
+  void fuzzedJsonLinesYieldValidJsonOrAPrintableError() {
     Fuzzer.of("batch lines of JSON")
         .examples(
             "{\"op\":\"put\",\"key\":\"a\",\"value\":\"\\u00fc\",\"ttl\":\"5m\"}",

@@ -44,7 +44,7 @@ class BatchLineTest {
   }
 
   @Test
-  void blankLinesAndCommentsAskForNothing() {
+  void blankLinesAndCommentsAreSkipped() {
     for (String line : new String[] {"", "   ", "\t", "# SET a 1", "  #"}) {
       assertThat(parse(false, line)).as(line).isEmpty();
       assertThat(parse(true, line)).as(line).isEmpty();
@@ -52,7 +52,7 @@ class BatchLineTest {
   }
 
   @Test
-  void nonsenseIsRefusedInWords() {
+  void anInvalidTextLineIsRefusedWithAReason() {
     assertThat(text("SET")).isEqualTo("SET needs a key.");
     assertThat(text("GET ")).isEqualTo("GET needs a key.");
     assertThat(text("SET a")).startsWith("SET needs a value");
@@ -63,7 +63,7 @@ class BatchLineTest {
   }
 
   @Test
-  void jsonGoesAsItIs() {
+  void aValidJsonOperationIsPassedThrough() {
     String put =
         "{\"op\":\"put\",\"key_base64\":\"/w==\",\"value\":\"1\",\"ttl\":\"30s\",\"if_absent\":true}";
     assertThat(json(put)).isEqualTo(put);
@@ -72,7 +72,7 @@ class BatchLineTest {
   }
 
   @Test
-  void jsonThatMakesNoSenseIsRefusedInWords() {
+  void anInvalidJsonLineIsRefusedWithAReason() {
     assertThat(json("{")).startsWith("It is not JSON");
     assertThat(json("tru\u009b31m")).contains("tru\ufffd31m");
     assertThat(json("[1]")).startsWith("Expected an object");
@@ -148,12 +148,12 @@ class BatchLineTest {
           MULTI          | flotilla txn
           HSET h f v     | redis-cli
           """)
-  void anotherCommandOfRedisIsRefusedWithWhatTakesItsPlace(String line, String way) {
+  void anUnsupportedRedisCommandIsRefusedWithItsAlternative(String line, String way) {
     assertThat(parse(false, line).orElseThrow().problem()).contains(way).doesNotContain("you mean");
   }
 
   @Test
-  void whatIsPastedFromAPageIsNamed() {
+  void noBreakSpacesCodeFencesAndSlashCommentsAreDiagnosed() {
     assertThat(text("SET\u00a0a\u00a01")).contains("no-break space");
     assertThat(parse(false, "SET a\u00a0Ann Lee").orElseThrow().warning())
         .contains("no-break space");

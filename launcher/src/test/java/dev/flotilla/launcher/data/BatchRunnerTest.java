@@ -58,7 +58,7 @@ class BatchRunnerTest {
   }
 
   @Test
-  void independentLinesGoTogetherAndAreToldInOrder() {
+  void independentLinesShareABatchAndAreReportedInOrder() {
     lines("SET a 1", "GET b", "DELETE c");
     run.flush();
     assertThat(sent).containsExactly(List.of("a", "b", "c"));
@@ -91,7 +91,7 @@ class BatchRunnerTest {
   }
 
   @Test
-  void linesThatCannotBeSentStandInTheirPlace() {
+  void invalidLinesAreNotSentButAreReportedInInputOrder() {
     lines("NONSENSE", "GET a", "SET x", "GET b", "GET");
     run.flush();
     assertThat(sent).containsExactly(List.of("a", "b"));
@@ -110,7 +110,7 @@ class BatchRunnerTest {
   }
 
   @Test
-  void oneBadOperationIsFoundByHalvesAndTheOthersAreDoneOnce() {
+  void aRefusedOperationIsFoundByBisectionAndTheOthersRunOnce() {
     refusedKey = "k5";
     for (int i = 0; i < 8; i++) {
       lines("GET k" + i);
@@ -125,7 +125,7 @@ class BatchRunnerTest {
   }
 
   @Test
-  void whatIsNotAnsweredIsNamedAndNothingAfterItIsSent() {
+  void unansweredLinesAreReportedAndNoLaterLineIsSent() {
     answers = 1;
     assertThatExceptionOfType(CommandFailure.class)
         .isThrownBy(() -> lines("GET a", "SET b 1", "SET c 1", "GET b"))

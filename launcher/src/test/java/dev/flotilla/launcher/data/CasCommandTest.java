@@ -28,7 +28,7 @@ class CasCommandTest {
   }
 
   @Test
-  void anotherValueIsFour() {
+  void aDifferentValueExitsWithCompareFailed() {
     balancer.put("state", "done");
     assertThat(cas("state", "ready", "running")).isEqualTo(ExitCode.COMPARE_FAILED);
     assertThat(balancer.text("state")).isEqualTo("done");
@@ -37,7 +37,7 @@ class CasCommandTest {
   }
 
   @Test
-  void aChangeInBetweenIsFourEvenIfTheValueIsTheSame() {
+  void aConcurrentWriteOfTheSameValueExitsWithCompareFailed() {
     balancer.put("state", "ready");
     balancer.beforePut.add(() -> balancer.put("state", "ready"));
     assertThat(cas("state", "ready", "running")).isEqualTo(ExitCode.COMPARE_FAILED);
@@ -46,13 +46,13 @@ class CasCommandTest {
   }
 
   @Test
-  void anAbsentKeyIsThree() {
+  void anAbsentKeyExitsWithNotFound() {
     assertThat(cas("state", "ready", "running")).isEqualTo(ExitCode.NOT_FOUND);
     assertThat(balancer.values).isEmpty();
   }
 
   @Test
-  void absentCreatesAndNeverReplaces() {
+  void theAbsentFlagCreatesAKeyButNeverReplacesOne() {
     assertThat(cas("--absent", "lock", "me")).isEqualTo(ExitCode.DONE);
     assertThat(run.outLines()).containsExactly("created, revision 1");
     assertThat(cas("--absent", "lock", "you")).isEqualTo(ExitCode.COMPARE_FAILED);
@@ -67,14 +67,14 @@ class CasCommandTest {
   }
 
   @Test
-  void theNewValueLivesAsLongAsIsSaid() {
+  void theTtlOptionIsSentWithTheNewValue() {
     balancer.put("lock", "me");
     assertThat(cas("--ttl", "30s", "lock", "me", "me")).isEqualTo(ExitCode.DONE);
     assertThat(balancer.requests.getLast()).isEqualTo("PUT /v1/kv/lock?ttl=30s");
   }
 
   @Test
-  void anUnknownOutcomeIsSaidAndNotTriedAgain() {
+  void anUnknownOutcomeIsReportedAndNotRetried() {
     balancer.put("state", "ready");
     balancer.answerNext(
         "PUT",
@@ -86,7 +86,7 @@ class CasCommandTest {
   }
 
   @Test
-  void tooFewAndTooManyValuesAreMisuse() {
+  void tooFewOrTooManyValuesAreAUsageError() {
     assertThat(cas("state")).isEqualTo(ExitCode.USAGE);
     assertThat(cas("state", "ready")).isEqualTo(ExitCode.USAGE);
     assertThat(cas("--absent", "state", "ready", "running")).isEqualTo(ExitCode.USAGE);

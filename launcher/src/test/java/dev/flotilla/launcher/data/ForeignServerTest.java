@@ -75,7 +75,7 @@ class ForeignServerTest {
   }
 
   @Test
-  void anEmptyTimeToLiveIsRefusedAsByHttp() {
+  void anEmptyTtlIsAUsageErrorAndSendsNoRequest() {
     try (FakeBalancer balancer = new FakeBalancer()) {
       assertThat(new CommandRun().run("set", "--ttl", "", "k", "v", "-c", balancer.url()))
           .isEqualTo(ExitCode.USAGE);

@@ -38,14 +38,14 @@ class IncrCommandTest {
   }
 
   @Test
-  void boundsAndTimeGoWithTheRequest() {
+  void boundsAndTtlAreSentWithTheRequest() {
     assertThat(incr("--ttl", "1m", "--min", "-5", "--max", "10", "calls", "3"))
         .isEqualTo(ExitCode.DONE);
     assertThat(balancer.requests).containsExactly("POST /v1/kv/calls?add=3&min=-5&max=10&ttl=1m");
   }
 
   @Test
-  void aSumOutsideItsBoundsIsFour() {
+  void aSumOutOfBoundsExitsWithCompareFailed() {
     balancer.answerNext(
         "POST",
         412,
@@ -55,7 +55,7 @@ class IncrCommandTest {
   }
 
   @Test
-  void anUnknownOutcomeIsSaidAndNotTriedAgain() {
+  void anUnknownOutcomeIsReportedAndNotRetried() {
     balancer.answerNext(
         "POST",
         504,

@@ -27,7 +27,7 @@ class ScanCommandTest {
   }
 
   @Test
-  void keysStandUnderTheirHeadings() {
+  void keysArePrintedAsATableWithHeadings() {
     balancer.put("a", "hello");
     balancer.put("session", "x", "30s");
     assertThat(scan()).isEqualTo(ExitCode.DONE);
@@ -58,7 +58,7 @@ class ScanCommandTest {
   }
 
   @Test
-  void whatTheLimitLeavesOutIsSaid() {
+  void truncationByTheLimitIsReported() {
     keys(11);
     assertThat(scan("--limit", "10", "--keys-only")).isEqualTo(ExitCode.DONE);
     assertThat(run.outLines()).hasSize(10);
@@ -83,7 +83,7 @@ class ScanCommandTest {
   }
 
   @Test
-  void jsonIsADocumentAKey() {
+  void jsonOutputIsOneDocumentPerKey() {
     balancer.put("a\nb", "hello");
     assertThat(scan("-o", "json")).isEqualTo(ExitCode.DONE);
     assertThat(run.outLines()).containsExactly("{\"key\":\"a\\nb\",\"revision\":1,\"size\":5}");
@@ -97,13 +97,13 @@ class ScanCommandTest {
   }
 
   @Test
-  void nothingIsAnEmptyTable() {
+  void anEmptyResultPrintsOnlyTheHeadings() {
     assertThat(scan("none/")).isEqualTo(ExitCode.DONE);
     assertThat(run.outLines()).containsExactly("KEY  REVISION  SIZE  EXPIRES");
   }
 
   @Test
-  void aListThatDoesNotMoveOnEnds() {
+  void aRepeatedCursorFailsTheScan() {
     balancer.answerNext("GET", 200, "{\"keys\":[],\"cursor\":\"c\"}");
     balancer.answerNext("GET", 200, "{\"keys\":[],\"cursor\":\"c\"}");
     assertThat(scan()).isEqualTo(ExitCode.FAILED);
@@ -111,7 +111,7 @@ class ScanCommandTest {
   }
 
   @Test
-  void aServerOfAnotherKindIsNamed() {
+  void aServerThatIsNotABalancerIsReported() {
     balancer.answerNext("GET", 404, "");
     assertThat(scan()).isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).contains("Is it a balancer");
@@ -121,13 +121,13 @@ class ScanCommandTest {
   }
 
   @Test
-  void aGroupWithoutLeaderIsFive() {
+  void aGroupWithoutALeaderExitsWithNoQuorum() {
     balancer.answerNext("GET", 503, "{\"code\":\"NO_LEADER\",\"detail\":\"g1 has no leader\"}");
     assertThat(scan()).isEqualTo(ExitCode.NO_QUORUM);
   }
 
   @Test
-  void aLimitBelowOneIsMisuse() {
+  void aLimitBelowOneIsAUsageError() {
     assertThat(scan("--limit", "0")).isEqualTo(ExitCode.USAGE);
     assertThat(balancer.requests).isEmpty();
   }

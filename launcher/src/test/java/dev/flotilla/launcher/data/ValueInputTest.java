@@ -27,7 +27,7 @@ class ValueInputTest {
   }
 
   @Test
-  void inputThatCannotBeReadIsNoValue() {
+  void aReadErrorFailsTheCommand() {
     InputStream closed =
         new InputStream() {
           @Override

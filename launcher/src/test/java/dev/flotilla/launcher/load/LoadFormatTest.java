@@ -21,7 +21,7 @@ final class LoadFormatTest {
   private final Terminal terminal = new CommandRun().terminal;
 
   @Test
-  void topHasAlignedFiguresAndNoNameControlsTheTerminal() {
+  void topAlignsFiguresAndPrintsNoControlCharactersFromNames() {
     TopReport.Rates rates = new TopReport.Rates(2_400, 0.5, 0, 0, 3 << 20, 480, 200);
     List<TopReport.Named> named = List.of(new TopReport.Named(CODES, rates));
     List<TopReport.Key> keys =
@@ -39,7 +39,7 @@ final class LoadFormatTest {
   }
 
   @Test
-  void slowSaysWhereTheTimeWentAndNoNameControlsTheTerminal() {
+  void slowShowsTheTimeBreakdownAndPrintsNoControlCharactersFromNames() {
     SlowReport.Entry entry =
         new SlowReport.Entry(
             1,

@@ -36,7 +36,7 @@ final class LocalRedisPortTest {
   }
 
   @Test
-  void thePortFollowsTheBalancersOwn() {
+  void theDefaultRedisPortIsDerivedFromTheBalancersHttpPort() {
     assertThat(LocalLayout.defaultRedisEndpoint(8_080).orElseThrow().listen())
         .hasToString("127.0.0.1:6379");
     assertThat(addresses(choose())).containsExactly("127.0.0.1:" + usual);
@@ -44,7 +44,7 @@ final class LocalRedisPortTest {
   }
 
   @Test
-  void itCanBeTurnedOff() {
+  void anEmptyAddressDisablesTheRedisPort() {
     LocalRedisPort redis = choose("balancer.redis=");
     assertThat(addresses(redis)).isEmpty();
     assertThat(redis.problem()).isNull();
@@ -63,13 +63,13 @@ final class LocalRedisPortTest {
   }
 
   @Test
-  void itYieldsToTheClustersOtherPorts() {
+  void theDefaultRedisPortYieldsToAnotherPortOfTheCluster() {
     assertThat(choose("balancer.etcd=127.0.0.1:" + usual).problem())
         .contains("used for balancer.etcd");
   }
 
   @Test
-  void itLeavesLoopbackOnlyWithTls() {
+  void aNonLoopbackAddressWithoutTlsIsRefused() {
     assertThatThrownBy(
             () -> choose("balancer.redis.listen=0.0.0.0:" + usual, "balancer.redis.advertise=h:1"))
         .hasMessageContaining("in plain text");
@@ -85,7 +85,7 @@ final class LocalRedisPortTest {
   }
 
   @Test
-  void thePortForStaleReadsMustBeFreeProtectedAndItsOwn() throws IOException {
+  void theStaleReadPortIsRefusedIfTakenSharedOrExposedInPlainText() throws IOException {
     String stale = "balancer.redis-stale=127.0.0.1:" + usual;
     try (ServerSocket _ = new ServerSocket(usual, 1, InetAddress.getLoopbackAddress())) {
       assertThatThrownBy(() -> choose(stale)).hasMessageContaining("(balancer.redis-stale, ");

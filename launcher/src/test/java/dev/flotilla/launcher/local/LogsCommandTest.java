@@ -80,7 +80,7 @@ class LogsCommandTest {
   }
 
   @Test
-  void severalLogsSayWhoseALineIs() throws IOException {
+  void linesOfSeveralLogsArePrefixedWithTheirSource() throws IOException {
     write("n1.log", at(1, "one"));
     write("balancer.log", at(2, "two"));
     assertThat(logs()).isEqualTo(ExitCode.DONE);
@@ -113,7 +113,7 @@ class LogsCommandTest {
   }
 
   @Test
-  void jsonIsADocumentALine() throws IOException {
+  void jsonOutputIsOneDocumentPerLine() throws IOException {
     write("n1.log", "plain \"text\"\n");
     assertThat(logs("-o", "json")).isEqualTo(ExitCode.DONE);
     assertThat(run.outLines())
@@ -121,7 +121,7 @@ class LogsCommandTest {
   }
 
   @Test
-  void followingShowsWhatComesUntilItIsAskedToEnd() throws IOException {
+  void followPrintsNewLinesUntilItIsStopped() throws IOException {
     write("n1.log", at(1, "one"));
     AtomicInteger pauses = new AtomicInteger();
     Poller.Sleeper meanwhile =
@@ -138,34 +138,34 @@ class LogsCommandTest {
   }
 
   @Test
-  void anUnknownNameIsThreeAndTheKnownOnesAreNamed() throws IOException {
+  void anUnknownNameExitsWithNotFoundAndSuggestsAnExistingLog() throws IOException {
     write("flotilla.log", "");
     assertThat(logs("n1")).isEqualTo(ExitCode.NOT_FOUND);
     assertThat(run.err()).contains("There is no log of n1", "flotilla logs flotilla --grep n1");
   }
 
   @Test
-  void noLogsAtAllAreOneAndSayHowToGetSome() {
+  void noLogsExitsWithFailedAndSuggestsStartingACluster() {
     assertThat(logs()).isEqualTo(ExitCode.FAILED);
     assertThat(run.err())
         .contains("There are no logs in", "Start a cluster with: flotilla start", "--cluster");
   }
 
   @Test
-  void theLogsOfOtherMachinesAreNoReasonToStartACluster() throws IOException {
+  void aRemoteClusterGetsAdviceToReadLogsOnItsOwnMachines() throws IOException {
     Path file = clusterFile("10.0.0.1");
     assertThat(run.run("logs", "--cluster", file.toString())).isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).contains("on its own machine").doesNotContain("flotilla start");
   }
 
   @Test
-  void fewerThanNoLinesAreMisuse() throws IOException {
+  void aNegativeLineCountIsAUsageError() throws IOException {
     write("n1.log", "");
     assertThat(logs("--lines", "-1")).isEqualTo(ExitCode.USAGE);
   }
 
   @Test
-  void anEventIsALineOfWords() {
+  void anAuditEventIsFormattedAsOneLineOfText() {
     assertThat(
             LogsCommand.formatAuditEvent(
                 "{\"at\":\"2026-11-21T14:55:45Z\",\"number\":3,\"node\":\"n2\","
@@ -180,7 +180,7 @@ class LogsCommandTest {
   }
 
   @Test
-  void whatIsNoEventStaysAsItIs() {
+  void aLineThatIsNotAnAuditEventIsLeftUnchanged() {
     assertThat(LogsCommand.formatAuditEvent("{\"at\":1}")).isEqualTo("{\"at\":1}");
     assertThat(LogsCommand.formatAuditEvent("{\"at\":")).isEqualTo("{\"at\":");
     assertThat(LogsCommand.formatAuditEvent("")).isEmpty();

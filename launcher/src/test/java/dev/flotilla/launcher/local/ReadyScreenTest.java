@@ -37,7 +37,7 @@ class ReadyScreenTest {
   }
 
   @Test
-  void aMissingPortIsExplainedUnlessNobodyWantedIt() {
+  void aMissingPortIsShownOnlyIfItHasAReason() {
     assertThat(shown(new BalancerEntry(1, "h:8080", null, "none, because", null, null, null)))
         .contains("etcd:      none, because");
     assertThat(shown(new BalancerEntry(1, "h:8080", null, null, null, null, null)))

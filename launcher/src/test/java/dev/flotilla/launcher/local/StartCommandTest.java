@@ -71,7 +71,7 @@ class StartCommandTest {
   }
 
   @Test
-  void whatUpWouldPrintIsPrintedAndWhatIsNext() throws IOException {
+  void aSuccessfulStartPrintsTheReadyScreenAndTheStopCommand() throws IOException {
     assertThat(start(this::comesUp, RunningLauncher::lockHolder)).isEqualTo(ExitCode.DONE);
     assertThat(run.out())
         .contains(
@@ -97,7 +97,7 @@ class StartCommandTest {
   }
 
   @Test
-  void aPortThatSetReplacesMayBeTaken() throws IOException {
+  void aTakenDefaultPortIsIgnoredIfTheSetOptionOverridesIt() throws IOException {
     try (ServerSocket taken = new ServerSocket()) {
       HostPort usual =
           new LocalLayout(basePort, 1, 1).config("c", directory).node(1).grpc().listen();
@@ -160,7 +160,7 @@ class StartCommandTest {
   }
 
   @Test
-  void oneThatEndsFirstIsShownWithItsLastWords() throws IOException {
+  void aLauncherThatExitsBeforeReadinessIsReportedWithItsOutput() throws IOException {
     StartCommand.ProcessStarter fails =
         (command, output) -> {
           Files.writeString(output, "error: 2 ports are taken\n");
@@ -173,7 +173,7 @@ class StartCommandTest {
   }
 
   @Test
-  void itsExitCodeIsOursWhereItMeansSomething() throws IOException {
+  void theLaunchersBadConfigurationAndNoQuorumExitCodesArePropagated() throws IOException {
     Process refuses = new ProcessBuilder("sh", "-c", "exit 78").start();
     refuses.onExit().join();
     assertThat(start((command, output) -> refuses, RunningLauncher::lockHolder))
@@ -185,7 +185,7 @@ class StartCommandTest {
   }
 
   @Test
-  void patienceEndsAndTheProcessStays() throws IOException {
+  void aReadinessTimeoutFailsButLeavesTheLauncherRunning() throws IOException {
     balancer.ready = false;
     // Each poll sends a real request, so the fake clock passes the timeout in one step.
     Poller impatient = new Poller(nanos::get, millis -> nanos.addAndGet(300_000_000_000L));
@@ -221,7 +221,7 @@ class StartCommandTest {
   }
 
   @Test
-  void aFileThatWasLeftBehindIsNotTheClusterThatWasStarted() throws IOException {
+  void aStaleProcessFileIsNotMistakenForTheNewCluster() throws IOException {
     FakeLauncher.write(directory, 4_000_000, 1, balancer.address());
     StartCommand.ProcessStarter silent = (command, output) -> launcher.process;
     assertThat(start(silent, RunningLauncher::lockHolder)).isEqualTo(ExitCode.NO_QUORUM);
@@ -229,7 +229,7 @@ class StartCommandTest {
   }
 
   @Test
-  void oneThatRunsAlreadyIsNotStartedAgain() throws IOException {
+  void aRunningClusterIsNotStartedAgain() throws IOException {
     launcher.write(directory, balancer.address());
     assertThat(start(this::comesUp, launcher.locks())).isEqualTo(ExitCode.DONE);
     assertThat(started).isEmpty();
@@ -237,7 +237,7 @@ class StartCommandTest {
   }
 
   @Test
-  void oneThatRunsAndServesNobodyIsFive() throws IOException {
+  void aRunningClusterThatIsNotReadyExitsWithNoQuorum() throws IOException {
     balancer.ready = false;
     launcher.write(directory, balancer.address());
     assertThat(start(this::comesUp, launcher.locks())).isEqualTo(ExitCode.NO_QUORUM);
@@ -246,7 +246,7 @@ class StartCommandTest {
   }
 
   @Test
-  void oneWhoseBalancerHasEndedIsNotSaidToLackALeader() throws IOException {
+  void aDeadBalancerOfARunningClusterIsReportedAsTheCause() throws IOException {
     balancer.ready = false;
     launcher.write(directory, balancer.address());
     Path file = directory.resolve("cluster.json");
@@ -256,7 +256,7 @@ class StartCommandTest {
   }
 
   @Test
-  void theDataOfOneThatRunsIsNotDeleted() throws IOException {
+  void freshIsRefusedWhileTheClusterRuns() throws IOException {
     launcher.write(directory, balancer.address());
     assertThat(start(this::comesUp, launcher.locks(), "--fresh")).isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).contains("Stop it first: flotilla stop");
@@ -274,21 +274,21 @@ class StartCommandTest {
   }
 
   @Test
-  void someoneElseInTheFolderIsNamed() throws IOException {
+  void aFolderLockedByAnotherProcessIsRefusedWithItsPid() throws IOException {
     assertThat(start(this::comesUp, folder -> Optional.of("77"))).isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).contains("in use by process 77");
     assertThat(started).isEmpty();
   }
 
   @Test
-  void numbersThatMakeNoClusterAreMisuse() throws IOException {
+  void zeroGroupsIsAUsageError() throws IOException {
     assertThat(start(this::comesUp, RunningLauncher::lockHolder, "--groups", "0"))
         .isEqualTo(ExitCode.USAGE);
     assertThat(started).isEmpty();
   }
 
   @Test
-  void withoutTheStartScriptThereIsAdvice() throws IOException {
+  void runningWithoutTheStartScriptFailsWithAdvice() throws IOException {
     StartCommand.Dependencies dependencies =
         new StartCommand.Dependencies(
             null, this::comesUp, RunningLauncher::lockHolder, launcher.withoutWaiting());

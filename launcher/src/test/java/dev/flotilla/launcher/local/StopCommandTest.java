@@ -30,7 +30,7 @@ class StopCommandTest {
   }
 
   @Test
-  void itIsAskedToEndAndWaitedFor() throws IOException {
+  void stopSendsSigtermAndWaitsForTheLauncherToExit() throws IOException {
     try (FakeLauncher launcher = new FakeLauncher(false)) {
       launcher.write(directory, "127.0.0.1:1");
       assertThat(stop(launcher.locks(), launcher.untilItEnds())).isEqualTo(ExitCode.DONE);
@@ -52,7 +52,7 @@ class StopCommandTest {
   }
 
   @Test
-  void oneThatDoesNotEndIsNotKilledUnlessAskedFor() throws IOException {
+  void aLauncherThatIgnoresSigtermIsNotKilledByDefault() throws IOException {
     try (FakeLauncher launcher = new FakeLauncher(true)) {
       launcher.write(directory, "127.0.0.1:1");
       assertThat(stop(launcher.locks(), launcher.withoutWaiting())).isEqualTo(ExitCode.FAILED);
@@ -62,7 +62,7 @@ class StopCommandTest {
   }
 
   @Test
-  void withKillItIsKilledAfterTheTimeout() throws IOException, InterruptedException {
+  void theKillFlagSendsSigkillAfterTheTimeout() throws IOException, InterruptedException {
     try (FakeLauncher launcher = new FakeLauncher(true)) {
       launcher.write(directory, "127.0.0.1:1");
       // Skip the first ten seconds on the fake clock, then really wait for the process.
@@ -81,7 +81,7 @@ class StopCommandTest {
   }
 
   @Test
-  void nothingRunsIsDone() throws IOException {
+  void stopSucceedsIfNothingRuns() throws IOException {
     assertThat(stop(RunningLauncher::lockHolder, Poller.SYSTEM)).isEqualTo(ExitCode.DONE);
     assertThat(run.out()).startsWith("Nothing runs from " + directory);
   }
@@ -98,7 +98,7 @@ class StopCommandTest {
   }
 
   @Test
-  void whoHoldsTheLockButIsNotNamedIsNotSignalled() throws IOException {
+  void aLockHolderThatIsNotInTheProcessFileIsNotSignalled() throws IOException {
     try (FakeLauncher launcher = new FakeLauncher(false)) {
       FakeLauncher.write(directory, 4_000_000, 1, "127.0.0.1:1");
       assertThat(stop(launcher.locks(), launcher.withoutWaiting())).isEqualTo(ExitCode.FAILED);
@@ -108,7 +108,7 @@ class StopCommandTest {
   }
 
   @Test
-  void oneThatGaveUpItsLockHasEnded() throws IOException {
+  void aLauncherThatReleasedItsLockCountsAsStopped() throws IOException {
     try (FakeLauncher launcher = new FakeLauncher(true)) {
       launcher.write(directory, "127.0.0.1:1");
       List<Optional<String>> holders =

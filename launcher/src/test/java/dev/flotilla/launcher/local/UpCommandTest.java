@@ -49,7 +49,7 @@ class UpCommandTest {
   }
 
   @Test
-  void anotherBasePortIsNoAdviceForAnAddressThatIsSet(@TempDir Path folder) throws IOException {
+  void aTakenPortFromTheSetOptionGetsNoBasePortAdvice(@TempDir Path folder) throws IOException {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       CommandRun run = new CommandRun();
       String set = "--set=nodes.n1.grpc=127.0.0.1:" + taken.getLocalPort();
@@ -62,7 +62,7 @@ class UpCommandTest {
   }
 
   @Test
-  void singleTakesNoOtherShape(@TempDir Path folder) {
+  void singleRefusesOtherLayoutFlags(@TempDir Path folder) {
     for (String shape : List.of("--groups", "--nodes-per-group", "--nodes")) {
       CommandRun run = new CommandRun();
       assertThat(run.run("up", "--single", shape, "3", "--data-dir=" + folder))
@@ -155,7 +155,8 @@ class UpCommandTest {
 
   /** Starting the cluster would overwrite the addresses and directories in the file. */
   @Test
-  void aFileOfAnotherOriginIsNotTakenOver(@TempDir Path folder) throws Exception {
+  void aClusterFileWithCustomPortsOrDirectoriesIsRefusedAndLeftUnchanged(@TempDir Path folder)
+      throws Exception {
     DataDirectory directory = new DataDirectory(folder);
     prepare(directory, "--groups=1");
     String written = Files.readString(directory.configFile());

@@ -15,7 +15,7 @@ class LogFileTest {
   }
 
   @Test
-  void auditLinesHaveItUnderAt() {
+  void theTimeOfAnAuditLineIsReadFromItsAtField() {
     assertThat(LogFile.timeOf("{\"at\":\"2026-11-21T14:55:45Z\",\"number\":1}"))
         .isEqualTo(Instant.parse("2026-11-21T14:55:45Z"));
     assertThat(LogFile.timeOf("{\"at\":1}")).isNull();
@@ -23,7 +23,7 @@ class LogFileTest {
   }
 
   @Test
-  void otherLinesHaveNone() {
+  void linesWithoutAValidTimestampHaveNoTime() {
     for (String line :
         new String[] {
           "",

@@ -108,7 +108,7 @@ final class RdbRestoreTest {
   }
 
   @Test
-  void thatCheckUsesTheLimitsOfTheNewCluster() throws IOException {
+  void theCheckBeforeARestoreUsesTheLimitsOfTheNewCluster() throws IOException {
     rdb("a.rdb", key(0, "k", 0));
 
     assertThat(check("--value-bytes=5")).isEqualTo(ExitCode.DONE);
@@ -120,7 +120,7 @@ final class RdbRestoreTest {
   }
 
   @Test
-  void whatCannotComeIsNamed() throws IOException {
+  void keysAndLibrariesThatCannotBeRestoredAreListed() throws IOException {
     rdb("a.rdb", library(1).andThen(key(16, "k", 0)));
     rdb("b.rdb", library(2));
     assertThat(restore(false)).isEqualTo(ExitCode.BAD_CONFIGURATION);

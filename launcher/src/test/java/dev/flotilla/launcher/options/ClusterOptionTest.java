@@ -25,14 +25,14 @@ final class ClusterOptionTest {
   }
 
   @Test
-  void theEarlierVariablesWorkSideBySide() {
+  void theLegacyBalancerAndDataDirVariablesWorkTogether() {
     assertThat(parse(EARLIER).balancer()).contains(URI.create("http://far:9"));
     assertThat(parse(EARLIER).directory()).isEqualTo(Path.of("there"));
     assertThat(parse(Map.of("FLOTILLA_DATA_DIR", "there")).balancer()).isEmpty();
   }
 
   @Test
-  void flagsAndTheNewVariableWinOverThem() {
+  void flagsAndTheClusterVariableOverrideTheLegacyVariables() {
     assertThat(parse(EARLIER, "-c", "here").balancer()).isEmpty();
     assertThat(parse(EARLIER, "-b", "near").balancer()).contains(URI.create("http://near"));
     ClusterOption both = parse(Map.of("FLOTILLA_BALANCER", "far:9", "FLOTILLA_CLUSTER", "here"));
@@ -41,7 +41,7 @@ final class ClusterOptionTest {
   }
 
   @Test
-  void theEarlierFlagsMayStandBesideTheDataDirectory() {
+  void theLegacyBalancerAndConfigFlagsCanBeCombinedWithDataDir() {
     assertThat(parse(Map.of(), "--balancer", "near:8", "--data-dir", "here").balancer())
         .contains(URI.create("http://near:8"));
     assertThat(parse(Map.of(), "--config", "a.yaml", "--data-dir", "here").file())

@@ -51,7 +51,7 @@ final class ShellRestarterTest {
   }
 
   @Test
-  void aNameThatMeansSomethingToAShellIsRefused() {
+  void aNodeNameOrHostThatIsUnsafeInAShellIsRefused() {
     ShellRestarter shell = new ShellRestarter("echo {node} {host}", PATIENCE);
 
     assertThat(shell.commandFor(node("n1", "[::1]:7001"))).isEqualTo("echo n1 ::1");

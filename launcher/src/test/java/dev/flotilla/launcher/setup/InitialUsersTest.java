@@ -51,7 +51,7 @@ final class InitialUsersTest {
   }
 
   @Test
-  void whatTheOperatorHasWithdrawnDoesNotComeBack() throws IOException {
+  void aRemovedRoleOrUserIsNotRecreated() throws IOException {
     finish();
     commit(AccessChanges.removeRole("app"));
     Files.delete(folder.resolve("app.token"));

@@ -66,7 +66,7 @@ final class ShellTokenizerTest {
           \\\\server\\share | \\servershare
           ^\\d+\\.\\d+$     | ^d+.d+$
           """)
-  void anyOtherWordIsReadAsInShWithAWarningWhoseQuotingKeepsAll(String typed, String read) {
+  void aNonJsonWordIsUnquotedAsInShAndAWarningShowsHowToKeepItVerbatim(String typed, String read) {
     assertThat(split("set k " + typed + " -o json"))
         .containsExactly("set", "k", read, "-o", "json");
 
@@ -92,7 +92,7 @@ final class ShellTokenizerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"set a 'b", "set a \"b\\\"", "set a b\\", "get a > f", "get a;get b"})
-  void whatShWouldReadDifferentlyIsRefused(String line) {
+  void aLineThatShWouldParseDifferentlyIsRefused(String line) {
     assertThatThrownBy(() -> split(line)).isInstanceOf(CommandFailure.class);
   }
 }

@@ -29,7 +29,7 @@ class StateComparisonTest {
   }
 
   @Test
-  void replicasMeetAtAnIndexThatEachWasSeenAtSomeTime() {
+  void replicasAreComparedAtACommonIndexFromDifferentPolls() {
     add("n1", 7, "a");
     add("n2", 6, "b");
     add("n3", 5, "c");
@@ -42,7 +42,7 @@ class StateComparisonTest {
   }
 
   @Test
-  void theOneThatMostDoNotAgreeWithDiffers() {
+  void theReplicaThatDisagreesWithTheMajorityIsReported() {
     add("n1", 7, "a");
     add("n2", 7, "x");
     add("n3", 7, "a");
@@ -75,7 +75,7 @@ class StateComparisonTest {
   }
 
   @Test
-  void aDifferenceIsNotForgottenWhenTheyMeetAgain() {
+  void aMismatchIsStillReportedAfterLaterHashesAgree() {
     add("n1", 7, "a");
     add("n2", 7, "x");
     add("n3", 7, "a");
@@ -86,7 +86,7 @@ class StateComparisonTest {
   }
 
   @Test
-  void oneThatDoesNotAnswerIsNotCompared() {
+  void aReplicaThatDoesNotAnswerIsReportedAsNotCompared() {
     add("n1", 7, "a");
     add("n2", 7, "a");
     add("n3", 0, null);

@@ -38,7 +38,7 @@ class LimitsCommandTest {
   }
 
   @Test
-  void itWaitsForTheGroupsAndNamesASettingThatIsInTheWay() {
+  void raiseWaitsForTheGroupsAndWarnsOfALowerConfiguredLimit() {
     answer("PUT", 1, MIB);
     answer("GET", 1, MIB);
     answer("GET", 4, MIB);
@@ -49,7 +49,7 @@ class LimitsCommandTest {
   }
 
   @Test
-  void anOrderThatSomeGroupLacksIsNoSuccess() {
+  void raiseExitsWithNoQuorumIfTheNewLimitNeverTakesEffect() {
     answer("PUT", 1, null);
     answer("GET", 1, null);
     answer("GET", 1, null);

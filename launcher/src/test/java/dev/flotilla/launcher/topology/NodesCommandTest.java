@@ -21,7 +21,7 @@ final class NodesCommandTest {
       """;
 
   @Test
-  void aNodeThatAFindingNamesIsTroubledAsOnTheDashboard() {
+  void aNodeNamedInAFindingIsShownAsTroubled() {
     try (FakeBalancer balancer = new FakeBalancer()) {
       balancer.answerNext(
           "GET", 200, OVERVIEW.formatted(NODE.formatted("n1"), NODE.formatted("n2")));

@@ -28,7 +28,7 @@ class PlacementCommandTest {
   }
 
   @Test
-  void theManualShowsWhatIsPrinted() throws IOException {
+  void theManualsExampleMatchesTheActualOutput() throws IOException {
     List<String> lines =
         lines(List.of(repair("meta", "", 4), repair("g1", "n6 is receiving meta", 0)), 0);
     assertThat(Files.readString(Path.of("..", "docs/operate/placement.md")))

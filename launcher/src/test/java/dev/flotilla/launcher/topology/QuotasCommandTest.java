@@ -57,7 +57,7 @@ class QuotasCommandTest {
   }
 
   @Test
-  void theListShowsEachQuotaAndWhatIsUnusual() {
+  void theListShowsEachQuotaAndMarksFullOnes() {
     answer(
         "GET",
         "",
@@ -87,7 +87,7 @@ class QuotasCommandTest {
   }
 
   @Test
-  void nobodyIsAskedIfTheKeysFit() {
+  void aQuotaThatEvictsNothingNeedsNoConfirmation() {
     answer("PUT", "", cache(10 * MIB, false));
     answer("PUT", "It is set.");
 
@@ -128,7 +128,7 @@ class QuotasCommandTest {
 
   @ParameterizedTest
   @CsvSource({"yes, true", "no, false", "'', false"})
-  void aTerminalIsAsked(String typed, boolean goesOn) {
+  void aQuotaThatWouldEvictPromptsForConfirmationAtATerminal(String typed, boolean goesOn) {
     answer("PUT", "", cache(30 * MIB, false));
     answer("PUT", "It is set.");
     Terminal terminal = new Terminal(run.terminal.out(), run.terminal.out(), true, false);

@@ -39,7 +39,7 @@ final class AccessRulesTest {
   }
 
   @Test
-  void nobodyIsKnownByAnythingElse() {
+  void malformedOrUnknownCredentialsIdentifyNoUser() {
     for (String sent :
         new String[] {
           "", "Bearer ", "Bearer nobody", "Basic", "Basic ?", basic("reader"), basic("admin:reader")
@@ -54,7 +54,7 @@ final class AccessRulesTest {
   }
 
   @Test
-  void twoTokensWorkAtOnceAndARemovedOneEndsWhatItOpened() {
+  void aUserMayHaveTwoTokensAndRemovingOneRevokesItsSessions() {
     User both =
         TestAccess.user("u", "reader").toBuilder().addTokenHashes(Tokens.hash("new")).build();
     Principal old = with(both).identify("u").orElseThrow();

@@ -11,14 +11,14 @@ import org.junit.jupiter.api.Test;
 
 final class KeySetTest {
   @Test
-  void intervalsThatTouchAreOne() {
+  void adjacentIntervalsAreMerged() {
     KeySet set = new KeySet(List.of(interval("a", "c"), interval("c", "e")));
     assertThat(set.containsAll(interval("b", "d"))).isTrue();
     assertThat(set.containsAll(interval("b", "f"))).isFalse();
   }
 
   @Test
-  void allKeysAreOnlyInASetWithoutEnd() {
+  void onlyAnUnboundedSetContainsAllKeys() {
     assertThat(KeySet.ALL.containsAll(KeyInterval.ALL)).isTrue();
     assertThat(new KeySet(List.of(interval("a", "z"))).containsAll(KeyInterval.ALL)).isFalse();
     assertThat(KeySet.NONE.containsAll(interval("a", "b"))).isFalse();
@@ -26,7 +26,7 @@ final class KeySetTest {
 
   /** Compares the set with a naive implementation, using single-letter keys. */
   @Test
-  void aSetContainsWhatItsIntervalsDo() {
+  void aSetIsTheUnionOfItsIntervals() {
     SplittableRandom random = new SplittableRandom(20);
     for (int round = 0; round < 2_000; round++) {
       List<KeyInterval> parts = new ArrayList<>();

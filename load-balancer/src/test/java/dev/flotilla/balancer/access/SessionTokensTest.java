@@ -28,7 +28,7 @@ final class SessionTokensTest {
   }
 
   @Test
-  void aTokenHoldsAtEveryBalancerUntilThePasswordChanges() {
+  void aTokenIsValidAtEveryBalancerUntilThePasswordChanges() {
     String token = here.issue(ann);
 
     assertThat(there.identify(rules(ann), token)).map(Principal::user).contains("ann");

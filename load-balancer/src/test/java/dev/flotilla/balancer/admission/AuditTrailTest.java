@@ -49,7 +49,7 @@ final class AuditTrailTest {
   }
 
   @Test
-  void aCompactionIsAlwaysWrittenDown() throws InterruptedException {
+  void aCompactionIsAuditedByDefault() throws InterruptedException {
     AdmissionControl gate = gate(AuditTrail.Options.DEFAULT, written::add);
     Caller operator =
         gate.connect("10.0.0.1", gate.access().identify(gate.access().rules(), "operator").get());
@@ -96,7 +96,7 @@ final class AuditTrailTest {
 
   /** The log keeps its newest files only, so long lines would push all others out in seconds. */
   @Test
-  void aDenialIsShortWhateverWasAskedFor() throws InterruptedException {
+  void theLogLineOfADenialIsBoundedInSize() throws InterruptedException {
     try (AuditTrail trail = new AuditTrail(AuditTrail.Options.DEFAULT, written::add, meters)) {
       List<ByteString> keys = Collections.nCopies(200, ByteString.copyFrom(new byte[1_000]));
       trail.logDenial(new Caller(new Usage("a"), "a", null), "/".repeat(10_000), keys);

@@ -91,7 +91,7 @@ final class PermitTest {
   }
 
   @Test
-  void eachKindOfRequestFindsItsRoomWhateverTheOthersUse() {
+  void eachRequestKindHasAnIndependentLimit() {
     Caller caller = gate.connect("somebody");
     assertThat(
             Stream.of(
@@ -151,7 +151,7 @@ final class PermitTest {
 
   /** Each gRPC call connects and disconnects, and so may each HTTP request. */
   @Test
-  void aRateHoldsForTheCallersNextConnection() {
+  void aCallersRateLimitSurvivesAReconnect() {
     long now = System.nanoTime() + TimeUnit.HOURS.toNanos(1); // this rate window outlasts the test
     Caller user = gate.connect("user");
     Caller guesser = gate.connect("guesser");

@@ -111,7 +111,7 @@ final class AccessTableTest {
   }
 
   @Test
-  void everyRouteLetsInWhomItShouldAndNobodyElse() {
+  void everyRouteAdmitsExactlyTheExpectedCallers() {
     List<String> expected = EXPECTED.lines().map(line -> line.replaceAll(" +", " ")).toList();
     String[] callers = expected.getFirst().split(" ");
     List<String> found = new ArrayList<>();
@@ -215,7 +215,7 @@ final class AccessTableTest {
   }
 
   @Test
-  void noOtherSpellingOfAPathOrATokenOpensMore() {
+  void alternativeSpellingsOfAPathDoNotBypassAuthorization() {
     for (String path :
         new String[] {
           "/v1/kv/app%2F..%2Fsecret", "/v1/kv//app/k", "/v1/kv/%61pp", "/v1/kv/App/k"
@@ -253,7 +253,7 @@ final class AccessTableTest {
   }
 
   @Test
-  void theDashboardsStreamEndsWithTheRightToSeeIt() throws IOException {
+  void theDashboardsStreamEndsWhenAccessIsRevoked() throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), API.server.port())) {
       socket.setSoTimeout(10_000);
       socket

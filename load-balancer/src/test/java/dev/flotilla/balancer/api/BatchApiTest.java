@@ -188,7 +188,7 @@ final class BatchApiTest {
   }
 
   @Test
-  void aBatchWithAnyNonsenseInItIsRefusedAsAWhole() {
+  void oneInvalidOperationRefusesTheWholeBatch() {
     String good = "{\"op\":\"put\",\"key\":\"a\",\"value\":\"1\"},";
     for (String wrong :
         new String[] {

@@ -50,14 +50,14 @@ final class FormApiTest {
   }
 
   @Test
-  void theLastBarOfGetAndDeleteMayBeMissing() {
+  void theTrailingPipeOfGetAndDeleteIsOptional() {
     ok(API.form("k", "SET|k|v"));
     assertThat(ok(API.form("k", "GET|k"))).contains("1|v");
     assertThat(ok(API.form("k", "DELETE|k"))).isEqualTo(OK);
   }
 
   @Test
-  void aValueMayHoldBarsOrNothing() {
+  void aValueMayContainPipesOrBeEmpty() {
     ok(API.form("k", "SET|k|a|b||c|"));
     assertThat(ok(API.form("k", "GET|k|")))
         .isEqualTo("{\"response\":\"1|a|b||c|\",\"error_code\":\"SUCCESS\"}");
@@ -98,7 +98,7 @@ final class FormApiTest {
   }
 
   @Test
-  void nonsenseIsABadRequestAndSaysWhy() {
+  void aMalformedFormIsABadRequestWithAReason() {
     assertRefused(
         API.formBody("request=GET%7Ck%7C"), 400, "BAD_REQUEST", "the field key is missing");
     assertRefused(API.formBody("key=k"), 400, "BAD_REQUEST", "the field request is missing");
@@ -139,7 +139,7 @@ final class FormApiTest {
   }
 
   @Test
-  void whatIsTooLargeIsRefused() {
+  void anOversizedKeyValueOrBodyIsRefused() {
     String key = "k".repeat(4_096);
     assertThat(API.form(key, "SET|" + key + "|v").statusCode()).isEqualTo(200);
     assertThat(API.form("k", "SET|k|" + "v".repeat(1 << 20)).statusCode()).isEqualTo(200);
@@ -220,13 +220,13 @@ final class FormApiTest {
    * be refused.
    */
   @Test
-  void aCallerThatDoesNotSayWhatItHasSeenIsNotGuessedAt() {
+  void aMissingAckedBelowHeaderDefaultsToZero() {
     API.formBody("key=k&request=SET%7Ck%7Cv", "X-Client-Id", "me", "X-Request-Seq", "100000");
     assertThat(KV.lastOptions.identity().ackedBelow()).isZero();
   }
 
   @Test
-  void halfAnIdentityIsRefused() {
+  void incompleteOrInvalidRetryAndTimeoutHeadersAreRefused() {
     String body = "key=k&request=SET%7Ck%7Cv";
     String together = "X-Client-Id and X-Request-Seq only work together";
     assertRefused(API.formBody(body, "X-Client-Id", "me"), 400, "BAD_REQUEST", together);
@@ -287,7 +287,7 @@ final class FormApiTest {
 
   /** One client pipelines two requests, and another sends its request a byte at a time. */
   @Test
-  void howTheBytesArriveMakesNoDifference() throws Exception {
+  void pipelinedAndByteByByteRequestsAreAnswered() throws Exception {
     String body = "key=k&request=SET%7Ck%7Cv";
     String head = "POST /request HTTP/1.1\r\nHost: x\r\nContent-Length: " + body.length() + "\r\n";
     String last = head + "Connection: close\r\n\r\n";
@@ -305,7 +305,7 @@ final class FormApiTest {
 
   /** curl sends {@code Expect: 100-continue} before a large body. */
   @Test
-  void aCallerThatAsksFirstIsToldToGoOnOrRefusedBeforeItSends() throws Exception {
+  void expectContinueGets100OrARefusalBeforeTheBodyIsSent() throws Exception {
     String body = "key=k&request=SET%7Ck%7Cv";
     String head = "POST /request HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\n";
     try (Socket caller = new Socket(InetAddress.getLoopbackAddress(), API.server.port())) {

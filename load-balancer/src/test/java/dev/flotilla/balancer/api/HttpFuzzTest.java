@@ -60,7 +60,7 @@ final class HttpFuzzTest {
   }
 
   @Test
-  void everyRequestHasAnAnswerThatIsTrue() {
+  void fuzzedRequestsCauseNoServerErrorAndRefusedOnesWriteNothing() {
     String cursor = ScanCursor.encode(ByteString.copyFromUtf8("ab"));
     Fuzzer.of("http api")
         .examples(
@@ -102,7 +102,7 @@ final class HttpFuzzTest {
   }
 
   @Test
-  void aConnectionAnswersWhatItExecutes() {
+  void fuzzedFramingCausesNoServerErrorAndEveryExecutedRequestIsAnswered() {
     Fuzzer.of("http framing")
         .examples(
             "POST /request HTTP/1.1\r\nHost: x\r\nContent-Length: 21\r\n\r\nkey=a&request=SET|a|1",

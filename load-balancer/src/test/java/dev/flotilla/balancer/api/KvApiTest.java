@@ -149,7 +149,7 @@ final class KvApiTest {
         "/leading",
         "trailing/"
       })
-  void keysAreAnyBytesWhateverAPathMakesOfThem(String encoded) {
+  void percentEncodedKeysMayContainAnyBytes(String encoded) {
     assertThat(API.call("PUT", "/v1/kv/" + encoded, encoded).statusCode()).isEqualTo(201);
     byte[] raw = encoded.getBytes(StandardCharsets.US_ASCII);
     byte[] key = PercentCoding.decode(raw, 0, raw.length, false);
@@ -163,7 +163,7 @@ final class KvApiTest {
 
   /** curl sends these characters unescaped. */
   @Test
-  void charactersThatAPathMayNotHoldAreTakenAllTheSame() {
+  void unescapedSpecialCharactersInThePathAreAcceptedAsPartOfTheKey() {
     String key = "a|b{c}\"^`\\<>";
     String answer =
         API.raw("GET /v1/kv/" + key + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
@@ -189,7 +189,7 @@ final class KvApiTest {
   }
 
   @Test
-  void whatIsAbsentIsNotFound() {
+  void getAndDeleteOfAnAbsentKeyReturnNotFound() {
     assertProblem(
         API.call("GET", "/v1/kv/absent", ""),
         404,
@@ -212,7 +212,7 @@ final class KvApiTest {
 
   /** Also covers 404 responses, or an HTTP cache would keep reporting a key as absent. */
   @Test
-  void noCacheKeepsWhatWasRead() {
+  void responsesForbidHttpCaching() {
     API.call("PUT", "/v1/kv/k", "v");
     for (String path : List.of("/v1/kv/k", "/v1/kv/absent", "/v1/kv", "/readyz", "/nowhere")) {
       assertThat(header(API.call("GET", path, ""), "Cache-Control")).as(path).isEqualTo("no-store");
@@ -378,7 +378,7 @@ final class KvApiTest {
   }
 
   @Test
-  void whatIsNotServedIsAProblemToo() {
+  void unknownPathsAndMethodsGetProblemDocuments() {
     assertProblem(
         API.call("GET", "/nowhere", ""),
         404,
@@ -401,7 +401,7 @@ final class KvApiTest {
   }
 
   @Test
-  void whatIsNoHttpIsAProblemWithoutAPage() {
+  void malformedHttpGetsAProblemDocumentInsteadOfHtml() {
     String answer = API.raw("GET /v1/kv/ab HTTP\r\nHost: x\r\n\r\n");
     assertThat(answer).startsWith("HTTP/1.1 400").contains("application/problem+json");
     assertThat(answer).contains("\"code\":\"BAD_REQUEST\"").doesNotContain("<html");
@@ -493,7 +493,7 @@ final class KvApiTest {
   }
 
   @Test
-  void listingRefusesNonsense() {
+  void listingRefusesInvalidParameters() {
     assertBad(API.call("GET", "/v1/kv?values=2", ""));
     assertBad(API.call("GET", "/v1/kv?limit=0", ""));
     assertBad(API.call("GET", "/v1/kv?limit=1001", ""));
@@ -518,7 +518,7 @@ final class KvApiTest {
   }
 
   @Test
-  void aFailedConditionSaysHowLongTheKeyStays() {
+  void aFailedConditionReportsTheKeysRemainingTtl() {
     API.call("PUT", "/v1/kv/lock?ttl=30s", "me");
 
     assertThat(

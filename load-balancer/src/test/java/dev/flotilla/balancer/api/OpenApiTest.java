@@ -43,7 +43,7 @@ final class OpenApiTest {
   }
 
   @Test
-  void whatIsServedIsDescribedAndTheOtherWayRound() {
+  void theSpecDescribesExactlyTheServedRoutes() {
     Set<String> described = new TreeSet<>();
     for (String operation : statuses()) {
       described.add(operation.substring(0, operation.lastIndexOf(' ')));
@@ -60,7 +60,7 @@ final class OpenApiTest {
 
   /** Client generators do not support YAML merge keys, and name methods after the operation ids. */
   @Test
-  void generatorsOfClientsTakeTheDescription() {
+  void theSpecHasUniqueOperationIdsAndNoYamlMergeKeys() {
     String text = API.call("GET", "/openapi.yaml", "").body();
     assertThat(text).doesNotContain("<<:");
     List<String> ids = text.lines().filter(line -> line.contains(" operationId: ")).toList();

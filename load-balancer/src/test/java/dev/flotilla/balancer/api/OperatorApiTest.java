@@ -43,7 +43,7 @@ final class OperatorApiTest {
   }
 
   @Test
-  void theRingIsToldInRunsThatCoverEverySlot() {
+  void theRingIsRunLengthEncodedAndCoversEverySlot() {
     String ring = API.call("GET", "/api/ring", "").body();
     assertThat(ring)
         .startsWith("{\"epoch\":3,\"slots\":16384,\"groups\":[{\"id\":1,\"name\":\"g1\"},")
@@ -162,7 +162,7 @@ final class OperatorApiTest {
   }
 
   @Test
-  void aKeyThatOthersPutInTheWayIsLeftAsItIs() {
+  void anAppendSkipsARecordKeyThatAlreadyExists() {
     FakeKv kv = new FakeKv(3);
     try (TestApi api = new TestApi(kv, TestApi.LIMITS)) {
       api.call("PUT", record(1), "theirs");
@@ -172,7 +172,7 @@ final class OperatorApiTest {
   }
 
   @Test
-  void nonsenseIsNoRecord() {
+  void anInvalidRecordBodyIsABadRequest() {
     for (String body :
         List.of(
             "",
@@ -205,7 +205,7 @@ final class OperatorApiTest {
   }
 
   @Test
-  void pagesOfOtherSitesPressNoButtons() {
+  void crossSiteRequestsToStepDownAreRefused() {
     String body = "{\"group\":\"g1\"}";
     assertThat(
             post(
@@ -259,7 +259,7 @@ final class OperatorApiTest {
   }
 
   @Test
-  void theStreamTellsThePictureAndTheFeed() throws IOException {
+  void theEventStreamSendsTheClusterSnapshotAndTheFeed() throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), API.server.port())) {
       socket.setSoTimeout(10_000);
       socket

@@ -67,7 +67,7 @@ final class PrefixDeleteApiTest {
   }
 
   @Test
-  void withALimitTheCallerTakesTheSteps() {
+  void withALimitTheCallerDeletesInPagesByCursor() {
     long deleted = 0;
     for (String cursor = ""; cursor != null; ) {
       JsonNode step = JsonMapper.shared().readTree(delete("?prefix=a/&limit=700" + cursor).body());

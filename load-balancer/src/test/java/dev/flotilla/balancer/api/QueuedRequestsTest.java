@@ -53,7 +53,7 @@ final class QueuedRequestsTest {
   }
 
   @Test
-  void aDeadlineThatPassesInTheQueueLeavesNoDoubt() throws Exception {
+  void aRequestThatExpiresInTheQueueIsRefusedAsNotApplied() throws Exception {
     CallOptions options = new CallOptions(TimeUnit.MILLISECONDS.toNanos(1), null);
 
     requireRefusedWithoutEffect(permit.execute(put("a"), options).get());

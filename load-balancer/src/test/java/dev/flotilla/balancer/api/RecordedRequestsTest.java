@@ -30,7 +30,7 @@ final class RecordedRequestsTest {
   }
 
   @Test
-  void eachOperationOfABatchHasItsOwn() {
+  void eachOperationOfABatchHasItsOwnRecord() {
     String batch =
         """
         {"ops":[{"op":"put","key":"a","value":"1"},{"op":"put","key":"b","value":"2"},

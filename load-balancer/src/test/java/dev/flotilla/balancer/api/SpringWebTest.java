@@ -42,7 +42,7 @@ final class SpringWebTest {
   }
 
   @Test
-  void everyAnswerSaysThatItIsABalancers() {
+  void everyResponseHasTheFlotillaGroupHeader() {
     for (String endpoint : API.web.endpoints()) {
       String[] words = endpoint.split(" ");
       boolean endless = words[1].equals("/api/events") || words[1].endsWith(":watch");
@@ -90,7 +90,7 @@ final class SpringWebTest {
   }
 
   @Test
-  void anUnlistedMethodIsToldTheListedOnes() {
+  void anUnsupportedMethodGets405WithAnAllowHeader() {
     HttpResponse<String> refused = API.call("PUT", "/api/log-in", "");
     assertThat(refused.statusCode()).isEqualTo(405);
     assertThat(refused.headers().firstValue("Allow")).contains("GET, POST, DELETE");

@@ -27,7 +27,7 @@ final class StatusApiTest {
   }
 
   @Test
-  void aliveIsAlive() {
+  void livezReportsThatTheBalancerIsLive() {
     HttpResponse<String> live = API.call("GET", "/livez", "");
     assertThat(live.statusCode()).isEqualTo(200);
     assertThat(live.body()).isEqualTo("{\"live\":true}");
@@ -91,7 +91,7 @@ final class StatusApiTest {
   }
 
   @Test
-  void whatIsRefusedOnArrivalIsCounted() {
+  void malformedAndOversizedRequestsAreCountedAsRefused() {
     try (TestApi api = new TestApi(new FakeKv(1), TestApi.LIMITS)) {
       api.raw("\u0000\u0001 nonsense\r\n\r\n");
       api.raw("GET /livez HTTP/1.1\r\nHost: x\r\nX: " + "x".repeat(100_000) + "\r\n\r\n");
@@ -120,7 +120,7 @@ final class StatusApiTest {
   }
 
   @Test
-  void theStatusShowsWhatMovesOnceMetaIsKnown() {
+  void theStatusShowsMoveProgressOnceMetadataIsLoaded() {
     try (TestApi api = new TestApi(new FakeKv(3), TestApi.LIMITS)) {
       assertThat(api.call("GET", "/api/status", "").body()).doesNotContain("progress");
       assertThat(api.call("DELETE", "/api/groups/g2", "").statusCode()).isEqualTo(200);

@@ -88,7 +88,7 @@ final class TopologyApiTest {
   }
 
   @Test
-  void aHigherLimitOfValuesIsOrderedOnceAndNeverFalls() {
+  void raisingTheValueLimitIsIdempotentAndLoweringItIsRefused() {
     String two = "{'valueBytes':2097152}";
     json(200, "PUT", "/api/limits?dry-run=true", two);
     json(400, "PUT", "/api/limits", "{'valueBytes':4194305}");
@@ -141,7 +141,7 @@ final class TopologyApiTest {
   }
 
   @Test
-  void aNodeIsRemovedAndKept() {
+  void removingANodeDrainsItAndResumeReactivatesIt() {
     json(200, "DELETE", "/api/nodes/n1", "");
     assertThat(json(200, "GET", "/api/nodes", "").at("/nodes/0/state").asString())
         .isEqualTo("draining");

@@ -160,7 +160,7 @@ final class TxnApiTest {
   }
 
   @Test
-  void aFailureOfTheWholeNamesNoOperation() {
+  void aFailureOfTheWholeTransactionNamesNoOperation() {
     KV.failWith(FailureCode.KEY_LOCKED, OutcomeCode.NOT_APPLIED);
 
     JsonNode problem = json(txn(GET));

@@ -86,7 +86,7 @@ final class AdmissionInterceptorTest {
   }
 
   @Test
-  void theRequestOfWhoWaitsForALockTakesItsCallersMemory() {
+  void aWaitingLockRequestHoldsMemoryUntilItIsCancelled() {
     ServerCall.Listener<LockRequest> waiting = start(new Call<>(LockGrpc.getLockMethod()));
     waiting.onMessage(
         LockRequest.newBuilder().setName(ByteString.copyFrom(new byte[1 << 20])).build());

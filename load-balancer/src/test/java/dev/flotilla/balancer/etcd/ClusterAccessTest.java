@@ -48,7 +48,7 @@ final class ClusterAccessTest {
   }
 
   @Test
-  void aNewClusterIsOpenUntilAccessIsEnabledAndThenEverywhere() {
+  void authenticationIsOffUntilEnabledAndThenAppliesAtEveryBalancer() {
     Awaitility.await().until(() -> one.current().isLoaded() && other.current().isLoaded());
     assertThat(one.current().isAuthDisabled()).isTrue();
 
@@ -82,7 +82,7 @@ final class ClusterAccessTest {
   }
 
   @Test
-  void changesAtOnceAllHold() {
+  void concurrentChangesAtTwoBalancersAreBothApplied() {
     CompletableFuture<?> first = one.change(AccessChanges.addUser(TestAccess.user("a")));
     CompletableFuture<?> second = other.change(AccessChanges.addUser(TestAccess.user("b")));
     CompletableFuture.allOf(first, second).join();

@@ -84,7 +84,7 @@ final class EtcdElectionTest {
   }
 
   @Test
-  void aTermThatIsOverProvesNothing() {
+  void aResignedLeaderCannotProclaim() {
     grant(1, 100);
     LeaderKey over = elections.campaign(campaign(1, "a")).getLeader();
     assertThat(elections.leader(WHO).getKv().getCreateRevision()).isEqualTo(over.getRev());

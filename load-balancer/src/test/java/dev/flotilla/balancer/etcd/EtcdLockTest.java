@@ -134,7 +134,7 @@ final class EtcdLockTest {
   }
 
   @Test
-  void aHolderWhoseLeaseEndsGivesWay() throws InterruptedException {
+  void theLockPassesToTheWaiterWhenTheHoldersLeaseExpires() throws InterruptedException {
     Received<LockRequest, LockResponse> second = askForLockHeldByAnother(10, 1_000);
 
     etcd.keyspace.pass(20_000);
@@ -155,7 +155,7 @@ final class EtcdLockTest {
   }
 
   @Test
-  void aKeyThatWasWrittenUnnoticedGoesToo() throws InterruptedException {
+  void aCancelledCallReleasesItsKeyEvenIfTheWritesAnswerWasLost() throws InterruptedException {
     grant(1, 100);
     grant(2, 100);
     etcd.keyspace.trouble(Trouble.ANSWERS_LOST);
@@ -170,7 +170,7 @@ final class EtcdLockTest {
   }
 
   @Test
-  void withoutALeaseOneIsMade() {
+  void aLockRequestWithoutALeaseIsGrantedOne() {
     LockResponse held = locks.lock(lock(0));
 
     KeyValue key = etcd.kv.range(RangeCall.prefix(held.getKey()).build()).getKvs(0);

@@ -57,7 +57,7 @@ final class EtcdWatchTest {
           .build();
 
   @Test
-  void aNewWatchSeesWhatComesAfterTheRevisionItWasTold() throws InterruptedException {
+  void aNewWatchGetsTheEventsAfterItsCreationRevision() throws InterruptedException {
     long before = etcd.put("a", "1");
     StreamObserver<WatchRequest> stream = watch.watch(received);
     stream.onNext(create(key("a")));
@@ -191,7 +191,7 @@ final class EtcdWatchTest {
   }
 
   @Test
-  void filtersLeaveOutWhatIsNotWanted() throws InterruptedException {
+  void theNoPutFilterOmitsPutEvents() throws InterruptedException {
     StreamObserver<WatchRequest> stream = watch.watch(received);
     stream.onNext(create(key("a").addFilters(FilterType.NOPUT)));
     received.next();

@@ -217,7 +217,7 @@ final class EventFeedTest {
   }
 
   @Test
-  void aCompactionThatWaitsForTheFeedCostsNobodyAnEvent() {
+  void aCompactionThatWaitsForTheFeedLosesNoEvents() {
     Recorder live = watch(everything(), false, 0);
     write(put("a", "1"));
     long newest = write(put("a", "2"));
@@ -253,7 +253,7 @@ final class EventFeedTest {
   }
 
   @Test
-  void whoBeginsBelowTheCompactionIsToldSoAlthoughTheEventsAreStillInMemory() {
+  void aWatchFromACompactedRevisionFailsEvenIfItsEventsAreStillInMemory() {
     Recorder live = watch(everything(), false, 0);
     long first = write(put("a", "1"));
     long newest = write(put("a", "2"));
@@ -275,7 +275,7 @@ final class EventFeedTest {
   }
 
   @Test
-  void aWatcherThatFailsCostsTheOthersNothing() {
+  void aFailingWatcherDoesNotAffectTheOthers() {
     Recorder broken = watch(everything(), false, 0);
     Recorder sound = watch(everything(), false, 0);
     broken.breaks = true;
@@ -291,7 +291,7 @@ final class EventFeedTest {
   }
 
   @Test
-  void whoWasSlowForAMomentCostsNoFurtherRead() {
+  void aBrieflySlowWatcherCatchesUpWithoutReadingTheHistory() {
     Recorder quick = watch(everything(), false, 0);
     Recorder slow = watch(key("a"), false, 0);
     world.run();
@@ -329,7 +329,7 @@ final class EventFeedTest {
   }
 
   @Test
-  void aRevisionOfManyPagesComesAsOne() {
+  void aRevisionThatSpansSeveralPagesIsDeliveredCompletely() {
     Recorder live = watch(everything(), false, 0);
     putManyKeys();
     world.run();
@@ -347,7 +347,7 @@ final class EventFeedTest {
   }
 
   @Test
-  void whoComesWhileTheFeedReadsALargeRevisionGetsAllPreviousValues() {
+  void aWatcherAddedWhileALargeRevisionIsReadGetsAllPreviousValues() {
     watch(everything(), false, 0);
     putManyKeys();
     world.run();

@@ -115,7 +115,7 @@ final class LockWaiterTest {
    * it the lock.
    */
   @Test
-  void whoHoldsTheLockKeepsItWhenAnotherCallOfItsHangsUp() {
+  void theHolderKeepsTheLockWhenItCancelsASecondLockCall() {
     Client leader = clients.getFirst();
     leader.ask(balancers.getFirst(), "a");
     world.run();
@@ -134,7 +134,7 @@ final class LockWaiterTest {
   }
 
   @Test
-  void whoWaitsKeepsItsPlaceWhileTheGroupHasTooMuchToDo() {
+  void aWaiterKeepsItsPlaceWhileTheGroupIsOverloaded() {
     Client holder = clients.getFirst();
     Client waiter = clients.getLast();
     for (int tasks = 0; tasks < 10; tasks++) {

@@ -69,7 +69,7 @@ final class MetaStoreTest {
   }
 
   @Test
-  void aTransactionIsAppliedOnlyIfNobodyWasFaster() {
+  void aTransactionIsAppliedOnlyIfTheRevisionStillMatches() {
     long first =
         meta.commit(new MetaTransaction().ifRevision("users/ann", 0).put("users/ann", bytes("1")))
             .join()
@@ -111,7 +111,7 @@ final class MetaStoreTest {
   }
 
   @Test
-  void aLostAnswerIsUnknownAndARefusalIsNot() {
+  void aLostAnswerHasAnUnknownOutcomeButARefusalDoesNot() {
     keyspace.trouble(Trouble.ANSWERS_LOST);
     assertThatThrownBy(() -> put("a", "1"))
         .cause()
@@ -146,7 +146,7 @@ final class MetaStoreTest {
   }
 
   @Test
-  void aGroupWithoutLeaderGivesACopyTooAndItStaysWhileTheGroupIsAway() {
+  void aFollowerGetsACopyWithoutALeaderAndCatchesUpAfterAnOutage() {
     put("users/ann", "1");
     keyspace.trouble(Trouble.NO_LEADER);
     meta.follow("users/", copies::add);

@@ -129,7 +129,7 @@ final class RangeCallTest {
   }
 
   @Test
-  void anAnswerThatNeverFitsIsRefusedAtOnceWithTheWayOut() {
+  void anOversizedAnswerIsRefusedAtOnceWithAdviceToUseALimit() {
     putMegabytes(17);
 
     assertThat(readAll())
@@ -200,7 +200,7 @@ final class RangeCallTest {
   }
 
   @Test
-  void whoHasHungUpGetsNoFurtherPages() {
+  void noFurtherPagesAreReadForADisconnectedCaller() {
     putMegabytes(10);
     int before = keyspace.requests().size();
     permit.close();

@@ -99,7 +99,7 @@ final class WatchStreamTest {
 
   /** Each client's message is a copy in memory, until the client reads it. */
   @Test
-  void aLargeValueThatManyWatchTakesNoMoreMemoryThanThereIs() {
+  void aLargeEventForManyWatchersStaysWithinTheReplyBudget() {
     List<FakeClient<WatchResponse>> clients = new ArrayList<>();
     for (int i = 0; i < 40; i++) {
       clients.add(watch());

@@ -212,7 +212,7 @@ final class EventStreamTest {
   }
 
   @Test
-  void headsThatNeverEndAreCountedAndTheLargestIsClosed() {
+  void theLargestIncompleteRequestHeaderIsDisconnectedWhenMemoryRunsOut() {
     MemoryPool.Reservation others = pool.open(Account.CONNECTIONS);
     others.resize(pool.freeBytes(Account.CONNECTIONS) - 6_000);
     try (others;

@@ -32,7 +32,7 @@ final class HostAndOriginCheckTest {
         "db.example.com",
         "DB.example.com:80"
       })
-  void hostNamesThatNobodyElseCanOwnAreServed(String host) {
+  void ipAddressesLocalNamesAndConfiguredHostNamesAreServed(String host) {
     assertThatCode(() -> check.check(request(HttpMethod.GET, "Host", host)))
         .doesNotThrowAnyException();
   }
@@ -46,14 +46,14 @@ final class HostAndOriginCheckTest {
         "localhost.evil.example",
         "1.2.3.4.5"
       })
-  void aNameThatSomebodyRegisteredIsNot(String host) {
+  void anUnlistedPublicHostNameIsRefusedAsMisdirected(String host) {
     HttpProblem problem = refused(request(HttpMethod.GET, "Host", host));
     assertThat(problem.status()).isEqualTo(421);
     assertThat(problem.detail()).contains("balancer.host-names");
   }
 
   @Test
-  void pagesOfOtherSitesMayNotChangeAnything() {
+  void crossSiteWritesAreForbidden() {
     String host = "127.0.0.1:8080";
     assertThat(
             refused(request(HttpMethod.POST, "Host", host, "Sec-Fetch-Site", "cross-site"))
@@ -71,7 +71,7 @@ final class HostAndOriginCheckTest {
   }
 
   @Test
-  void ownPagesAndProgramsMay() {
+  void sameOriginWritesNonBrowserWritesAndCrossSiteReadsAreAllowed() {
     for (HttpRequest request :
         new HttpRequest[] {
           request(HttpMethod.POST, "Host", "127.0.0.1:8080"),

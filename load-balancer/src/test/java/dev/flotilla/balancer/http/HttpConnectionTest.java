@@ -145,7 +145,7 @@ final class HttpConnectionTest {
   }
 
   @Test
-  void aTrickleDoesNotKeepARequestAlive() {
+  void aBodySentAtOneBytePerSecondTimesOut() {
     send(HEAD + "1000\r\n\r\n");
     for (int second = 0; second < 11; second++) {
       send("x");
@@ -155,7 +155,7 @@ final class HttpConnectionTest {
   }
 
   @Test
-  void aSlowHonestUploadHasTime() {
+  void aSlowButSteadyUploadDoesNotTimeOut() {
     int bytes = 1 << 20;
     send(HEAD + bytes + "\r\n\r\n");
     for (int sent = 0; sent < bytes; sent += 32 << 10) {
@@ -262,7 +262,7 @@ final class HttpConnectionTest {
   }
 
   @Test
-  void whatACallerHoldsIsFreeWhenItLeaves() {
+  void aDisconnectReleasesTheMemoryOfAPartialBody() {
     send(HEAD + "500000\r\n\r\n" + "x".repeat(400_000));
     assertThat(gate.memoryBytes())
         .isEqualTo(Permit.COPIES * (400_000L - AdmissionControl.SMALL_BYTES));
@@ -278,7 +278,7 @@ final class HttpConnectionTest {
   }
 
   @Test
-  void aWholeUrlIsUnderstoodAndTheServerItselfHasOptions() {
+  void absoluteFormTargetsAndOptionsAsteriskAreServed() {
     send("GET http://x/caller?a=b HTTP/1.1\r\nHost: x\r\n\r\n");
     assertThat(received()).startsWith("HTTP/1.1 200");
     send("OPTIONS * HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -286,7 +286,7 @@ final class HttpConnectionTest {
   }
 
   @Test
-  void aProxySaysForWhomItCalls() {
+  void theCallerBehindAProxyIsTheLastForwardedForAddress() {
     send("GET /caller HTTP/1.1\r\nHost: x\r\nX-Forwarded-For: 1.1.1.1, 10.0.0.7\r\n\r\n");
     assertThat(received()).endsWith("10.0.0.7");
     String forged = "X-Forwarded-For: 1.1.1.1\r\n";
@@ -298,7 +298,7 @@ final class HttpConnectionTest {
 
   /** Otherwise the caller may send its next request while the connection closes. */
   @Test
-  void theHeadOfAStreamSaysThatTheConnectionEnds() {
+  void aHeadRequestForAStreamIsAnsweredWithConnectionClose() {
     send("HEAD /stream HTTP/1.1\r\nHost: x\r\n\r\n");
     assertThat(received()).startsWith("HTTP/1.1 200").contains("Connection: close");
     assertThat(channel.isOpen()).isFalse();

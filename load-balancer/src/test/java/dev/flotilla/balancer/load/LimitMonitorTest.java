@@ -152,7 +152,7 @@ final class LimitMonitorTest {
   }
 
   @Test
-  void fullestPortCounts() {
+  void fullestOfSeveralPortsDeterminesFinding() {
     monitor.add("http_connections", Kind.HELD, () -> heldBy(Map.of("10.0.0.7", SHARE)));
     monitor.add("http_connections", Kind.HELD, () -> heldBy(Map.of("10.0.0.8", 1)));
 

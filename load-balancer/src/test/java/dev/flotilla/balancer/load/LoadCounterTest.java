@@ -49,7 +49,7 @@ final class LoadCounterTest {
   }
 
   @Test
-  void aHeavyLoadIsSampledWithinATwentieth() {
+  void aHeavyLoadIsEstimatedWithinFivePercent() {
     FakeOperation hot = new FakeOperation("hot");
     hot.user = "anna";
     FakeOperation large = new FakeOperation("large");

@@ -18,7 +18,7 @@ final class BalancerMembershipTest {
   private final TestBalancers balancers = new TestBalancers();
 
   @Test
-  void aDeadMasterIsReplacedWhenItsLeaseExpiresAndTheNameDoesNotMoveBack() {
+  void aDeadMasterIsReplacedWhenItsLeaseExpiresAndThereIsNoFailback() {
     Instance b1 = balancers.start("b1", "m");
     Instance b2 = balancers.start("b2", "m");
     balancers.pass(10_000);
@@ -91,7 +91,7 @@ final class BalancerMembershipTest {
   }
 
   @Test
-  void withoutALeaderOfMetaTheLastAnswerStaysAlsoAtABalancerThatStarts() {
+  void whileMetaHasNoLeaderOldAndNewBalancersReportTheLastMaster() {
     Instance b1 = balancers.start("b1", "m");
     balancers.meta.trouble(LocalKeyspace.Trouble.NO_LEADER);
     Instance b2 = balancers.start("b2", "m");

@@ -59,7 +59,7 @@ final class NodeReachabilityTest {
   }
 
   @Test
-  void aNodeThatIsBackCountsForAllWhoAskWhileItsConnectionIsOpened() {
+  void concurrentChecksAllSucceedOnceARecoveredNodeIsConnected() {
     List<CompletableFuture<Boolean>> answers =
         List.of(reach.isAnyReachable(), reach.isAnyReachable());
     clusterAt.put("a:1", "c");

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 final class CommandLatenciesTest {
   @Test
-  void aCallCountsFromTheFirstBoundThatItDoesNotExceed() {
+  void theHistogramIsCumulativeWithInclusiveUpperBounds() {
     CommandLatencies latencies = new CommandLatencies();
     LongStream.of(0, 1_000, 1_001, 8_000, 8_001, Long.MAX_VALUE).forEach(latencies::record);
     List<Reply> counts =

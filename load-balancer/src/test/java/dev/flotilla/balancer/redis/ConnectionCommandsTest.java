@@ -140,7 +140,7 @@ final class ConnectionCommandsTest {
   }
 
   @Test
-  void askingForWhatHoldsAlreadySucceeds() throws IOException {
+  void configSetSucceedsForValuesThatAreAlreadyInEffect() throws IOException {
     port.level = Levels.V0_4;
     for (String events : List.of("xE", "Eg", "gxE")) {
       assertThat(client.call("CONFIG SET notify-keyspace-events " + events)).isEqualTo("+OK");
@@ -265,7 +265,7 @@ final class ConnectionCommandsTest {
   }
 
   @Test
-  void aLevelThatIsNotKnownYetIsNoReasonToFinalizeAnUpgrade() throws IOException {
+  void anUnknownLevelGivesTryAgainWithoutAdviceToFinalize() throws IOException {
     port.level = Levels.V0_1;
     port.pass(5);
     assertThat(client.call("SET a b")).startsWith("-TRYAGAIN").doesNotContain("finalize");

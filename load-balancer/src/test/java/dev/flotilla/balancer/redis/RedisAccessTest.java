@@ -105,8 +105,7 @@ final class RedisAccessTest {
   }
 
   @Test
-  void onlyAnOperatorChangesTheNotificationsButAnybodyMayAskForThoseThatAreSent()
-      throws IOException {
+  void changingKeyspaceNotificationsNeedsAnOperatorUnlessItIsANoOp() throws IOException {
     String set = "CONFIG SET notify-keyspace-events ";
     RespSocket anna = as("anna");
     for (RespSocket user : List.of(anna, as("observer"))) {
@@ -131,7 +130,7 @@ final class RedisAccessTest {
   }
 
   @Test
-  void soDoesTheWaitOfABlockedCommand() throws IOException {
+  void revokingATokenClosesTheConnectionOfABlockedCommand() throws IOException {
     RespSocket anna = as("anna");
     anna.write("blpop shop:queue 0\r\n");
     // The command reads its key again when the port's watch starts, so wait for that second read.
@@ -276,7 +275,7 @@ final class RedisAccessTest {
   }
 
   @Test
-  void onlyAnOperatorHasOthersClosedInItsPlace() throws IOException {
+  void onlyAnOperatorMayTurnOnClientNoEvict() throws IOException {
     assertThat(as("observer").call("CLIENT NO-EVICT ON")).startsWith("-NOPERM");
     assertThat(as("observer").call("CLIENT NO-EVICT OFF")).isEqualTo("+OK");
     assertThat(as("operator").call("CLIENT NO-EVICT ON")).isEqualTo("+OK");

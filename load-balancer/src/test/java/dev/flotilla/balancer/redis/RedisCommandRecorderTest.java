@@ -122,7 +122,7 @@ final class RedisCommandRecorderTest {
   }
 
   @Test
-  void theWaitOfABlockedCommandIsNotItsTime() throws IOException {
+  void timeSpentBlockedIsExcludedFromACommandsDuration() throws IOException {
     RespSocket blocked = port.connect();
     RespSocket other = port.connect();
     String id = blocked.call("CLIENT ID").substring(1);

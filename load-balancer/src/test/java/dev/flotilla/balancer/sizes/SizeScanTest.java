@@ -120,7 +120,7 @@ final class SizeScanTest {
   }
 
   @Test
-  void aGroupThatDoesNotAnswerFailsTheWalkAndNotTheNext() {
+  void anUnreachableGroupFailsTheCurrentScanButNotALaterOne() {
     cluster.addGroup(2);
     cluster.move("k", 2);
     cluster.down.add(2);
@@ -136,7 +136,7 @@ final class SizeScanTest {
   }
 
   @Test
-  void aWalkThatIsEndedAsksNoMore() {
+  void aStoppedScanRunsNoFurtherRounds() {
     CompletableFuture<Optional<KvAnswer.Failed>> end = start(walk());
     cluster.world.pass(5 * MILLI);
     int before = rounds;

@@ -80,7 +80,7 @@ final class ClusterWatchTest {
   }
 
   @Test
-  void withoutWatchersItLooksLessOften() throws InterruptedException {
+  void nodesArePolledLessOftenWithoutWatchers() throws InterruptedException {
     watch.start();
     assertThat(nodes.asked).isEqualTo(3);
     try (ClusterWatch.Watcher watcher = watch.watch(0).orElseThrow()) {
@@ -106,7 +106,7 @@ final class ClusterWatchTest {
   }
 
   @Test
-  void aLongWaitForTheFirstLeadersIsOne() {
+  void aLongWaitForTheFirstLeadersIsAnOutage() {
     assertThat(pastAfterAStartOf(20).getFirst().unavailable()).containsExactly("g1");
   }
 
@@ -126,7 +126,7 @@ final class ClusterWatchTest {
   }
 
   @Test
-  void whoComesLateSeesTheMinutesBeforeAndWhenTheQuorumWasLost() throws InterruptedException {
+  void aLateWatcherGetsTheRecentHistoryAndTheTimeOfAQuorumLoss() throws InterruptedException {
     watch.start();
     for (int step = 1; step <= 400; step++) {
       nowMillis += StatusHistory.STEP_MILLIS;
@@ -157,7 +157,7 @@ final class ClusterWatchTest {
   }
 
   @Test
-  void whoComesLateReadsWhatNodesRemember() throws InterruptedException {
+  void aLateWatcherGetsTheNodesEarlierEventsOnce() throws InterruptedException {
     nodes.publish(1, 10, EventKind.EVENT_KIND_CAMPAIGN, "n1 asks for votes");
     nodes.publish(1, 20, EventKind.EVENT_KIND_LEADER, "n1 leads g1");
     nodes.publish(2, 15, EventKind.EVENT_KIND_FOLLOWER, "n2 follows n1");
@@ -169,7 +169,7 @@ final class ClusterWatchTest {
   }
 
   @Test
-  void aNodeThatFallsSilentAndALeaderThatIsLostAreNews() throws InterruptedException {
+  void anUnreachableNodeALostLeaderAndTheirRecoveryProduceEvents() throws InterruptedException {
     try (ClusterWatch.Watcher watcher = watch.watch(0).orElseThrow()) {
       next(watcher);
       nodes.silent.put(1, true);
@@ -201,7 +201,7 @@ final class ClusterWatchTest {
   }
 
   @Test
-  void aSlowWatcherMissesPicturesButNoItem() throws InterruptedException {
+  void aSlowWatcherSkipsSnapshotsButMissesNoEvent() throws InterruptedException {
     try (ClusterWatch.Watcher watcher = watch.watch(0).orElseThrow()) {
       tick();
       watch.publishEvent(
@@ -216,7 +216,7 @@ final class ClusterWatchTest {
   }
 
   @Test
-  void thereIsALimitToWatching() {
+  void theNumberOfWatchersIsLimited() {
     List<ClusterWatch.Watcher> watchers =
         IntStream.range(0, ClusterWatch.MAX_WATCHERS)
             .mapToObj(i -> watch.watch(0).orElseThrow())

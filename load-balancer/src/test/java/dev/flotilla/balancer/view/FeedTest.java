@@ -15,7 +15,7 @@ final class FeedTest {
   }
 
   @Test
-  void itemsAreNumberedAndThoseSeenAreNotToldAgain() {
+  void itemsAreNumberedAndOnlyThoseAfterAGivenIdAreReturned() {
     feed.add(event(Kind.LEADER, "n1", 1, "n1 leads"));
     feed.add(event(Kind.LEADER, "n2", 2, "n2 leads"));
     assertThat(feed.after(0)).extracting(Feed.Item::id).containsExactly(1L, 2L);
@@ -24,20 +24,20 @@ final class FeedTest {
   }
 
   @Test
-  void anIdOfAnEarlierLifeMeansThatAllIsNews() {
+  void anIdFromBeforeARestartReturnsAllItems() {
     feed.add(event(Kind.LEADER, "n1", 1, "n1 leads"));
     assertThat(feed.after(77)).hasSize(1);
   }
 
   @Test
-  void whatEveryMemberTellsOfItsGroupIsOneThing() {
+  void theSameMembershipEventFromSeveralNodesIsDeduplicated() {
     assertThat(feed.add(event(Kind.MEMBERS, "n1", 1, "the members are n1 n2"))).isTrue();
     assertThat(feed.add(event(Kind.MEMBERS, "n2", 5, "the members are n1 n2"))).isFalse();
     assertThat(feed.add(event(Kind.MEMBERS, "n2", 6, "the members are n1"))).isTrue();
   }
 
   @Test
-  void onlyTheLastAreKept() {
+  void theOldestItemsAreEvictedBeyondTheLimit() {
     for (int i = 0; i < Feed.MAX_ITEMS + 50; i++) {
       feed.add(event(Kind.ELECTION, "n1", i, "n1 asks"));
     }

@@ -96,7 +96,7 @@ final class QuotaWatchTest implements GroupCalls {
   }
 
   @Test
-  void itPollsOnlyWhileThereIsAQuota() {
+  void pollingRunsOnlyWhileAQuotaExists() {
     watch.updateMetadata(state.rawEntries());
     assertThat(timers).isEmpty();
 

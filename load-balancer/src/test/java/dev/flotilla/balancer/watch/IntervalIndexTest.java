@@ -29,7 +29,7 @@ final class IntervalIndexTest {
   }
 
   @Test
-  void itFindsTheIntervalsThatContainAKeyAndNoOthers() {
+  void findReturnsExactlyTheIntervalsThatContainTheKey() {
     IntervalIndex<KeyInterval> index = new IntervalIndex<>(random);
     List<KeyInterval> all = new ArrayList<>();
     for (int step = 0; step < 5_000; step++) {

@@ -245,7 +245,7 @@ final class KeyWatchTest {
   }
 
   @Test
-  void aClientThatWasAwayForTooLongIsTold() {
+  void aClientThatReconnectsTooLateIsNotifiedOfMissedEvents() {
     Client client = new Client();
     watch("a", client).close();
     world.run();
@@ -261,7 +261,7 @@ final class KeyWatchTest {
   }
 
   @Test
-  void aClientThatReconnectsBeforeItIsToldIsToldThen() {
+  void anUndeliveredMissedEventsNoticeIsSentAfterTheNextReconnect() {
     String inFirst = "{b}";
     String inSecond = "{a}";
     Client client = new Client();
@@ -292,7 +292,7 @@ final class KeyWatchTest {
   }
 
   @Test
-  void aQuietWatchSaysHowFarItHasCome() {
+  void aWatchWithoutEventsStillAdvancesItsPosition() {
     Client client = new Client();
     watch("a", client);
     String first = client.last.orElseThrow().toString();
@@ -325,7 +325,7 @@ final class KeyWatchTest {
   }
 
   @Test
-  void onlyPositionsAreTakenForPositions() {
+  void onlyWellFormedPositionsAreParsed() {
     assertThat(WatchPosition.parse("1:5,20:77").orElseThrow()).hasToString("1:5,20:77");
     for (String text : List.of("", "1", "1:", "1:2,", "-1:2", "1:9999999999999999999", "a:b")) {
       assertThat(WatchPosition.parse(text)).as(text).isEmpty();

@@ -11,7 +11,7 @@ class RoundTripTest {
   private final RoundTrip trip = new RoundTrip();
 
   @Test
-  void theShortestCountsForThirtySeconds() {
+  void theEstimateIsTheMinimumOfTheLastThirtySeconds() {
     assertThat(trip.nanos()).isZero();
     trip.add(0, 70 * MILLIS);
     trip.add(1, 60 * MILLIS);
@@ -25,7 +25,7 @@ class RoundTripTest {
   }
 
   @Test
-  void oneSlowAnswerAfterARestIsNoDistance() {
+  void oneSlowSampleAfterAnIdlePeriodDoesNotRaiseTheEstimate() {
     trip.add(0, MILLIS);
     trip.add(3_600 * SECONDS, 2 * SECONDS);
 
@@ -34,7 +34,7 @@ class RoundTripTest {
   }
 
   @Test
-  void waitsGrowOnlyBetweenSitesAndWithinALimit() {
+  void wanRttIsZeroBelow5MillisAndCappedAt500Millis() {
     assertThat(RoundTrip.wanRtt(5 * MILLIS - 1)).isZero();
     assertThat(RoundTrip.wanRtt(5 * MILLIS)).isEqualTo(5 * MILLIS);
     assertThat(RoundTrip.wanRtt(9 * SECONDS)).isEqualTo(500 * MILLIS);

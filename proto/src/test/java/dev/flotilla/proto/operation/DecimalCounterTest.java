@@ -13,7 +13,7 @@ class DecimalCounterTest {
   }
 
   @Test
-  void wholeNumbersOf64BitsCount() {
+  void signed64BitIntegersAreParsed() {
     for (long number : List.of(0L, 7L, -7L, 1_000_000L, Long.MAX_VALUE, Long.MIN_VALUE)) {
       assertThat(DecimalCounter.parse(DecimalCounter.toBytes(number))).hasValue(number);
       assertThat(DecimalCounter.toBytes(number).size()).isLessThanOrEqualTo(20);
@@ -23,7 +23,7 @@ class DecimalCounterTest {
   }
 
   @Test
-  void nothingElseDoes() {
+  void malformedOrOverflowingNumbersAreRejected() {
     for (String text :
         List.of(
             "",

@@ -36,7 +36,7 @@ final class DefinedOnceTest {
   private static final String PROTOCOL = "exchange.proto";
 
   @Test
-  void touchStandsInThreeFiles() throws IOException {
+  void onlyThreeSourceFilesMentionTheTouchOperation() throws IOException {
     List<String> naming = new ArrayList<>();
     for (String folder : FOLDERS) {
       try (Stream<Path> files = Files.walk(repository().resolve(folder))) {

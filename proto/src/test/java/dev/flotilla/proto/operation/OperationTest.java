@@ -58,7 +58,7 @@ final class OperationTest {
   }
 
   @Test
-  void aWriteThatReturnsTheValueReadsItAndTravelsAlone() {
+  void aWriteThatReturnsTheValueAlsoReadsAndCannotBeBatched() {
     assertThat(
             List.of(
                 command().setDelete(delete.setReturnValue(true)),

@@ -75,7 +75,7 @@ class NodeBudgetTest {
   }
 
   @Test
-  void manyPromptRequestsAndRareLateOnesTakeNothing() {
+  void rareLateRequestsDoNotReduceTheBackgroundShare() {
     interval(10_000, 100);
     interval(0, 1);
     assertThat(budget.share()).isEqualTo(1);
@@ -109,7 +109,7 @@ class NodeBudgetTest {
   }
 
   @Test
-  void movesGetTwiceTheLeastShareButAtMostATenthMore() {
+  void theMinimumShareOfMovesIsDoubledButRaisedByAtMostATenth() {
     overload();
     assertThat(waitsInMillis(MOVE, 1, 0)).containsExactly(0L, 10L, 20L);
     assertThat(MOVE.leastShareAbove(0.01)).isEqualTo(0.02);

@@ -79,7 +79,7 @@ final class PeriodicTaskTest {
   }
 
   @Test
-  void aRunThatEndsLaterFailsAlikeAtItsStartAndItsEnd() {
+  void anAsyncRunCountsBothAThrowAndAFailedFutureAsFailures() {
     assertThat(task.start(PeriodicTaskTest::bug)).isCompletedExceptionally();
     assertThat(task.start(() -> CompletableFuture.failedFuture(new IOException("late"))))
         .isCompletedExceptionally();
@@ -87,7 +87,7 @@ final class PeriodicTaskTest {
   }
 
   @Test
-  void theSimulatorSeesABug() {
+  void aStrictTaskRethrowsItsException() {
     assertThatIllegalStateException()
         .isThrownBy(() -> Tasks.STRICT.named("sweep").start(PeriodicTaskTest::bug));
   }

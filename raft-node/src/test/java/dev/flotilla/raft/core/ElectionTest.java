@@ -50,7 +50,7 @@ class ElectionTest {
   }
 
   @Test
-  void aGroupOfOneLeadsOnceItsVoteAndCommitsOnceItsEntryIsDurable() {
+  void aSingleVoterLeadsAndCommitsOnlyAfterItsWritesAreDurable() {
     TestReplica replica = TestReplica.of(1, 1);
     assertThat(replica.tickAtDeadline())
         .containsExactly(
@@ -229,7 +229,7 @@ class ElectionTest {
   }
 
   @Test
-  void aBrokenConnectionToTheLeaderShortensTheWaitAndEndsLoyalty() {
+  void aBrokenConnectionToTheLeaderShortensTheTimeoutAndAllowsPreVotes() {
     TestReplica replica = TestReplica.ofThree(1);
     replica.receive(from(2).to(1).term(4).round(1).heartbeat());
     replica.step(new Input.PeerUnreachable(3));

@@ -24,7 +24,7 @@ class EntryLogTest {
   }
 
   @Test
-  void appliedEntriesLeaveMemoryButForTheLastFew() {
+  void appliedEntriesAreEvictedFromMemoryExceptTheLastFew() {
     log.evictApplied(40, List.of());
     assertThat(entriesOnDiskOnly()).isEqualTo(40);
 
@@ -40,7 +40,7 @@ class EntryLogTest {
   }
 
   @Test
-  void aFollowerThatIsServedFromTheDiskHoldsNothing() {
+  void aFollowerServedFromDiskDoesNotPreventEviction() {
     log.evictApplied(40, List.of());
 
     log.evictApplied(80, List.of(followerAt(31)));

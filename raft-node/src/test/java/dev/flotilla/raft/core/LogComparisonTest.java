@@ -40,7 +40,7 @@ final class LogComparisonTest {
   }
 
   @Test
-  void aFollowerRefusesAnAppendAfterOtherContent() {
+  void aFollowerRefusesAnAppendWhosePrecedingChecksumDiffers() {
     TestReplica follower = followerWith(entry(1, "a"), entry(2, "b"));
     List<Effect> effects = follower.receive(append(2, OTHER_CHAIN, entry(3, "c")));
 
@@ -54,7 +54,7 @@ final class LogComparisonTest {
 
   /** A forged entry arrived before the real entry with the same index and term. */
   @Test
-  void aFollowerFindsOtherContentAmongTheEntriesItHas() {
+  void aFollowerDetectsDifferentContentInEntriesItAlreadyHas() {
     TestReplica follower = followerWith(entry(1, "a"), entry(2, "forged"));
 
     assertThat(sent(follower.receive(append(0, LogChain.START, entry(1, "a"), entry(2, "b")))))
@@ -110,7 +110,7 @@ final class LogComparisonTest {
   }
 
   @Test
-  void aLeaderWithAQuorumBehindItTellsTheFollowerAndDoesNotCountIt() {
+  void aLeaderNotifiesADivergentFollowerAndCommitsWithoutIt() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     leader.propose(5);
     leader.sync();
@@ -126,7 +126,7 @@ final class LogComparisonTest {
   }
 
   @Test
-  void aLeaderThatAQuorumRefusesGivesUpItsLog() {
+  void aLeaderReportsWhenItsLogDiffersFromAQuorum() {
     FakeLog log = FakeLog.ofVoters(1, 2, 3);
     log.append(List.of(entry(1, "wrong")));
     log.hardState = new HardState(1, 0);

@@ -68,7 +68,7 @@ class MembershipChangeTest {
   }
 
   @Test
-  void learnersChangeInOneStepAndCountForNothing() {
+  void learnersAreAddedInOneStepAndDoNotCountTowardsCommit() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     Membership target = learners(Set.of(1, 2, 3), Set.of(4, 5));
     List<Effect> effects = change(leader, target);
@@ -83,7 +83,7 @@ class MembershipChangeTest {
   }
 
   @Test
-  void aVoterThatBecomesALearnerIsOneOnlyAfterTheJointConfiguration() {
+  void aDemotedVoterBecomesALearnerOnlyAfterTheJointConfiguration() {
     Membership joint =
         ConfigChange.firstStep(voters(1, 2, 3), learners(Set.of(1, 2), Set.of(3, 4)));
     assertThat(joint)
@@ -214,7 +214,7 @@ class MembershipChangeTest {
   }
 
   @Test
-  void h49AReplicaThatStandsInOneHalfOfAJointMembershipIsNotRemoved() {
+  void h49AnOutgoingVoterOfAJointConfigurationIsNotReportedAsRemoved() {
     TestReplica member = TestReplica.ofThree(1);
     Membership joint = new Membership(Set.of(1, 2), Set.of(1, 2, 3), Set.of(), Set.of());
     member.receive(from(2).to(1).term(1).commit(1).append(List.of(membership(1, joint))));
@@ -295,7 +295,7 @@ class MembershipChangeTest {
   }
 
   @Test
-  void h49ARemovedReplicaIsAMemberAgainOnceALeaderAppendsWhatLetItIn() {
+  void h49ARemovedReplicaIsAMemberAgainOnceItGetsTheEntryThatReaddsIt() {
     TestReplica removed = TestReplica.ofThree(3);
     removed.receive(new PreVoteReply(1, 3, 0, false, 1));
     assertThat(removed.role()).isEqualTo(Role.LEARNER);
@@ -325,7 +325,7 @@ class MembershipChangeTest {
   }
 
   @Test
-  void aCutTailBringsThePreviousMembershipBack() {
+  void truncatingAMembershipEntryRestoresThePreviousMembership() {
     TestReplica follower = TestReplica.ofThree(1);
     Entry entry = new Entry(1, 1, EntryKind.MEMBERSHIP, 0, MembershipCodec.encode(voters(1, 2)));
     follower.receive(from(2).to(1).term(1).append(List.of(entry)));

@@ -53,7 +53,7 @@ final class PeerMessageFuzzTest {
           new Message.TimeoutNow(2, 1, 1, 1));
 
   @Test
-  void messagesOfPeers() {
+  void fuzzedMessageBytesCauseNoUnexpectedException() {
     Fuzzer bytes =
         Fuzzer.of("peer messages")
             .allow(InvalidProtocolBufferException.class)
@@ -63,7 +63,7 @@ final class PeerMessageFuzzTest {
   }
 
   @Test
-  void strangeMessagesOfPeers() {
+  void fuzzedTextFormatMessagesCauseNoUnexpectedException() {
     Fuzzer texts =
         Fuzzer.of("peer messages as text")
             .allow(TextFormat.ParseException.class)

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class QuorumTest {
 
   @Test
-  void aMajorityHasReachedTheMedian() {
+  void theQuorumValueIsTheLowerMedianOfTheVoters() {
     Quorum three = new Quorum(TestReplica.voters(1, 2, 3));
     assertThat(three.quorumValue(node -> node * 10L)).isEqualTo(20);
     Quorum four = new Quorum(TestReplica.voters(1, 2, 3, 4));

@@ -113,7 +113,7 @@ class ReadIndexTest {
   }
 
   @Test
-  void aLostRoundIsMadeGoodByTheNextHeartbeat() {
+  void theNextHeartbeatConfirmsAReadWhoseRoundWasLost() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     leader.step(new Input.Read(9, false));
     leader.tickAtDeadline();
@@ -149,7 +149,7 @@ class ReadIndexTest {
   }
 
   @Test
-  void aGroupOfOneReadsWithoutAsking() {
+  void aSingleVoterConfirmsAReadWithoutMessages() {
     TestReplica alone = TestReplica.of(1, 1);
     alone.tickAtDeadline();
     alone.sync();

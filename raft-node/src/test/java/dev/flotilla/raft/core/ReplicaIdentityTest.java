@@ -110,7 +110,7 @@ class ReplicaIdentityTest {
   }
 
   @Test
-  void aLeaderBindsEveryoneAtOnceWhenItHasHeardAllVoters() {
+  void aLeaderRegistersAllIncarnationsAtOnceAfterHearingFromEveryVoter() {
     TestReplica leader = replica(1, Membership.ofVoters(Set.of(1, 2, 3)), ReplicaIdentity.of(10));
     elect(leader);
     leader.sync();
@@ -121,7 +121,7 @@ class ReplicaIdentityTest {
   }
 
   @Test
-  void aLeaderDoesNotWaitForeverForAVoterThatNeverCameIfThereAreEnough() {
+  void aGroupOfFiveIsInitialisedWithFourVotersButNotWithThree() {
     TestReplica leader =
         replica(1, Membership.ofVoters(Set.of(1, 2, 3, 4, 5)), ReplicaIdentity.of(10));
     leader.tickAtDeadline();
@@ -211,7 +211,7 @@ class ReplicaIdentityTest {
   }
 
   @Test
-  void h50AReplicaThatSeesItsNodeBoundToAnotherNeitherVotesNorCampaigns() {
+  void h50AReplacedIncarnationNeitherVotesNorCampaigns() {
     TestReplica replaced = replica(2, INITIALISED, ReplicaIdentity.of(21));
     assertThat(replaced.role()).isEqualTo(Role.LEARNER);
     assertThat(replaced.status().membershipStatus()).isEqualTo(MembershipStatus.REPLACED);
@@ -245,7 +245,7 @@ class ReplicaIdentityTest {
   }
 
   @Test
-  void h50AMemberThatWasAwayFollowsALeaderItsMembershipDoesNotKnow() {
+  void h50ALaggingMemberFollowsALeaderWithAnUnknownIncarnation() {
     TestReplica away = replica(2, INITIALISED, ReplicaIdentity.of(20));
     away.receive(from(1).to(2).term(5).commit(1).append(List.of(TestReplica.entry(1, 5))), 11);
     assertThat(away.status().leader()).isEqualTo(1);
@@ -288,7 +288,7 @@ class ReplicaIdentityTest {
   }
 
   @Test
-  void h50AnEchoOfAReplicaThatIsGoneChangesNothing() {
+  void h50RepliesFromAnotherIncarnationChangeNothingWhileTheMemberAnswers() {
     TestReplica leader = leaderOfInitialisedGroup();
     for (int i = 0; i < 100; i++) {
       leader.receive(from(3).to(1).term(1).heartbeatReply(), 31);
@@ -299,7 +299,7 @@ class ReplicaIdentityTest {
 
   /** The leader's recorded progress belongs to the follower's previous incarnation. */
   @Test
-  void h50TheReplicaThatIsBoundAnewStartsFromNothing() {
+  void h50TheMatchIndexIsResetForANewIncarnation() {
     TestReplica leader = leaderOfInitialisedGroup();
     heartbeats(leader, 100, 20, 31);
     assertThat(leader.status().peers().get(1).matchIndex()).isZero();
@@ -389,7 +389,7 @@ class ReplicaIdentityTest {
   }
 
   @Test
-  void membershipsAreDescribedForPeople() {
+  void membershipToStringShowsVotersWithTheirIncarnations() {
     assertThat(INITIALISED.with(new Member(2, 31, "h:1", true, 3)).toString())
         .isEqualTo("voters 1#a 2#1f+3 3#1e");
     assertThat(Membership.EMPTY.toString()).isEqualTo("nobody");

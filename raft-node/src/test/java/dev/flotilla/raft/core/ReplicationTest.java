@@ -220,7 +220,7 @@ class ReplicationTest {
   }
 
   @Test
-  void aSlowFollowerGainsOnWritesThatTheOtherCommitsAtOnce() {
+  void aLaggingFollowerIsSentEntriesAtTwiceTheWriteRate() {
     TestReplica leader = leaderOfReturningFollower();
     leader.take();
 
@@ -470,7 +470,7 @@ class ReplicationTest {
   }
 
   @Test
-  void theApplierIsGivenOnlyWhatWasAnnounced() {
+  void entriesCannotBeFetchedForApplyBeforeTheirCommitIsAnnounced() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     leader.propose(5);
     assertThatThrownBy(() -> leader.core.entries(1, 2, 1_000)).hasMessageContaining("announced");

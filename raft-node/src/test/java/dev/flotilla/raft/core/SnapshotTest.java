@@ -91,7 +91,7 @@ class SnapshotTest {
   }
 
   @Test
-  void h43ALostAcknowledgementIsMadeGoodByALaterRound() {
+  void h43TheLeaderProbesAtTheSnapshotIndexIfItsAcknowledgementIsLost() {
     TestReplica leader = leaderWithALostFollower();
     probeFails(leader);
     leader.propose(5);
@@ -287,7 +287,7 @@ class SnapshotTest {
   }
 
   @Test
-  void aLeaderTakesNoSnapshots() {
+  void aLeaderIgnoresAReceivedSnapshot() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     assertThat(leader.step(new Input.SnapshotReceived(2, 1, AT_TEN))).isEmpty();
     assertThat(leader.role()).isEqualTo(Role.LEADER);

@@ -31,7 +31,7 @@ final class TranscriptTest {
 
   @ParameterizedTest
   @MethodSource("transcripts")
-  void happensAsWritten(String name) throws IOException {
+  void replayingATranscriptProducesItsRecordedOutput(String name) throws IOException {
     Path file = FOLDER.resolve(name);
     List<String> expected = Files.readAllLines(file);
     List<String> actual = new ArrayList<>();

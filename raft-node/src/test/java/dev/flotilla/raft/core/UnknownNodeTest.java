@@ -15,7 +15,7 @@ class UnknownNodeTest {
   private static final int OUTSIDER = 99;
 
   @Test
-  void itCannotDeposeALeader() {
+  void anUnknownNodeCannotDeposeALeader() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
     for (long term : new long[] {1, 2, 1L << 40, Long.MAX_VALUE}) {
       leader.receive(from(OUTSIDER).to(1).term(term).round(1).heartbeat());
@@ -30,7 +30,7 @@ class UnknownNodeTest {
   }
 
   @Test
-  void itCannotTakeAFollowerFromItsLeader() {
+  void anUnknownNodeCannotTakeAFollowerFromItsLeader() {
     TestReplica follower = TestReplica.ofThree(1);
     follower.append(from(2).term(1).entriesOfTerms(1));
     follower.receive(from(OUTSIDER).to(1).term(1).round(1).commit(1).heartbeat());
@@ -43,7 +43,7 @@ class UnknownNodeTest {
   }
 
   @Test
-  void itIsFollowedWhenThereIsNoLeaderButGivesWayToAMember() {
+  void anUnknownLeaderIsFollowedOnlyUntilAMemberLeads() {
     TestReplica follower = TestReplica.ofThree(1);
     follower.append(from(2).term(1).commit(1).entriesOfTerms(1, 1));
     follower.sync();
@@ -63,7 +63,7 @@ class UnknownNodeTest {
   }
 
   @Test
-  void itCannotTellAReplicaThatItWasRemoved() {
+  void aRemovalNoticeFromAnUnknownNodeIsIgnored() {
     TestReplica replica = TestReplica.ofThree(1);
     replica.tickAtDeadline();
     replica.receive(new PreVoteReply(OUTSIDER, 1, 0, false, Long.MAX_VALUE));
@@ -72,7 +72,7 @@ class UnknownNodeTest {
   }
 
   @Test
-  void itsSnapshotIsNotInstalled() {
+  void aSnapshotFromAnUnknownNodeIsNotInstalled() {
     TestReplica follower = TestReplica.ofThree(1);
     follower.append(from(2).term(1).entriesOfTerms(1));
     SnapshotMeta forged = new SnapshotMeta(1_000, 1, TestReplica.voters(OUTSIDER));
@@ -81,7 +81,7 @@ class UnknownNodeTest {
   }
 
   @Test
-  void itCannotStopAReplicaThatWaitsToJoin() {
+  void anUnknownNodeCannotStopAJoiningReplica() {
     TestReplica joining = TestReplica.of(4);
     joining.receive(from(OUTSIDER).to(4).term(1).round(1).commit(1_000).heartbeat());
     joining.receive(from(2).to(4).term(1).round(1).heartbeat());
@@ -91,7 +91,7 @@ class UnknownNodeTest {
   }
 
   @Test
-  void noMessageUsesUpTheTerms() {
+  void oneMessageRaisesTheTermByAtMostTheMaximumStep() {
     TestReplica follower = TestReplica.ofThree(1);
     follower.receive(from(2).to(1).term(Long.MAX_VALUE).round(1).heartbeat());
     assertThat(follower.term()).isEqualTo(RaftCore.MAX_TERM_STEP);
@@ -100,7 +100,7 @@ class UnknownNodeTest {
   }
 
   @Test
-  void aReplicaFindsBackToAGroupThatIsFarAhead() {
+  void aReplicaCatchesUpWithAMuchHigherTermInSteps() {
     long term = 5 * RaftCore.MAX_TERM_STEP + 3;
     for (TestReplica behind : List.of(TestReplica.ofThree(1), TestReplica.of(1))) {
       for (int i = 0; i < 6; i++) {

@@ -25,7 +25,7 @@ final class DirectoryLockTest {
   }
 
   @Test
-  void canBeTakenAgainOnceGivenBack() throws IOException {
+  void canBeAcquiredAgainAfterRelease() throws IOException {
     DirectoryLock.acquire(directory).close();
     DirectoryLock.acquire(directory.resolve("../" + directory.getFileName())).close();
   }

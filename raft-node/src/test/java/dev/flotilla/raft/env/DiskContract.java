@@ -75,7 +75,7 @@ abstract class DiskContract {
   }
 
   @Test
-  void openModesRefuseWhatTheyMustNotFind() throws IOException {
+  void openRefusesMissingFilesFoldersAndCreatingAnExistingFile() throws IOException {
     Disk disk = disk();
     assertThatThrownBy(() -> disk.open("a", OpenMode.READ)).isInstanceOf(IOException.class);
     assertThatThrownBy(() -> disk.open("a", OpenMode.READ_WRITE)).isInstanceOf(IOException.class);
@@ -118,7 +118,7 @@ abstract class DiskContract {
   }
 
   @Test
-  void createsFoldersWithTheirParentsAndAgain() throws IOException {
+  void createDirectoriesCreatesParentsAndIsIdempotent() throws IOException {
     Disk disk = disk();
     disk.createDirectories("a/b/c");
     disk.createDirectories("a/b/c");
@@ -198,7 +198,7 @@ abstract class DiskContract {
   }
 
   @Test
-  void saysHowMuchRoomThereIs() throws IOException {
+  void reportsUsableSpace() throws IOException {
     assertThat(disk().usableBytes()).isPositive();
   }
 

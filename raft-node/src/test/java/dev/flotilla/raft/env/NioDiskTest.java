@@ -24,7 +24,7 @@ final class NioDiskTest extends DiskContract {
   }
 
   @Test
-  void createsItsFolderAndTellsWherePathsLie() throws IOException {
+  void createsItsRootFolderAndResolvesPathsAgainstIt() throws IOException {
     disk.open("f", OpenMode.CREATE_NEW).close();
     assertThat(disk.resolve("f")).exists().isEqualTo(directory.resolve("deep/node/f"));
     assertThat(disk.root()).isEqualTo(directory.resolve("deep/node"));

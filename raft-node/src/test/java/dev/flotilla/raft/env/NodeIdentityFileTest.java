@@ -43,7 +43,7 @@ final class NodeIdentityFileTest {
 
   /** Release 0.3 may have restored the cluster, and its upgrade may not be finalized. */
   @Test
-  void joiningAGenerationKeepsTheWayBackToRelease03() throws IOException {
+  void joiningAGenerationKeepsTheFormatReadableByRelease03() throws IOException {
     NodeIdentityFile joined =
         NodeIdentityFile.openOrCreate(disk, "c1", 3, new SplittableRandom(1), List.of(), 2);
     NodeLevel level = NodeLevel.of(disk, joined);
@@ -72,7 +72,7 @@ final class NodeIdentityFileTest {
   }
 
   @Test
-  void nearlyValidFilesAreRefusedOrSayTheSame() throws IOException {
+  void fuzzedFilesAreRefusedOrYieldTheSameIdentity() throws IOException {
     NodeIdentity identity = open("c1", 3, 1).identity();
     Fuzzer.of("IDENTITY")
         .allow(NodeIdentityException.class)

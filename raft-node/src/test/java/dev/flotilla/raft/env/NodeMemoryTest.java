@@ -24,7 +24,7 @@ final class NodeMemoryTest {
   }
 
   @Test
-  void whateverClientsHoldTheLargestEntryCanBeReplicated() {
+  void theLargestEntryCanBeReplicatedWhenClientAccountsAreFull() {
     for (Account account : List.of(Account.REQUESTS, Account.WAITING_READS, Account.RESERVATIONS)) {
       fill(account, 20 << 10);
       fill(account, 300);
@@ -49,7 +49,7 @@ final class NodeMemoryTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1 << 10, MIB})
-  void aPeerThatDoesNotReadLeavesHalfToTheOthers(int messageBytes) {
+  void aStalledPeerHoldsAtMostHalfOfTheQueueMemory(int messageBytes) {
     long held = 0;
     while (memory.tryReserve(Account.PEERS_OUT, messageBytes, held)) {
       held += messageBytes;

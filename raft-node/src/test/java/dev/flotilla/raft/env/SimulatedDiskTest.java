@@ -59,7 +59,7 @@ final class SimulatedDiskTest extends DiskContract {
   }
 
   @Test
-  void everySectorIsDecidedForItself() throws IOException {
+  void unsyncedSectorsSurviveACrashIndependently() throws IOException {
     Set<String> outcomes = new HashSet<>();
     for (int seed = 0; seed < 300; seed++) {
       SimulatedDisk disk = new SimulatedDisk();
@@ -124,7 +124,7 @@ final class SimulatedDiskTest extends DiskContract {
   }
 
   @Test
-  void aFullDiskTakesWhatFits() throws IOException {
+  void aWriteBeyondTheQuotaIsPartialAndFails() throws IOException {
     disk.setQuotaBytes(10);
     try (DiskFile file = disk.open("a", OpenMode.CREATE_NEW)) {
       file.write(0, bytes("12345678"));
@@ -284,7 +284,7 @@ final class SimulatedDiskTest extends DiskContract {
   }
 
   @Test
-  void theRoomUsedFollowsEveryName() throws IOException {
+  void usedSpaceTracksRenamesTruncationsDeletesAndCrashes() throws IOException {
     disk.setQuotaBytes(1_000);
     writeSynced(disk, "a", "x".repeat(100));
     writeSynced(disk, "b", "x".repeat(10));

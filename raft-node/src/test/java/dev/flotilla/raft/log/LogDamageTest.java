@@ -169,7 +169,7 @@ final class LogDamageTest {
   }
 
   @Test
-  void theSameHoleIsDamageOnceTheSyncReturnedAndAnotherFollowed() throws IOException {
+  void aFlippedBitInABatchFollowedByAnotherSyncIsDamage() throws IOException {
     log.create(1, base(0, 0));
     syncedEntries(1, 1, 1);
     int before = lastByte(disk.content(FIRST)) / 512 * 512 + 512;
@@ -309,7 +309,7 @@ final class LogDamageTest {
   }
 
   @Test
-  void theMovedTailIsGoneFromItsOldPlaceBeforeAnythingElseIsWritten() throws IOException {
+  void recoveryDurablyTruncatesTheOldSegmentBeforeNewWrites() throws IOException {
     log.create(1, base(0, 0));
     syncedEntries(1, 1, 3);
     disk.kill();

@@ -96,7 +96,7 @@ final class LogFailureTest {
   }
 
   @Test
-  void aFullDiskStopsTheLogAndRoomBringsItBack() throws IOException {
+  void aFullDiskFailsTheSyncAndTheLogRecoversOnceSpaceIsFreed() throws IOException {
     disk.setQuotaBytes(100_000);
     long index = 3;
     while (true) {
@@ -189,7 +189,7 @@ final class LogFailureTest {
    * If the disk fills while the reserve file is being created, the file must be recreated later.
    */
   @Test
-  void aReserveReleasedWhileItIsMadeIsMadeAgain() throws IOException {
+  void reservedSpaceReleasedDuringItsCreationCanBeReservedAgain() throws IOException {
     SimulatedDisk small = new SimulatedDisk();
     small.createDirectories("wal");
     ReservedSpace reserved =

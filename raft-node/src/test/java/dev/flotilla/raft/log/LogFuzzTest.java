@@ -25,7 +25,7 @@ final class LogFuzzTest {
   private final List<Map<Integer, LogModel.Group>> states = new ArrayList<>();
 
   @Test
-  void theLastSegment() throws IOException {
+  void aCorruptLastSegmentIsRefusedOrRecoversASyncedState() throws IOException {
     write();
     List<String> names = disk.list(Logs.DIRECTORY);
     fuzz("last log segment", names.getLast(), states);
@@ -33,7 +33,7 @@ final class LogFuzzTest {
 
   /** Later segments hold acknowledged entries, so recovery must not drop any part of this one. */
   @Test
-  void anEarlierSegment() throws IOException {
+  void aCorruptEarlierSegmentIsRefusedOrLosesNothing() throws IOException {
     write();
     List<String> names = disk.list(Logs.DIRECTORY);
     fuzz("earlier log segment", names.get(1), states.subList(states.size() - 1, states.size()));
@@ -67,7 +67,7 @@ final class LogFuzzTest {
   }
 
   @Test
-  void termAndVote() throws IOException {
+  void aCorruptReplicaFileIsRefusedOrYieldsASavedTermAndVote() throws IOException {
     String folder = "groups/g3";
     ReplicaRecord first = new ReplicaRecord(77, false, new HardState(4, 2));
     ReplicaRecord second = new ReplicaRecord(77, false, new HardState(5, 1));

@@ -164,7 +164,7 @@ final class LogRepairTest {
 
   /** Group 2 has compacted everything it had in the old segments. */
   @Test
-  void damageToWhatAGroupNeedsNoMoreCostsItNothing() throws IOException {
+  void damageToCompactedEntriesLeavesTheirGroupIntact() throws IOException {
     String oldest = "wal/" + disk.list("wal").getFirst();
     disk.flipBit(oldest, 1024 + 60, 0);
     assertThat(repair(disk)).containsExactly(2);

@@ -126,7 +126,7 @@ final class WriteAheadLogTest {
   }
 
   @Test
-  void appendsMustFit() {
+  void appendsThatLeaveAGapOrOverwriteTheBaseAreRejected() {
     GroupLog g1 = log.create(1, base(5, 1));
     g1.append(entries(6, 8, 1));
     assertThatThrownBy(() -> g1.append(entries(10, 10, 1)))

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 final class ClientIngressTest {
 
   @Test
-  void theLargestValueMovesAfterTheLimitWasLowered() {
+  void onlyInternalRequestsMayExceedTheCommandSizeLimit() {
     EventQueue queue = new EventQueue(1_000);
     InflightLimit.Share inflight = new InflightLimit(10, 64 << 20).newShare();
     ClientIngress ingress =
@@ -71,7 +71,7 @@ final class ClientIngressTest {
   }
 
   @Test
-  void noClientKeepsARequestForWeeks() {
+  void aClientsTimeoutIsCappedAtTheMaximum() {
     SystemClock clock = new SystemClock();
     EventQueue queue = new EventQueue(1_000);
     ClientIngress ingress =

@@ -52,7 +52,7 @@ final class ClientRequestFuzzTest {
   }
 
   @Test
-  void strangeRequests() {
+  void everyFuzzedTextFormatRequestIsQueuedOrRefused() {
     Fuzzer.of("client requests as text")
         .allow(TextFormat.ParseException.class)
         .examples(BATCH.toString())

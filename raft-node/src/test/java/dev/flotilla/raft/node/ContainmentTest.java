@@ -61,7 +61,7 @@ final class ContainmentTest {
    * replica fails. The same message from another incarnation has no effect.
    */
   @Test
-  void aCoreThatMeetsTheImpossibleStopsItsReplicaAndNoOther() throws IOException {
+  void aRaftInvariantViolationFailsOnlyItsOwnReplica() throws IOException {
     try (RuntimeCluster cluster = new RuntimeCluster(1, 3, 2)) {
       cluster.startAll();
       cluster.write("set a 1");
@@ -91,7 +91,7 @@ final class ContainmentTest {
   }
 
   @Test
-  void aPassThatFailsEndsEachOperatorRequestOnce() throws IOException {
+  void anEventLoopFailureCompletesEachAdminRequestOnce() throws IOException {
     try (RuntimeCluster cluster = new RuntimeCluster(1, 1, 2)) {
       cluster.startAll();
       NodeRuntime node = cluster.nodes.get(1).assembly();

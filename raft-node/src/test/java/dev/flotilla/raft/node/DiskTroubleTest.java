@@ -53,7 +53,7 @@ final class DiskTroubleTest {
   }
 
   @Test
-  void aLeaderWithoutRoomIsFollowedByAMemberThatHasRoom() throws IOException {
+  void aLeaderWithAFullDiskIsReplacedByAMemberWithFreeSpace() throws IOException {
     try (RuntimeCluster cluster = withAReserve()) {
       int full = cluster.awaitLeader(GROUP);
       int nearlyFull = cluster.followerOf(full);
@@ -70,7 +70,7 @@ final class DiskTroubleTest {
   }
 
   @Test
-  void idleLeadersAmongManyGroupsLeaveAFullDisk() throws IOException {
+  void aQuiescentLeaderWithAFullDiskTransfersLeadership() throws IOException {
     RuntimeCluster many = new RuntimeCluster(11, 3, ActiveReplicas.MIN_REPLICAS);
     many.raft = RaftOptions.DEFAULT.withQuiesce(true);
     try (RuntimeCluster cluster = withAReserve(many)) {

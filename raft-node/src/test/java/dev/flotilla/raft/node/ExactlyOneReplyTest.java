@@ -23,7 +23,7 @@ final class ExactlyOneReplyTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-  void everyRequestIsAnsweredOnceAndNoAnswerLies(long seed) throws IOException {
+  void everyRequestIsAnsweredOnceWithItsTrueOutcome(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     Map<Long, Asked> commands = new HashMap<>();
     Map<Integer, Integer> lives = new HashMap<>();

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 final class ForgedEntryTest {
 
   @Test
-  void aReplicaWithAForgedEntryIsFoundAndBecomesANewOne() throws IOException {
+  void aReplicaWithAForgedEntryStopsAndRejoinsAsANewIncarnation() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       cluster.write("set a true");
       int leader = cluster.awaitLeader(GROUP);

@@ -20,7 +20,7 @@ final class GroupTimeTest {
   }
 
   @Test
-  void aKeySetAfterAPauseOfTheGroupLivesItsWholeTime() throws IOException {
+  void aKeySetAfterGroupDowntimeGetsItsFullTtl() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       cluster.write("set a 1");
       stopFor(cluster, 25_000);

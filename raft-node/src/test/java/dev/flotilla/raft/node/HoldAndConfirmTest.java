@@ -77,7 +77,7 @@ final class HoldAndConfirmTest {
   }
 
   @Test
-  void theHashIsThatOfThePositionThoughLaterEntriesCommitWithIt() {
+  void theConfirmedStateHashExcludesEntriesAfterTheHeldPosition() {
     cluster.network.isolate(leader);
     cluster.command(leader, "set a 2");
     cluster.run(2);
@@ -98,7 +98,7 @@ final class HoldAndConfirmTest {
   }
 
   @Test
-  void aLeaderReleasesItselfWhichVoidsTheCut() {
+  void anExpiredHoldReleasesWritesAndInvalidatesTheCut() {
     LogEnd end = hold(20);
     long write = cluster.command(leader, "set a 2");
     cluster.run(15);
@@ -111,7 +111,7 @@ final class HoldAndConfirmTest {
   }
 
   @Test
-  void anIdleLeaderConfirmsAlsoAfterItsLimit() {
+  void anIdleLeaderStillConfirmsAfterTheHoldExpires() {
     LogEnd end = hold(20);
     cluster.run(300);
     assertThat(release(end).getVerdict()).isEqualTo(Verdict.VERDICT_CONFIRMED);
@@ -126,7 +126,7 @@ final class HoldAndConfirmTest {
   }
 
   @Test
-  void aQuestionHoldsNothingAndAFollowerLeadsNothing() {
+  void aZeroDurationHoldBlocksNoWritesAndAFollowerReportsNoLogEnd() {
     assertThat(hold(cluster.followerOf(leader), 500).getLeadsList()).isEmpty();
     LogEnd end = hold(0);
     cluster.command(leader, "set a 2");
@@ -151,7 +151,7 @@ final class HoldAndConfirmTest {
   }
 
   @Test
-  void aLeaderThatStepsDownRefusesWhatItHeldAtOnce() {
+  void aLeaderThatStepsDownRejectsHeldWritesAtOnce() {
     hold(1_000);
     long write = cluster.command(leader, "set a 3");
     cluster.step();
@@ -174,7 +174,7 @@ final class HoldAndConfirmTest {
   }
 
   @Test
-  void aReplicaThatEndsAnswersTheHeldWritesAndTheConfirmation() {
+  void deletingAReplicaAnswersHeldWritesAndThePendingConfirmation() {
     cluster.network.isolate(leader);
     CompletableFuture<ReleaseReply> released = startRelease(hold(500));
     hold(500);

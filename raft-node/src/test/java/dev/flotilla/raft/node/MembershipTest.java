@@ -180,7 +180,7 @@ final class MembershipTest {
   }
 
   @Test
-  void threeBecomeFiveAndSevenAndThreeAgainWhileClientsWrite() throws IOException {
+  void aGroupGrowsToSevenAndShrinksToThreeWithoutLosingWrites() throws IOException {
     try (RuntimeCluster cluster = initialisedGroupOfThree()) {
       Load load = new Load(cluster);
       for (int node = 4; node <= 7; node++) {
@@ -268,7 +268,7 @@ final class MembershipTest {
 
   /** The leader must not dial an address merely because a request names it. */
   @Test
-  void aNodeThatIsNotThereIsNotAdded() throws IOException {
+  void anUnreachableNodeIsNotAdded() throws IOException {
     try (RuntimeCluster cluster = initialisedGroupOfThree()) {
       int leader = cluster.awaitLeader(GROUP);
       Change change = new Change();

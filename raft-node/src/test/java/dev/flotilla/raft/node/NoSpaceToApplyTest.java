@@ -69,7 +69,7 @@ final class NoSpaceToApplyTest {
   }
 
   @Test
-  void aCallerThatWaitsTooLongIsToldWhatIsKnown() throws IOException {
+  void aTimedOutWriteIsUnknownAndATimedOutReadIsNotApplied() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       cluster.write("append a 1");
       int leader = cluster.awaitLeader(GROUP);
@@ -110,7 +110,7 @@ final class NoSpaceToApplyTest {
   }
 
   @Test
-  void aSnapshotWithoutRoomIsInstalledWhenThereIs() throws IOException {
+  void snapshotInstallationWaitsForFreeSpace() throws IOException {
     try (RuntimeCluster cluster = SnapshotFlowTest.withAFollowerFarBehind(3)) {
       cluster.start(3);
       machine(cluster, 3).noRoom = true;
@@ -129,7 +129,7 @@ final class NoSpaceToApplyTest {
 
   /** After a restart, the node applies the remaining entries from its log. */
   @Test
-  void aNodeThatStopsWithoutRoomAnswersWhatItHolds() throws IOException {
+  void shutdownAnswersUnappliedWritesWithAnUnknownOutcome() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       cluster.write("append a 1");
       int leader = cluster.awaitLeader(GROUP);
@@ -149,7 +149,7 @@ final class NoSpaceToApplyTest {
   }
 
   @Test
-  void aStateMachineThatFailsInsteadAnswersWhatItHolds() throws IOException {
+  void aStateMachineFailureAnswersUnappliedWritesWithAnUnknownOutcome() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       int leader = cluster.awaitLeader(GROUP);
       machine(cluster, leader).noRoom = true;
@@ -169,7 +169,7 @@ final class NoSpaceToApplyTest {
    * A due expiry is proposed once there is disk space. Until then, the event loop must not spin.
    */
   @Test
-  void aLeaderWithoutRoomRestsAlthoughSomethingIsDue() throws IOException {
+  void aLeaderWithoutSpaceDoesNotBusyLoopOnADueExpiry() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       cluster.write("ttl a 1 500");
       int leader = cluster.awaitLeader(GROUP);

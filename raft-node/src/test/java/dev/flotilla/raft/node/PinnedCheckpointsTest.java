@@ -80,7 +80,7 @@ final class PinnedCheckpointsTest {
   }
 
   @Test
-  void itIsReleasedWhenItsReaderIsSilentForAMinute() throws IOException {
+  void aCheckpointIsReleasedAfterItsIdleTimeout() throws IOException {
     OpenedCheckpoint silent = open(GROUP, 0);
     OpenedCheckpoint read = open(GROUP, 0);
     clock.advanceNanos(PinnedCheckpoints.IDLE_TIMEOUT_NANOS - 1);
@@ -94,7 +94,7 @@ final class PinnedCheckpointsTest {
   }
 
   @Test
-  void aDiskThatRunsLowKeepsNone() throws IOException {
+  void aNearlyFullDiskReleasesCheckpointsAndRefusesNewOnes() throws IOException {
     open(GROUP, 0);
     disk.setQuotaBytes(MIN_FREE);
     checkpoints.expire();
@@ -103,7 +103,7 @@ final class PinnedCheckpointsTest {
   }
 
   @Test
-  void theirNumberIsLimitedAndAStartDeletesThem() throws IOException {
+  void checkpointsAreLimitedPerGroupAndDeletedOnRestart() throws IOException {
     for (int i = 0; i < PinnedCheckpoints.MAX_PER_GROUP; i++) {
       open(GROUP, 0);
     }
@@ -122,7 +122,7 @@ final class PinnedCheckpointsTest {
   }
 
   @Test
-  void onlyRangesWithinItsFilesAreRead() throws IOException {
+  void rangesOutsideTheCheckpointsFilesAreRefused() throws IOException {
     FileRange whole = whole(open(GROUP, 0));
     for (FileRange.Builder wrong :
         List.of(

@@ -243,7 +243,7 @@ final class ReplicaSetTest {
   }
 
   @Test
-  void eachOwnCommandIsAnEntryThatIsNotFromClients() throws IOException {
+  void eachInternalCommandGetsItsOwnEntryMarkedAsInternal() throws IOException {
     try (RuntimeCluster cluster = new RuntimeCluster(1, 1, 1).startAll()) {
       NodeRuntime node = node(cluster, cluster.awaitLeader(RuntimeCluster.GROUP));
       List<Long> requests =

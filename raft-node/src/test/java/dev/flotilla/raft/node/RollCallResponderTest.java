@@ -94,7 +94,7 @@ final class RollCallResponderTest {
   }
 
   @Test
-  void aCommitIndexIsPublishedBeforeItLeavesAndTheAnswerWaitsForIt() {
+  void aRollCallWaitsUntilEverySentCommitIndexIsApplied() {
     cluster.write("set a 1");
     long applied = cluster.nodes.get(leader).machines.get(GROUP).applied().index();
     cluster.nodes.get(leader).applierPaused = true;
@@ -127,7 +127,7 @@ final class RollCallResponderTest {
 
   /** Unlike in the other tests, the two threads run concurrently, while the leader changes. */
   @Test
-  void aThreadThatRacesWithTheLoopsSeesNoTermOlderThanWhatHasLeft() {
+  void aConcurrentRollCallNeverSeesATermOlderThanOneAlreadySent() {
     record Told(NodeRuntime node, long term) {}
     AtomicReference<Told> newest =
         new AtomicReference<>(new Told(cluster.nodes.get(leader).assembly(), 0));
@@ -171,7 +171,7 @@ final class RollCallResponderTest {
   }
 
   @Test
-  void onlyALeaderThatHasCommittedInItsTermAnswersAsOne() {
+  void aLeaderRollCallIsRefusedUntilTheLeaderCommitsInItsTerm() {
     assertThat(ask(cluster.followerOf(leader), AS_LEADER).getError())
         .isEqualTo(ErrorCode.ERROR_CODE_NOT_LEADER);
     long known = cluster.replica(leader, GROUP).getLastIndex();
@@ -190,7 +190,7 @@ final class RollCallResponderTest {
   }
 
   @Test
-  void aLeaderNamesTheReplicasOfItsVotersAndEachTermHasItsNumber() {
+  void theReplyListsVoterIncarnationsAndANewLeaderChangesItsNumber() {
     cluster.write("set a 1");
     Reply before = ask(leader, AS_LEADER);
     assertThat(before.getLeadership().getVotersList()).hasSize(3);
@@ -208,7 +208,7 @@ final class RollCallResponderTest {
   }
 
   @Test
-  void theTimeRunsOnWhileTheLoopSleeps() {
+  void groupTimeAdvancesWhileTheEventLoopIsIdle() {
     cluster.write("set a 1");
     long before = ask(leader, AS_LEADER).getGroupMillis();
     cluster.clock.advanceNanos(TimeUnit.MILLISECONDS.toNanos(70));
@@ -217,7 +217,7 @@ final class RollCallResponderTest {
 
   /** Otherwise a reader could see an expired key together with a key written after the expiry. */
   @Test
-  void theTimeIsNoEarlierThanTheStateThatIsShown() {
+  void theReportedGroupTimeIsNotBehindTheAppliedState() {
     cluster.write("set a 1");
     cluster.nodes.get(leader).applierPaused = true;
     RegisterMachine machine = cluster.nodes.get(leader).machines.get(GROUP);

@@ -42,7 +42,7 @@ final class BackupAgesTest {
   }
 
   @Test
-  void aDeadServiceDecidesBesideALivingOneHoweverLongAgoItDied() {
+  void aLongDeadServiceDeterminesTheRestorableAgeDespiteALiveOne() {
     service("alive", 3_000);
     service("dead", 400 * DAY);
     assertThat(late()).containsExactly("dead");
@@ -73,7 +73,7 @@ final class BackupAgesTest {
   }
 
   @Test
-  void theNewestOfSingleBackupsIsLateForTwoWeeksOnly() {
+  void theNewestOneOffBackupStopsCountingAsLateAfterTwoWeeks() {
     backup("monday", 4 * DAY, 0);
     backup("tuesday", 3 * DAY, 0);
     assertThat(late()).containsExactly("tuesday");

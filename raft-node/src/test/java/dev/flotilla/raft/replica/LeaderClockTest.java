@@ -51,7 +51,7 @@ final class LeaderClockTest {
   }
 
   @Test
-  void aNewLeaderComparesBeforeItsFirstStamp() {
+  void aNewLeaderSyncsWithTheQuorumsClocksBeforeItsFirstTimestamp() {
     quorumHeard = false;
     LeaderClock group = groupAt(NOON - 5 * HOUR);
     group.millis();

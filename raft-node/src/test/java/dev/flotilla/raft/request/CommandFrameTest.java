@@ -53,7 +53,7 @@ final class CommandFrameTest {
   }
 
   @Test
-  void aClaimOfMoreThanThereIsReservesNoMemory() {
+  void aLengthBeyondTheFrameIsRejectedWithoutAllocating() {
     byte[] claim = {(byte) 0xff, (byte) 0xff, (byte) 0xff, (byte) 0xff, 0x07};
 
     assertThatThrownBy(() -> CommandFrame.decode(claim))

@@ -267,7 +267,7 @@ final class SnapshotExchangeTest {
   }
 
   @Test
-  void aStoredSnapshotThatRottedIsNotPassedOffAsHeldButFetchedAgain() throws IOException {
+  void aCorruptStoredSnapshotIsFetchedAgain() throws IOException {
     Node leader = fleet.node(1);
     fleet.node(2);
     StoredSnapshot snapshot = fleet.publish(leader, 1, 100, 3_000);

@@ -25,7 +25,7 @@ final class SnapshotFuzzTest {
   private static final int[] SIZES = {1_500, 0, 700};
 
   @Test
-  void messagesDuringATransfer() throws IOException {
+  void fuzzedBinaryMessagesCorruptNoStoredSnapshot() throws IOException {
     Fuzzer bytes =
         Fuzzer.of("snapshot messages").allow(InvalidProtocolBufferException.class).inputs(500);
     transferred().forEach(parcel -> bytes.example(parcel.message().toByteArray()));
@@ -33,7 +33,7 @@ final class SnapshotFuzzTest {
   }
 
   @Test
-  void strangeMessagesDuringATransfer() throws IOException {
+  void fuzzedTextFormatMessagesCorruptNoStoredSnapshot() throws IOException {
     Fuzzer texts =
         Fuzzer.of("snapshot messages as text").allow(TextFormat.ParseException.class).inputs(500);
     transferred().stream()
@@ -86,7 +86,7 @@ final class SnapshotFuzzTest {
   }
 
   @Test
-  void manifestFiles() throws IOException {
+  void aFuzzedManifestIsRefusedOrReadUnchanged() throws IOException {
     SnapshotFleet fleet = new SnapshotFleet(1);
     Node leader = fleet.node(1);
     StoredSnapshot snapshot = fleet.publish(leader, 1, 100, SIZES);

@@ -83,7 +83,7 @@ final class SnapshotStoreTest {
   }
 
   @Test
-  void pruningKeepsAsManyAsAskedAndWhatIsHeld() throws IOException {
+  void pruningKeepsTheRequestedCountAndPinnedSnapshots() throws IOException {
     SnapshotStore store = open();
     StoredSnapshot held = publish(store, 1);
     publish(store, 2);

@@ -80,7 +80,7 @@ final class ClientServiceTest {
   }
 
   @Test
-  void aProgramsCertificateIsForKeysAndNotForTheControlPlane() throws Exception {
+  void aClientCertificateMaySendCommandsToDataGroupsButNotToMeta() throws Exception {
     send(program(), command(1, DATA), command(2, META), query(3, DATA));
 
     assertThat(submitted).extracting(Request::getId).containsExactly(1L, 3L);

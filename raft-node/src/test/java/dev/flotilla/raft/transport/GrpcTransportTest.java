@@ -118,7 +118,7 @@ final class GrpcTransportTest extends TransportContract {
   }
 
   @Test
-  void aNodeThatCrashedWithoutAWordIsReportedAndTakenBackQuickly() throws Exception {
+  void aCrashedPeerIsReportedAndReconnectedQuicklyAfterItsRestart() throws Exception {
     // Closes the server's sockets abruptly, without closing the transport.
     endServer(2);
     await("node 1 is told", () -> !receiver(1).isConnectedTo(2));
@@ -151,7 +151,7 @@ final class GrpcTransportTest extends TransportContract {
   }
 
   @Test
-  void nodesThatDoNotWantEachOtherAreNotConnected() throws Exception {
+  void nodesThatStopDialingEachOtherDisconnect() throws Exception {
     transport(1).connect(addresses(List.of(3)));
     transport(2).connect(addresses(List.of(3)));
 

@@ -10,7 +10,7 @@ final class HandshakeTest {
   private final Handshake handshake = new Handshake(1, 7, "shop");
 
   @Test
-  void aRefusalQuotesNamesOnly() {
+  void aRefusalQuotesOnlyWellFormedClusterNames() {
     assertThat(validationError("bank"))
         .isEqualTo("node 2 belongs to cluster 'bank', node 1 to cluster 'shop'");
     assertThat(validationError("x\n2026-01-01 ERROR forged"))

@@ -101,7 +101,7 @@ final class MemberServicesTest {
   }
 
   @Test
-  void everyStepArrivesAndTheEndIsTheLast() {
+  void everyProgressStageIsStreamedAndTheFinalOneEndsTheCall() {
     Iterator<ChangeMembersProgress> answers =
         admin.withDeadlineAfter(20, SECONDS).changeMembers(add(1, 10, "127.0.0.1:7010"));
     await().until(() -> node.listeners.size() == 1);
@@ -212,7 +212,7 @@ final class MemberServicesTest {
   }
 
   @Test
-  void aLeaderOnItsWayOutNamesItself() {
+  void aLeaderNoLongerInTheMembershipStillListsItself() {
     node.replica =
         ReplicaStatus.newBuilder()
             .setGroup(2)
@@ -223,7 +223,7 @@ final class MemberServicesTest {
   }
 
   @Test
-  void aNodeThatDoesNotAnswerItselfTellsWhatIsConfigured() {
+  void aFailedStatusCallYieldsAnEmptyMemberList() {
     node.fails = true;
     assertThat(members()).isEqualTo(Members.getDefaultInstance());
   }

@@ -24,7 +24,7 @@ final class MethodAccessTest {
   private static final InetAddress ELSEWHERE = address(10, 0, 0, 2);
 
   @Test
-  void aCallerThatIsElsewhereMayOnlyRead() {
+  void aRemoteCallerMayOnlyRead() {
     assertThat(answers(false, ELSEWHERE, AdminGrpc.getTransferLeadershipMethod()))
         .containsExactly(Status.Code.PERMISSION_DENIED);
     assertThat(answers(false, ELSEWHERE, AdminGrpc.getChangeMembersMethod()))
@@ -49,14 +49,14 @@ final class MethodAccessTest {
    * a balancer's pod.
    */
   @Test
-  void aBalancersCertificateBeginsTheCluster() {
+  void aBalancerCertificateMayBootstrapButAClientCertificateMayNot() {
     assertThat(MethodAccess.ROLES.get(AdminGrpc.getBootstrapMethod().getFullMethodName()))
         .contains(CertificateIdentity.Role.BALANCER)
         .doesNotContain(CertificateIdentity.Role.CLIENT);
   }
 
   @Test
-  void theBoardsNameKeysSoOnlyBalancersAndOperatorsReadThem() {
+  void onlyBalancersAndAdminsMayReadLoadBoards() {
     assertThat(MethodAccess.ROLES.get(LoadBoardsGrpc.getReadMethod().getFullMethodName()))
         .containsOnly(CertificateIdentity.Role.BALANCER, CertificateIdentity.Role.ADMIN);
   }

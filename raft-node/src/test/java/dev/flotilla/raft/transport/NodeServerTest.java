@@ -201,7 +201,7 @@ final class NodeServerTest {
   }
 
   @Test
-  void anOperatorAsksForTheStatusAndHearsWhatFailed() throws Exception {
+  void adminCallsReturnTheStatusAndPropagateErrors() throws Exception {
     NodeServer server = serve(new WorkerNode());
     ManagedChannel channel = channel(server);
     AdminGrpc.AdminBlockingStub admin = AdminGrpc.newBlockingStub(channel);
@@ -219,7 +219,7 @@ final class NodeServerTest {
   }
 
   @Test
-  void closingLetsRepliesLeaveAndBreaksWhatHasNone() throws Exception {
+  void closingFlushesRepliesAndEndsUnansweredRequestsAsUnknown() throws Exception {
     List<ClientChannel> channels = new CopyOnWriteArrayList<>();
     NodeServer server = serve(new HoldingNode(channels));
     NodeClient client = client(server);
@@ -239,7 +239,7 @@ final class NodeServerTest {
   }
 
   @Test
-  void bytesThatAreNoMessageAreRefusedAndCounted() throws Exception {
+  void malformedUnknownAndOversizedCallsAreRefusedAndCounted() throws Exception {
     NodeServer server = serve(new WorkerNode());
     ManagedChannel channel =
         network

@@ -44,7 +44,7 @@ final class PeerLinkTest {
   }
 
   @Test
-  void greetingsThatCrossEstablishOneStream() {
+  void simultaneousHandshakesEstablishOneStream() {
     FakeCall own = open(true);
     FakeCall theirs = open(false);
     own.incoming.sendHello();

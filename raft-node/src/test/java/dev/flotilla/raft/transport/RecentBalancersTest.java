@@ -13,7 +13,7 @@ final class RecentBalancersTest {
   private final RecentBalancers balancers = new RecentBalancers(() -> nanos);
 
   @Test
-  void balancersAreListedWhileTheyKeepAskingAndCommandsAreNot() {
+  void pollingBalancersAreListedUntilTheyExpireButCliCallersAreNot() {
     StatusRequest following = StatusRequest.newBuilder().setEventsAfter(7).build();
     Program.Builder program = Program.newBuilder().setNewestLevel(3);
     balancers.onStatusRequest("old", following);

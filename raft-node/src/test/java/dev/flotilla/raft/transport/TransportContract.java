@@ -50,7 +50,7 @@ public abstract class TransportContract {
   }
 
   @Test
-  final void everyNodeReachesEveryOtherAndIsToldWhoSpeaks() {
+  final void everyNodeReachesEveryOtherAndTheSenderIsIdentified() {
     for (int from = 1; from <= 3; from++) {
       for (int to = 1; to <= 3; to++) {
         if (from != to) {
@@ -124,7 +124,7 @@ public abstract class TransportContract {
   }
 
   @Test
-  final void whatCannotBeSentIsDroppedWithoutComplaint() {
+  final void messagesToUnreachablePeersAreDroppedSilently() {
     stop(3);
     await("node 1 is told", () -> !receiver(1).isConnectedTo(3));
 
@@ -150,7 +150,7 @@ public abstract class TransportContract {
 
   /** A node that is about to join a group knows no peers, so it requests no connections. */
   @Test
-  final void aNodeThatWantsNobodyIsReachedByThoseThatWantIt() throws Exception {
+  final void aNodeThatDialsNoPeersIsReachedByPeersThatDialIt() throws Exception {
     for (int passive : List.of(1, 3)) {
       int other = 4 - passive;
       transport(other).connect(addresses(List.of(1, 2, 3)));
@@ -171,7 +171,7 @@ public abstract class TransportContract {
   }
 
   @Test
-  final void aPeerThatIsWantedAgainIsReachedAgain() throws Exception {
+  final void aPeerThatIsDroppedAndAddedAgainIsReconnected() throws Exception {
     transport(1).connect(addresses(List.of(3)));
     transport(2).connect(addresses(List.of(3)));
     transport(1).connect(addresses(List.of(2, 3)));

@@ -29,12 +29,12 @@ class CommandTableTest {
           command Count 1; ERR wrong number of arguments for 'command|count' command
           command getkeys get a b; ERR Invalid number of arguments specified for command
           """)
-  void refusalsHaveRedisWords(String line, String error) {
+  void errorMessagesMatchRedis(String line, String error) {
     assertThat(redis.run(line)).isEqualTo(Reply.error(error));
   }
 
   @Test
-  void aRefusalRepeatsLittleOfALongCommand() {
+  void anUnknownCommandErrorTruncatesLongArguments() {
     String x = "x".repeat(128);
     assertThat(redis.call(x + "y", x + "y", "z"))
         .isEqualTo(
@@ -59,7 +59,7 @@ class CommandTableTest {
   }
 
   @Test
-  void keysComeWithWhatTheirCommandMayDo() {
+  void getkeysandflagsReportsEachKeysAccessFlags() {
     assertThat(words(redis.run("COMMAND GETKEYSANDFLAGS MGET a b")))
         .isEqualTo("((a (RO access)) (b (RO access)))");
     assertThat(words(redis.run("COMMAND GETKEYSANDFLAGS INCR a")))

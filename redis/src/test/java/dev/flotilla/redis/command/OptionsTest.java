@@ -13,7 +13,7 @@ class OptionsTest {
   private static final String SYNTAX = "ERR syntax error";
 
   @Test
-  void wordsMatchInEitherCaseAndOthersStay() {
+  void keywordsMatchIgnoringCaseAndAMismatchConsumesNothing() {
     Options options = after("CMD nx Count 7 days rest");
     assertThat(options.take("XX")).isFalse();
     assertThat(options.take("NX")).isTrue();

@@ -149,7 +149,7 @@ class DumpTest {
 
   @ParameterizedTest
   @CsvSource({"LIST, LLEN", "SET, SCARD", "HASH, HLEN", "ZSET, ZCARD", "STREAM, XLEN"})
-  void whatIsWrittenInPiecesIsWhatCommandsAndAReaderSee(KeyType type, String length) {
+  void aCollectionWrittenInPiecesIsSeenWholeByCommandsAndReaders(KeyType type, String length) {
     List<Element> all = elements(type, 2_300, 0);
     assertThat(write(type, all, null, Put.newBuilder().setExpiresAtMillis(redis.now() + 60_000)))
         .isTrue();
@@ -226,7 +226,7 @@ class DumpTest {
   }
 
   @Test
-  void aBitmapThatChangesEverywhereBeforeEveryRequestIsReadAndSaysSo() {
+  void aConstantlyChangingBitmapIsReadWholeAndReportedAsShifted() {
     writeLargeString("a");
     StringBuilder change = new StringBuilder("BITFIELD k");
     IntStream.range(0, 24).forEach(i -> change.append(" INCRBY u8 #" + (i << 18) + " 1"));
@@ -271,7 +271,7 @@ class DumpTest {
     "STREAM, XADD k 9999-%d f v",
     "LIST, RPUSH k %d"
   })
-  void aWriterBeforeEveryRequestCostsNoElement(KeyType type, String command) {
+  void concurrentWritesMakeTheReaderNeitherSkipNorRepeatElements(KeyType type, String command) {
     List<Element> all = elements(type, 2_300, 100);
     write(type, all);
     int[] number = {0};
@@ -285,7 +285,7 @@ class DumpTest {
   }
 
   @Test
-  void aListWhoseElementsHaveMovedSaysSo() {
+  void aListPoppedDuringTheReadIsReportedAsShifted() {
     write(KeyType.LIST, elements(KeyType.LIST, 3_500, 0));
     CollectionReader reader = reader();
     reader.next();
@@ -299,7 +299,7 @@ class DumpTest {
   }
 
   @Test
-  void aCollectionThatIsReplacedByAStringEnds() {
+  void readingStopsWhenTheCollectionIsReplacedByAString() {
     write(KeyType.SET, elements(KeyType.SET, 3_500, 0));
     CollectionReader reader = reader();
     reader.next();
@@ -381,7 +381,7 @@ class DumpTest {
   }
 
   @Test
-  void groupsFollowAStreamsEntries() {
+  void aStreamRoundTripsWithItsConsumerGroups() {
     List<Element> all = streamWithGroups();
     assertThat(write(KeyType.STREAM, all)).isTrue();
 
@@ -393,7 +393,7 @@ class DumpTest {
   }
 
   @Test
-  void aGroupThatWorksWhileItIsReadEndsWithTheEntriesOfTheCopy() {
+  void consumerGroupStateIsClampedToTheCopiedEntries() {
     write(KeyType.STREAM, streamWithGroups());
     CollectionReader reader = reader();
     redis.run("XADD k 9999 f v");

@@ -38,7 +38,7 @@ class AtomicFlushTest {
 
   @ParameterizedTest
   @ValueSource(ints = {Levels.V0_6, Levels.V0_7})
-  void noBalancerSeesTheKeysThatAreStillStored(int level) {
+  void flushedKeysAreInvisibleToOtherBalancersBeforeTheyAreSwept(int level) {
     Client other = redis.addBalancerAtLevel(level).connect();
     String all =
         IntStream.rangeClosed(1, KEYS).mapToObj(i -> " " + i).collect(Collectors.joining());

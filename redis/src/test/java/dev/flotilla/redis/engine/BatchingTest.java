@@ -182,7 +182,7 @@ class BatchingTest {
   }
 
   @Test
-  void aDeepChainOfReadsGoesOnAlone() {
+  void aLongChainOfDependentReadsGetsItsOwnBatch() {
     for (int i = 0; i < 30; i++) {
       redis.run("SET k" + i + " k" + (i + 1));
     }
@@ -216,7 +216,7 @@ class BatchingTest {
   }
 
   @Test
-  void aScriptHasItsOwnDatabaseAndRedisWordsForWhatItMayNotCall() {
+  void selectInAScriptIsLocalAndForbiddenCallsGetRedisErrors() {
     assertThat(redis.pipeline("CALLS 'SELECT 3' 'SET a 1' NOPE GET MULTI", "GET a"))
         .containsExactly(
             array(

@@ -179,14 +179,14 @@ class CachedReadsTest {
   }
 
   @Test
-  void aRunOnAnOldGuessThatWritesNothingIsRepeated() {
+  void aPopOfAKeyCachedAsEmptySeesAnotherBalancersPush() {
     assertThat(redis.run("LPOP list")).isEqualTo(NULL);
     other.run("RPUSH list x");
     assertThat(redis.run("LPOP list")).isEqualTo(bulk("x"));
   }
 
   @Test
-  void aWriteOnAnOldGuessLosesNoUpdate() {
+  void aWriteBasedOnAStaleCachedValueLosesNoUpdate() {
     assertThat(redis.run("INCR " + a)).isEqualTo(integer(2));
     assertThat(other.run("INCR " + a)).isEqualTo(integer(3));
     assertThat(redis.run("INCR " + a)).isEqualTo(integer(4));
@@ -224,7 +224,7 @@ class CachedReadsTest {
   }
 
   @Test
-  void aConnectionSeesWhatItsOwnWriteHasSeen() {
+  void staleReadsAreNoOlderThanTheConnectionsLastWrite() {
     Client stale = balancer.connectForStaleReads();
     pass(1);
     groups.put(1, a, "3");
@@ -234,7 +234,7 @@ class CachedReadsTest {
   }
 
   @Test
-  void aConnectionThatWatchesReadsAsAtTheFirstPort() {
+  void watchDisablesStaleReadsUntilUnwatch() {
     Client stale = balancer.connectForStaleReads();
     stale.run("WATCH " + b);
     pass(1);

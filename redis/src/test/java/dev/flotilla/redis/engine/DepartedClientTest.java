@@ -40,7 +40,7 @@ class DepartedClientTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"INCR %s", "SET %s 1", "MSET %s 1 %s 1", "MSET %2$s 1 %1$s 1", "RPUSH %s x"})
-  void itsCommandGetsNoNewAttemptAfterAnElection(String command) {
+  void aDepartedClientsCommandIsNotRetriedAfterAnElection(String command) {
     groups.set(1, Trouble.DOWN);
     client.send(command.formatted(a, b));
     timeOutAndThen(() -> groups.set(1, Trouble.NONE));
@@ -49,7 +49,7 @@ class DepartedClientTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"INCR %s", "SET %s 1", "MSET %s 1 %s 1", "MSET %2$s 1 %1$s 1"})
-  void norBehindTheLockOfADeadBalancer(String command) {
+  void aDepartedClientsCommandIsNotRetriedAfterALockIsReleased(String command) {
     Runnable unlock = groups.lock(1, a);
     client.send(command.formatted(a, b));
     timeOutAndThen(unlock);
@@ -57,7 +57,7 @@ class DepartedClientTest {
   }
 
   @Test
-  void norAfterWaitingForAdmission() {
+  void aDepartedClientsCommandIsDroppedAfterWaitingForAdmission() {
     groups.set(1, Trouble.DOWN);
     for (int i = 0; i < 1_000; i++) {
       redis.connect().send("INCR " + groups.keyIn(1, i + ":"));
@@ -73,7 +73,7 @@ class DepartedClientTest {
   }
 
   @Test
-  void allBehindItIsDroppedToo() {
+  void commandsPipelinedBehindADroppedCommandAreDropped() {
     Runnable unlock = groups.lock(1, a);
     client.send("INCR " + a);
     redis.advance(Duration.ofMillis(1));
@@ -84,7 +84,7 @@ class DepartedClientTest {
   }
 
   @Test
-  void soIsAllBehindACommandWithAnUnknownOutcome() {
+  void commandsPipelinedBehindAnUnknownOutcomeAreDropped() {
     groups.set(1, Trouble.ANSWERS_LOST);
     client.send("SET " + a + " 1");
     redis.advance(Duration.ofMillis(1));
@@ -94,7 +94,7 @@ class DepartedClientTest {
   }
 
   @Test
-  void aPopThatWaitsForItsRateTakesNothing() {
+  void aDepartedClientsRateLimitedPopRemovesNoElement() {
     redis.run("RPUSH q job");
     client.admission = _ -> Reply.error("TRYAGAIN too fast");
     client.send("BLPOP q 0");
@@ -104,7 +104,7 @@ class DepartedClientTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 10})
-  void othersInItsBatchOrAheadOfItGoOn(int laterMillis) {
+  void otherClientsInTheSameOrAnEarlierBatchStillSucceed(int laterMillis) {
     Runnable unlock = groups.lock(1, a);
     Client staying = redis.connect();
     staying.send("INCRBY " + a + " 10");
@@ -118,7 +118,7 @@ class DepartedClientTest {
   }
 
   @Test
-  void aSetThatTravelsWithItsSetIsNotLost() {
+  void aSetBatchedWithADepartedClientsSetIsNotLost() {
     String other = groups.keyIn(1, "other");
     groups.set(1, Trouble.DOWN);
     Client staying = redis.connect();
@@ -131,7 +131,7 @@ class DepartedClientTest {
 
   /** Clients such as nc half-close the connection immediately and then read the replies. */
   @Test
-  void aBriefRefusalCostsAClientThatStillListensNothing() {
+  void aHalfClosedClientStillGetsItsRepliesAfterABriefLockWait() {
     Runnable unlock = groups.lock(1, a);
     client.send("INCR " + a, "INCR " + b);
     client.session.endInput(Presence.GAVE_UP);

@@ -34,7 +34,7 @@ class DistantGroupsTest {
   }
 
   @Test
-  void theWaitForALockDoesNotUseUpThePatienceForAGroup() {
+  void aLockWaitDoesNotConsumeTheTimeoutForAnUnavailableGroup() {
     String key = groups.keyIn(1, "a");
     Runnable unlock = groups.lock(1, key);
     Client client = redis.connect();

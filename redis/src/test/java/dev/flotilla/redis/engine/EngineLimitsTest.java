@@ -134,7 +134,7 @@ class EngineLimitsTest {
   }
 
   @Test
-  void thatLimitHoldsForTheCommandsOfTheConnectionToo() {
+  void theMultiReplyLimitAlsoCoversConnectionLocalCommands() {
     RedisFixture.Client client = redis.connect();
     Reply large = bulk(LARGEST);
     client.local.put("own", () -> CompletableFuture.completedFuture(large));

@@ -84,7 +84,7 @@ final class FullDiskTest {
         "EVAL \"#!lua flags=allow-oom\\nreturn redis.call('incr', 'text')\" 0",
         "SCRIPT LOAD 'return 1';EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0"
       })
-  void theseWorkAsIfThereWereRoom(String lines) {
+  void commandsThatNeedNoSpaceSucceedOnAFullDisk(String lines) {
     String[] commands = (lines + ";KEYS *;LLEN list;LLEN long;TTL list;HLEN hash").split(";");
 
     assertThat(redis.pipeline(commands))
@@ -108,7 +108,7 @@ final class FullDiskTest {
         "MULTI;LPOP list;EVAL \"redis.call('set', 'a', 1)\" 0;EXEC",
         "EVAL \"redis.call('incr', 'id') redis.call('lpop', 'list')\" 0"
       })
-  void theseAreRefused(String lines) {
+  void commandsThatNeedSpaceAreRefusedWithOom(String lines) {
     assertThat(textOf(redis.pipeline(lines.split(";")).getLast())).startsWith("OOM");
     assertThat(redis.run("LRANGE list 0 -1"))
         .isEqualTo(Reply.array(bulk("a"), bulk("b"), bulk("c")));

@@ -73,7 +73,7 @@ final class FullQuotaTest {
         "PUBLISH news 1;EVAL 'return 1' 0",
         "SELECT 1;RPUSH list d;SELECT 0"
       })
-  void theseWorkAsIfThereWereRoom(String lines) {
+  void commandsThatBarelyGrowUsageSucceedOnAFullOrOverfullQuota(String lines) {
     assertWorks(redis, lines);
     assertWorks(overfull(), lines);
   }
@@ -118,7 +118,7 @@ final class FullQuotaTest {
         "MULTI;SELECT 1;SET other 1;SELECT 0;SET new 1;EXEC",
         "EVAL \"redis.pcall('set', 'new', 1) return 1\" 0"
       })
-  void theseAreRefusedWithoutAnyEffect(String lines) {
+  void commandsThatGrowUsageAreRefusedWithOomAndHaveNoEffect(String lines) {
     assertThat(redis.pipeline(lines.split(";")).getLast()).isEqualTo(OOM);
 
     String[] reads = ("TTL list" + CONTENT + ";SELECT 1;KEYS *").split(";");
@@ -141,7 +141,7 @@ final class FullQuotaTest {
         "MULTI;SET q:stalled-check 1;SADD q:stalled 1;DEL text;EXEC",
         "SELECT 1;SET upload data;MOVE upload 0"
       })
-  void anIncidentalRemovalHelpsOnlyUntilTheQuotaIsOverfull(String lines) {
+  void aWriteWithAnIncidentalRemovalPassesAFullQuotaButNotAnOverfullOne(String lines) {
     assertWorks(redis, lines);
 
     RedisFixture overfull = overfull();
@@ -166,7 +166,7 @@ final class FullQuotaTest {
         "MULTI;RPOPLPUSH list b;COPY long x#;EXEC;RPOPLPUSH b list",
         "MULTI;RPOPLPUSH list b;COPY large x#;EXPIRE x# 1000;EXEC;RPOPLPUSH b list"
       })
-  void circulatingElementsOpenNoWayAroundAnOverfullQuota(String lines) {
+  void movingElementsBetweenListsDoesNotBypassAnOverfullQuota(String lines) {
     RedisFixture overfull = overfull();
     assertThat(repeat(redis, 10, lines)).doesNotContain(OOM);
     assertThat(repeat(overfull, 10, lines)).contains(OOM);
@@ -273,7 +273,7 @@ final class FullQuotaTest {
   }
 
   @Test
-  void aSecondAfterItHasRoomTheLanesKnow() {
+  void writesSucceedASecondAfterTheQuotaIsLifted() {
     assertThat(redis.run("RPUSH list d")).isEqualTo(OOM);
     redis.groups.setQuota(PREFIX, 0);
     redis.advance(Duration.ofSeconds(1));

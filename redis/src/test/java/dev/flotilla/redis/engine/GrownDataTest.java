@@ -172,7 +172,7 @@ class GrownDataTest {
   }
 
   @Test
-  void beyondItsMemoryAJobHasNoEffectAndNamesTheRemedy() {
+  void aJobOverTheMemoryLimitHasNoEffectAndSuggestsALargerHeap() {
     String script = "for i = 1, 20 do redis.call('RPUSH', KEYS[1], string.rep('x', 500000)) end";
 
     Reply reply = withMemory(6).call("EVAL", script, "1", "list");
@@ -225,7 +225,7 @@ class GrownDataTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"COPY later copy", "ZUNIONSTORE copy 1 later"})
-  void itFinishesWhileAnotherBalancerKeepsWritingItsKey(String command) {
+  void aLargeCopyFinishesWhileAnotherBalancerKeepsWritingItsSource(String command) {
     fill("ZADD later", 5_000, i -> "1 " + job(i));
     redis.groups.roundTrip = Duration.ofMillis(2);
     Client client = redis.addBalancer().connect();

@@ -32,12 +32,12 @@ final class LargeCommandMemoryTest {
   }
 
   @Test
-  void aJobThatFitsTheRestRuns() {
+  void aJobThatFitsTheRemainingMemoryRuns() {
     assertThat(redis.run("FILL k 5 1000000")).isEqualTo(Reply.OK);
   }
 
   @Test
-  void aLargerJobWaitsAndLetsTheHoldersJobPass() {
+  void aJobWaitingForMemoryDoesNotBlockTheMemoryHoldersJob() {
     RedisFixture.Client client = redis.connect();
     client.send("FILL k 12 1000000");
     redis.advance(Duration.ofSeconds(20));
@@ -49,7 +49,7 @@ final class LargeCommandMemoryTest {
   }
 
   @Test
-  void theWaitEndsWithoutAnEffect() {
+  void aMemoryWaitTimesOutWithTryAgainAndNoEffect() {
     RedisFixture.Client client = redis.connect();
     client.send("FILL k 12 1000000");
     redis.advance(Duration.ofSeconds(62));

@@ -93,7 +93,7 @@ class LargeJobsTest {
   }
 
   @Test
-  void readersPassItsLocksAndWritersWait() {
+  void aJobsLocksBlockWritersButNotReaders() {
     redis.run(setAll("old"));
     Runnable unlock = redis.groups.lock(3, c);
     large.send(setAll("new"));
@@ -150,7 +150,7 @@ class LargeJobsTest {
   }
 
   @Test
-  void aFullDiskRefusesItsWritesButNotItsDeletes() {
+  void aFullDiskRefusesAJobsWritesButNotItsDeletes() {
     redis.run(setAll("old"));
     redis.groups.set(2, Trouble.DISK_FULL);
 
@@ -172,7 +172,7 @@ class LargeJobsTest {
   }
 
   @Test
-  void itsMessagesAndPushesReachWaitingClients() {
+  void aJobsMessagesAndPushesReachWaitingClients() {
     Client subscriber = redis.connect();
     Client worker = redis.connect();
     subscriber.run("SUBSCRIBE news");
@@ -187,7 +187,7 @@ class LargeJobsTest {
   }
 
   @Test
-  void countsAndListsWaitForItsWritesOnlyInItsDatabase() {
+  void dbsizeAndKeysWaitOnlyForAJobInTheSameDatabase() {
     redis.groups.roundTrip = Duration.ofMillis(1);
     Client same = redis.connect();
     Client other = redis.connect();
@@ -207,7 +207,7 @@ class LargeJobsTest {
   }
 
   @Test
-  void itsLocksBringNoExpiredKeyBack() {
+  void aJobsLocksDoNotResurrectExpiredKeys() {
     // More keys are due than the sweep removes before the job locks the last ones.
     redis.pipeline(
         IntStream.range(0, 6_000)
@@ -221,7 +221,7 @@ class LargeJobsTest {
   }
 
   @Test
-  void otherKeysOfItsLaneDoNotWaitForIt() {
+  void aBlockedJobDoesNotDelayOtherKeysInItsLane() {
     Runnable unlock = redis.groups.lock(3, c);
     Client neighbour = balancer.connect();
     large.send(setAll("new"), "INCR shared");

@@ -58,7 +58,7 @@ final class LargeStringsTest {
         "EVAL \"return redis.call('del', KEYS[1])\" 1 big",
         "EVAL \"return redis.call('exists', 'big')\" 0"
       })
-  void theseCommandsFetchNoValue(String lines) {
+  void commandsThatDoNotNeedALargeValueDoNotFetchIt(String lines) {
     List<Reply> replies = redis.pipeline(lines.split(";"));
 
     // Each group answers a flush with a bitmap of its slots.
@@ -100,7 +100,7 @@ final class LargeStringsTest {
   }
 
   @Test
-  void aValueFitsWhatWasSeenOfItsKeyBefore() {
+  void aLazilyFetchedValueIsConsistentWithTheLengthReadEarlier() {
     Client writer = redis.addBalancer().connect();
     redis.balancer().scripts =
         run -> {

@@ -33,7 +33,7 @@ class LingerTest {
   }
 
   @Test
-  void clientsThatSendAgainShareTheBatchOfThoseThatWaited() {
+  void theNextBatchLingersForThePreviousBatchsClients() {
     List<Client> clients = slowBatch(8, Duration.ofMillis(9));
     int batches = redis.balancer().batches;
     for (Client client : clients.subList(0, 6)) {
@@ -61,7 +61,7 @@ class LingerTest {
   }
 
   @Test
-  void nobodyWaitsForAFewClients() {
+  void thereIsNoLingerAfterABatchWithFewClients() {
     slowBatch(3, Duration.ofMillis(9));
     assertThat(late.take()).containsExactly(integer(4));
   }

@@ -66,14 +66,14 @@ class LongJobsTest {
         "string.gsub(k, '.+', function(name) return redis.call('GET', name) end)",
         "(redis.call('INCR', k) - 1) * redis.call('GET', k) / (redis.call('GET', k) == '2' and 2 or nil)"
       })
-  void itWaitsWhereverItCalls(String term) {
+  void aScriptSuspendsForReadsInsidePcallCoroutinesAndCallbacks(String term) {
     store(1100, "1");
     assertThat(redis.call("EVAL", sum(1100, term), "0")).isEqualTo(integer(1100));
     assertThat(balancer.runs).isLessThan(100);
   }
 
   @Test
-  void itWaitsInAMultiAndForPages() {
+  void aScriptInAMultiSuspendsForPageReadsInsteadOfRestarting() {
     for (int i = 1; i <= 200; i++) {
       redis.call("HSET", "k" + i, "n", "1", "a", "x".repeat(9000), "b", "y".repeat(9000));
     }
@@ -93,7 +93,7 @@ class LongJobsTest {
   }
 
   @Test
-  void aScriptThatWaitsStillSeesOneInstant() {
+  void aSuspendedScriptStillReadsAConsistentSnapshot() {
     store(300, "1");
     Client client = redis.connect();
     Client other = redis.addBalancer().connect();
@@ -161,7 +161,7 @@ class LongJobsTest {
   }
 
   @Test
-  void soDoesAScript() {
+  void aLongRunningScriptDelaysOnlyCommandsThatShareAKey() {
     assertThat(
             runsAside(
                 "EVAL \"for i = 1, 1000000 do end return redis.call('INCR', KEYS[1])\" 1 big"))
@@ -169,7 +169,7 @@ class LongJobsTest {
   }
 
   @Test
-  void aCommandOnManyElementsLeavesTheLoop() {
+  void aCommandOnManyElementsRunsOffTheEventLoop() {
     for (int i = 0; i < 100; i++) {
       redis.call("SADD", "big", i + "x".repeat(8000));
     }

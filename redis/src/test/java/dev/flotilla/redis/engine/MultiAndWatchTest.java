@@ -39,7 +39,7 @@ class MultiAndWatchTest {
   }
 
   @Test
-  void commandsOutOfPlaceGetRedisErrorsAndSpoilNothing() {
+  void misplacedTransactionCommandsGetRedisErrorsWithoutAbortingTheMulti() {
     assertThat(client.pipeline("EXEC", "DISCARD", "MULTI", "MULTI", "WATCH a", "INCR n", "EXEC"))
         .containsExactly(
             Reply.error("ERR EXEC without MULTI"),

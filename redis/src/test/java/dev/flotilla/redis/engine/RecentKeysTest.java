@@ -28,7 +28,7 @@ class RecentKeysTest {
   }
 
   @Test
-  void aKeyThatOthersWriteTooCostsOneWrongGuess() {
+  void aKeyWrittenByTwoBalancersCausesOnlyOneConflict() {
     for (int i = 1; i < 20; i += 2) {
       assertThat(redis.run("INCR n")).isEqualTo(integer(i));
       assertThat(elsewhere.run("INCR n")).isEqualTo(integer(i + 1));
@@ -37,7 +37,7 @@ class RecentKeysTest {
   }
 
   @Test
-  void aWriteThatChangesNothingDoesNotAnswerFromAGuess() {
+  void aNoOpWriteIsNotAnsweredFromAStaleCachedValue() {
     redis.run("RPUSH jobs a");
     redis.run("LPOP jobs");
     elsewhere.run("RPUSH jobs b");
@@ -49,14 +49,14 @@ class RecentKeysTest {
   }
 
   @Test
-  void anErrorDoesNotComeFromAGuess() {
+  void aStaleCachedValueCausesNoWrongTypeError() {
     redis.run("RPUSH key a");
     elsewhere.run("SET key 5");
     assertThat(redis.run("INCR key")).isEqualTo(integer(6));
   }
 
   @Test
-  void aLimitIsNotPassedByAGuess() {
+  void aStaleCachedValueCausesNoSizeLimitError() {
     redis.run("APPEND text abc");
     elsewhere.run("DEL text");
     assertThat(redis.call("APPEND", "text", "x".repeat(RedisFixture.MAX_VALUE_BYTES)))
@@ -64,7 +64,7 @@ class RecentKeysTest {
   }
 
   @Test
-  void aGuessedWriteTakesTheTimeFromItsOwnGroup() {
+  void expireOnARecentKeyNeedsOnlyThatKeysGroup() {
     for (int own = 1; own <= MemoryGroups.COUNT; own++) {
       String key = groups.keyIn(own, "n");
       redis.run("INCR " + key);
@@ -79,7 +79,7 @@ class RecentKeysTest {
   }
 
   @Test
-  void aReadIsNeverGuessed() {
+  void aReadIsNeverAnsweredFromAStaleCachedValue() {
     redis.run("HSET h f old");
     elsewhere.run("DEL h");
     assertThat(redis.pipeline("HGET h f", "HSET h f new")).containsExactly(NULL, integer(1));

@@ -109,7 +109,7 @@ class RefusedPipelineTest {
   }
 
   @Test
-  void soDoesAPopThatMayNotWait() {
+  void aBlockingPopWithoutRoomToWaitRefusesTheRestOfThePipeline() {
     client.hasRoomToWait = false;
     assertThat(textOf(client.pipeline("BLPOP q 0", "INCR " + a).getLast())).startsWith("TRYAGAIN");
     assertThat(client.run("GET " + a)).isEqualTo(NULL);

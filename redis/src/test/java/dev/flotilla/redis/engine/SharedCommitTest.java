@@ -121,7 +121,7 @@ class SharedCommitTest {
   }
 
   @Test
-  void afterOneFailsItsValidationAllRunAgainAloneAndTakeEffectOnce() {
+  void afterOneConflictEachMultiIsRetriedAloneAndAppliedOnce() {
     runMultisWithOneConflict();
     assertThat(multisPerTransaction()).containsExactly(CLIENTS, 1, 1, 1);
     assertThat(balancer.conflicts).isEqualTo(1);

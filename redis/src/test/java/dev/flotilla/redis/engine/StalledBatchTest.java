@@ -62,7 +62,7 @@ class StalledBatchTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void itsConnectionAndItsKeyKeepTheirOrder(boolean byLock) {
+  void aStalledBatchPreservesPerConnectionAndPerKeyOrder(boolean byLock) {
     Runnable end = obstruct(byLock);
     Client stalled = sent("INCR " + a);
     redis.advance(SOON);
@@ -129,7 +129,7 @@ class StalledBatchTest {
   }
 
   @Test
-  void anElectionDoesNotTurnABatchIntoRivals() {
+  void commandsStalledByAnElectionDoNotConflictWithEachOther() {
     Runnable end = obstruct(false);
     List<Client> clients =
         IntStream.range(0, 50)

@@ -83,7 +83,7 @@ class TwoBalancersTest {
   }
 
   @Test
-  void aMultiThatOnlyReadsSeesOneInstant() {
+  void aReadOnlyMultiSeesAConsistentSnapshot() {
     redis.run("MSET " + a + " 1 " + b + " 1");
     String change = "MSET " + a + " 2 " + b + " 2";
     assertThat(interrupted(change, "MULTI", "GET " + a, "CALLS 'GET " + b + "'", "EXEC").getLast())
@@ -154,7 +154,7 @@ class TwoBalancersTest {
   }
 
   @Test
-  void aBusyHashThatNeedsSeveralAnswersCanBeReadWhole() {
+  void aLargeHashIsReadWholeDespiteConcurrentWrites() {
     String value = "x".repeat(100_000);
     for (int i = 0; i < 60; i++) {
       there.call("HSET", "hash", "field" + i, value);

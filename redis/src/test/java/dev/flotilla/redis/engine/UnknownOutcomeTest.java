@@ -49,7 +49,7 @@ class UnknownOutcomeTest {
   }
 
   @Test
-  void aPopKeepsItsElement() {
+  void aPopWhoseReplyWasLostStillReturnsItsElement() {
     redis.run("RPUSH " + a + " one two");
     loseAnswersFor(20);
     assertThat(ReplyText.of(client.run("BLPOP " + a + " 0"))).isEqualTo("[" + a + ", one]");
@@ -61,7 +61,7 @@ class UnknownOutcomeTest {
    * overwrite the client's next write.
    */
   @Test
-  void aWriteThatSharesItsCommitWaitsToo() {
+  void aWriteBatchedWithAnInDoubtMultiWaitsForTheOutcome() {
     Client sameBatch = redis.connect();
     client.pipeline("MULTI", "INCR " + a);
     loseAnswersFor(20);
@@ -71,14 +71,14 @@ class UnknownOutcomeTest {
   }
 
   @Test
-  void soDoesTheRestOfItsPipeline() {
+  void aPipelineWithAnInDoubtMultiWaitsAndAppliesEachCommandOnce() {
     loseAnswersFor(20);
     assertThat(client.pipeline("INCR " + a, "MULTI", "INCR " + a, "EXEC", "INCR " + a))
         .containsExactly(integer(1), OK, QUEUED, Reply.array(integer(2)), integer(3));
   }
 
   @Test
-  void othersDoNotWaitWithItAndItsConnectionStaysInOrder() {
+  void anInDoubtMultiBlocksItsOwnConnectionButNotOthers() {
     client.pipeline("MULTI", "INCR " + a);
     loseAnswersFor(20);
     long start = redis.now();
@@ -94,7 +94,7 @@ class UnknownOutcomeTest {
   }
 
   @Test
-  void afterAMinuteItIsATimeout() {
+  void anInDoubtMultiTimesOutAfterAMinute() {
     client.pipeline("MULTI", "INCR " + a);
     loseAnswersFor(600);
     client.send("EXEC");

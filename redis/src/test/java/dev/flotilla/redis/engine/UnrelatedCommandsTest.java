@@ -65,7 +65,7 @@ class UnrelatedCommandsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 500})
-  void norBehindOneWhoseKeyAnotherBalancerHasLocked(int laterMillis) {
+  void aPopDoesNotWaitBehindAPopOfAKeyLockedByAnotherBalancer(int laterMillis) {
     redis.run("RPUSH " + other + " job");
     groups.lock(1, locked);
     send("BRPOP " + locked + " " + other + " 0");
@@ -109,7 +109,7 @@ class UnrelatedCommandsTest {
   }
 
   @Test
-  void aCrowdAtADeadGroupDelaysNoOtherGroupAndGetsItsErrorsInTheUsualTime() {
+  void aBacklogForADeadGroupFailsOnTimeAndDelaysNoOtherGroup() {
     groups.set(1, Trouble.DOWN);
     List<Client> crowd = sendEach(2_000, i -> "INCR " + groups.keyIn(1, "k" + i + ":"));
 
@@ -142,7 +142,7 @@ class UnrelatedCommandsTest {
   }
 
   @Test
-  void norDoesItHoldUpTheOtherKeyOfACommandBehindIt() {
+  void aCommandQueuedBehindOneForADeadGroupDoesNotBlockItsOtherKey() {
     String healthy = groups.keyIn(2, "healthy");
     groups.set(1, Trouble.DOWN);
     sendEach(2_000, i -> "INCR " + groups.keyIn(1, i + ":"));
@@ -157,7 +157,7 @@ class UnrelatedCommandsTest {
   }
 
   @Test
-  void aWriteOfManyKeysThatWasSentAndClosedOutlastsAnother() {
+  void queuedLargeWritesCompleteAfterTheirClientsClose() {
     List<Runnable> held = new ArrayList<>();
     redis.balancer().lengthy = held::add;
     for (int i = 0; i < 4; i++) {
@@ -227,7 +227,7 @@ class UnrelatedCommandsTest {
   }
 
   @Test
-  void aCrowdAtALockedKeyLeavesRoomForTheGroupsOtherKeys() {
+  void aBacklogOnALockedKeyDoesNotDelayTheGroupsOtherKeys() {
     groups.lock(1, locked);
     sendEach(2_000, i -> "SET " + locked + " " + i);
 

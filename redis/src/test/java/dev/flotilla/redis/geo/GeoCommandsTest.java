@@ -18,7 +18,7 @@ class GeoCommandsTest {
   }
 
   @Test
-  void twoTownsAreWhereRedisHasThem() {
+  void distancesGeohashesAndCoordinatesMatchRedis() {
     assertThat(run("GEOADD towns 13.361389 38.115556 Palermo 15.087269 37.502669 Catania"))
         .isEqualTo(":2");
 
@@ -31,7 +31,7 @@ class GeoCommandsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"COUNT 3", "COUNT 3 ANY"})
-  void aFewPlacesOfACrowdedAreaCostLittle(String count) {
+  void aSearchWithCountReadsLittleOfADenseArea(String count) {
     SplittableRandom random = new SplittableRandom(1);
     StringBuilder add = new StringBuilder("GEOADD places");
     for (int i = 0; i < 15_000; i++) {

@@ -183,7 +183,7 @@ class FieldExpiryTest {
   }
 
   @Test
-  void aCommitWithAClientsWriteIsNotNotedAsAMereExpiry() {
+  void aCommitWithAClientWriteIsNotMarkedAsExpiryOnly() {
     run("HSET h stays 1", "HSETEX h EX 1 FIELDS 1 due 1");
     pass(1_000);
     redis.groups.recording = true;
@@ -275,7 +275,7 @@ class FieldExpiryTest {
   }
 
   @Test
-  void writersLimitTheBacklogByThemselves() {
+  void writesPurgeExpiredFieldsSoTheHashStaysBounded() {
     run("HSET h stays 1");
     fill("h", "EX 1", "first", 2_000);
     long bytes = bytesOf("h");
@@ -287,7 +287,7 @@ class FieldExpiryTest {
   }
 
   @Test
-  void readsDoNotPassTheExpiredFields() {
+  void readsSkipExpiredFieldsWithoutFetchingThem() {
     fill("h", "EX 1", "f", 10_000);
     run("HSET h stays 1", "HSETEX h EX 9 FIELDS 1 late 2");
     pass(1_000);

@@ -100,7 +100,7 @@ class HashCommandsTest {
   }
 
   @Test
-  void incrementsRefuseWhatIsNoNumber() {
+  void incrementsRejectNonNumericValuesAndOverflow() {
     expect("HINCRBY h n -9223372036854775807", integer(-Long.MAX_VALUE));
     expect("HINCRBY h n -2", error("ERR increment or decrement would overflow"));
     expect("HINCRBY h n -1", integer(Long.MIN_VALUE));

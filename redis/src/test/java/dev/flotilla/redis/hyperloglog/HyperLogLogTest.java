@@ -19,7 +19,7 @@ class HyperLogLogTest {
   }
 
   @Test
-  void aStringOfRedisGoesOnCounting() {
+  void aValueWrittenByRedisCanBeCountedAndExtended() {
     // From Redis 7.0, after PFADD k ann bob and PFCOUNT k.
     run(
         "SET k \"HYLL\\x01\\x00\\x00\\x00\\x02\\x00\\x00\\x00\\x00\\x00\\x00\\x00j\\x04\\x80D\\xb3\\x8cQD\"");
@@ -60,7 +60,7 @@ class HyperLogLogTest {
   }
 
   @Test
-  void countingAndAddingWhatIsKnownWriteNothing() {
+  void pfcountAndPfaddOfKnownElementsWriteNothing() {
     run("PFADD k a b");
     redis.groups.recording = true;
 

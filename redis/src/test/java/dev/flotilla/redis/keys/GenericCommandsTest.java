@@ -30,7 +30,7 @@ class GenericCommandsTest {
   }
 
   @Test
-  void noExpiryCountsAsTheLatest() {
+  void expireConditionsTreatNoExpiryAsInfinite() {
     redis.run("SET a 1");
     check("EXPIRE a 100 GT", Reply.ZERO);
     check("EXPIRE a 100 XX", Reply.ZERO);
@@ -42,7 +42,7 @@ class GenericCommandsTest {
   }
 
   @Test
-  void theFirstAndTheLastMomentAreTimesToo() {
+  void pexpireatAcceptsZeroAndTheMaximumTimestamp() {
     redis.run("MSET a 1 b 1");
     check("PEXPIREAT a 0", Reply.ONE);
     check("EXISTS a", Reply.ZERO);
@@ -112,7 +112,7 @@ class GenericCommandsTest {
   }
 
   @Test
-  void whoAsksForHotKeysIsPointedToTop() {
+  void objectFreqFailsWithAHintToFlotillaTop() {
     redis.run("SET a 1");
 
     assertThat(((Reply.Failure) redis.run("OBJECT FREQ a")).text().toStringUtf8())

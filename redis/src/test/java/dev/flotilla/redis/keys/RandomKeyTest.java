@@ -72,7 +72,7 @@ class RandomKeyTest {
   }
 
   @Test
-  void itSeesTheWritesOfItsMulti() {
+  void randomkeyInAMultiSeesTheMultisEarlierWrites() {
     RedisFixture redis = new RedisFixture();
     String names = IntStream.range(0, 600).mapToObj(i -> " k" + i).collect(Collectors.joining());
     redis.run("MSET" + names.replaceAll("\\d+", "$0 1"));

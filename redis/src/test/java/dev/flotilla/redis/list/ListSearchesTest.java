@@ -15,7 +15,7 @@ class ListSearchesTest {
 
   /** One script of Redisson's delayed queue scans its whole list a hundred times. */
   @Test
-  void aSearchAllocatesLessThanItPasses() {
+  void lposAllocatesFewerBytesThanItScans() {
     int elements = 5_000;
     String padding = "x".repeat(200);
     Stream<String> ids = IntStream.range(0, elements).mapToObj(i -> i + padding);

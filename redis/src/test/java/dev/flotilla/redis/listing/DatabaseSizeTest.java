@@ -29,7 +29,7 @@ class DatabaseSizeTest {
   }
 
   @Test
-  void aClusterThatIsNotFinalizedIsListed() {
+  void dbsizeFallsBackToListingBeforeTheUpgradeIsFinalized() {
     redis.run("SET a 1");
     redis.groups.recording = true;
 
@@ -40,7 +40,7 @@ class DatabaseSizeTest {
 
   @ParameterizedTest
   @EnumSource(names = {"STATE_SCANNING", "STATE_EXPIRY_BACKLOG"})
-  void groupsWhoseCountersCannotBeUsedAreListed(KeyspaceCount.State state) {
+  void dbsizeFallsBackToListingWhenCountersAreUnusable(KeyspaceCount.State state) {
     redis.run("MSET a 1 b 2");
     redis.groups.queryResults =
         bytes -> {

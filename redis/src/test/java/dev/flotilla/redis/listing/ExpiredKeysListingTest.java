@@ -22,7 +22,7 @@ class ExpiredKeysListingTest {
   }
 
   @Test
-  void keysReadsPastAllOfThemHoweverLongThatTakes() {
+  void keysSkipsAllExpiredKeysWithoutTimingOut() {
     redis.groups.roundTrip = Duration.ofMillis(400);
 
     assertThat(ReplyText.of(redis.run("KEYS *"))).contains("{b}").doesNotContain("{a}");

@@ -68,7 +68,7 @@ final class ScriptCommandsTest {
   }
 
   @Test
-  void aFlushHoldsAtOnceHereAndWithinASecondElsewhere() {
+  void scriptFlushIsImmediateLocallyAndReachesOtherBalancersInASecond() {
     RedisFixture.Client other = newBalancer();
     redis.call("SCRIPT", "LOAD", INCREMENT);
     redis.advance(Duration.ofSeconds(1));
@@ -171,7 +171,7 @@ final class ScriptCommandsTest {
   }
 
   @Test
-  void keysThatSeemAbsentAtFirstLeaveNoTrace() {
+  void speculativeRunsOnUnfetchedKeysLeaveNoWrites() {
     redis.run("MSET first second second third third end");
     String script =
         """

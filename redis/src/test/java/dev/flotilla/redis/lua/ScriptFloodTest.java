@@ -87,7 +87,7 @@ final class ScriptFloodTest {
   }
 
   @Test
-  void norOneThatAnEarlierReleaseHasLoaded() {
+  void aFloodDoesNotEvictAScriptLoadedByAnEarlierRelease() {
     Client ann = connect("ann");
     ann.call("SCRIPT", "LOAD", TEXTS.getFirst());
     redis.groups.delete(

@@ -149,7 +149,7 @@ class NotificationsTest {
   }
 
   @Test
-  void commitsCarryNotesOnlyWhileTheyAreAskedFor() {
+  void commitsCarryEventNotesOnlyWhenTheSettingEnablesThem() {
     redis.groups.recording = true;
     for (String flags : List.of("Ex", "A", "KA")) {
       set(flags);
@@ -163,7 +163,7 @@ class NotificationsTest {
   }
 
   @Test
-  void aBalancerThatHasNotReadTheSettingYetNamesItsEvents() {
+  void aBalancerThatHasNotReadTheSettingYetStillEmitsEvents() {
     set("Kh");
     RedisFixture.Client client = subscriber("__keyspace@*");
     RedisFixture.Balancer fresh = redis.addBalancer();
@@ -176,7 +176,7 @@ class NotificationsTest {
   }
 
   @Test
-  void aBalancerThatLearnsTheLevelLateNamesItsEventsAtOnce() {
+  void aBalancerEmitsEventsAsSoonAsItLearnsTheFeatureLevel() {
     set("Kh");
     RedisFixture.Client client = subscriber("__keyspace@*");
     RedisFixture.Balancer fresh = redis.addBalancerAtLevel(Levels.V0_4);

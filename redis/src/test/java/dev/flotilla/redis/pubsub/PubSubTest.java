@@ -137,7 +137,7 @@ class PubSubTest {
   }
 
   @Test
-  void aLateWatchGivesNoEarlierMessageAndLosesNoneBeforeUnsubscribing() {
+  void subscribeAndUnsubscribeStayOrderedWithDelayedMessages() {
     Client leaving = subscriber("SUBSCRIBE c");
     redis.groups.holdEvents(true);
     redis.run("PUBLISH c between");
@@ -178,7 +178,7 @@ class PubSubTest {
   }
 
   @Test
-  void aSubscriptionBehindManyOthersIsInTimeForTheNextMessage() {
+  void aSubscribeAtTheEndOfALongPipelineGetsTheNextMessage() {
     Client client = subscriber("SUBSCRIBE first");
     Stream<String> others =
         IntStream.range(0, 200).mapToObj(i -> (i % 2 == 0 ? "" : "UN") + "SUBSCRIBE t" + i / 2);

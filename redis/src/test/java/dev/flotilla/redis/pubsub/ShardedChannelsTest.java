@@ -60,7 +60,7 @@ class ShardedChannelsTest {
   }
 
   @Test
-  void theyAreApartFromOrdinaryChannels() {
+  void shardedChannelsAreSeparateFromOrdinaryChannels() {
     RedisFixture.Client client = other.connect();
     assertThat(run(client, "SUNSUBSCRIBE", "PSUBSCRIBE *", "SSUBSCRIBE a b"))
         .containsExactly(
@@ -84,7 +84,7 @@ class ShardedChannelsTest {
   }
 
   @Test
-  void allGroupsCarryThemAndEachChannelKeepsItsOrder() {
+  void channelsAreSpreadOverGroupsAndEachKeepsItsOrder() {
     List<String> channels = IntStream.range(0, 12).mapToObj(i -> "c" + i).toList();
     RedisFixture.Client client = other.connect();
     redis.run("SPUBLISH c0 early");
@@ -109,7 +109,7 @@ class ShardedChannelsTest {
   }
 
   @Test
-  void aLateWatchGivesNoEarlierMessageAndLosesNoneBeforeUnsubscribing() {
+  void subscribeAndUnsubscribeStayOrderedWithDelayedMessages() {
     RedisFixture.Client leaving = other.connect();
     RedisFixture.Client joining = other.connect();
     leaving.run("SSUBSCRIBE c");
@@ -138,7 +138,7 @@ class ShardedChannelsTest {
   }
 
   @Test
-  void theyHaveTheRightsOfChannels() {
+  void channelPermissionsApplyToShardedChannels() {
     RedisFixture.Client client = other.connect();
     client.rights = PrefixRights.of("redis/{pubsub}/news.");
     assertThat(run(client, "SSUBSCRIBE secret", "SPUBLISH secret x"))

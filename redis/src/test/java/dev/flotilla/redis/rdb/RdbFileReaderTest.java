@@ -72,7 +72,7 @@ class RdbFileReaderTest {
 
   @ParameterizedTest
   @MethodSource("names")
-  void aFileHasWhatItsCommandsMakeHere(String name) {
+  void aRecordedFileMatchesTheResultOfReplayingItsCommands(String name) {
     RedisFixture redis = new RedisFixture();
     RecordedFiles.commands().forEach(redis::run);
     Map<String, RecordedFiles.Found> keys = RecordedFiles.read(RecordedFiles.bytes(name));
@@ -109,7 +109,7 @@ class RdbFileReaderTest {
   }
 
   @Test
-  void whatCameAfterRedis72IsPassedOver() {
+  void unsupportedRedis8TypesAreRejectedAndOtherKeysAreRead() {
     List<RdbFileReader.Content> others = new ArrayList<>();
     Map<String, RecordedFiles.Found> keys =
         RecordedFiles.read(RecordedFiles.bytes("redis-8.8.rdb"), RecordedFiles.LIMITS, others::add);
@@ -151,14 +151,14 @@ class RdbFileReaderTest {
     "metadata,         f3 01 6b6d6574 0205 00 04016b 01 0161 0131",
     "hints,            f4 010100 fb 0100 f8 05 fd 00000070 04016b 01 0161 c001"
   })
-  void rareFormsOfAHash(String form, String hex) {
+  void rareHashEncodingsAreRead(String form, String hex) {
     assertThat(RecordedFiles.read(file("REDIS0015", hex.replace(" ", ""))).get("0/k").elements())
         .as(form)
         .containsExactly(field("a", "1"));
   }
 
   @Test
-  void oldFormsOfAListAndASortedSet() {
+  void legacyListAndSortedSetEncodingsAreRead() {
     Map<String, RecordedFiles.Found> keys =
         RecordedFiles.read(
             file("REDIS0006", "03017a020161fe016203312e35" + "0a016c0d0d0000000a000000010000f8ff"));
@@ -188,7 +188,8 @@ class RdbFileReaderTest {
           REDIS0015 | 1f016b02                     | the names of a hash have an unknown form, at byte 13
           REDIS0015 | 20016b05                     | a hash names a template that is missing, at byte 13
           """)
-  void aHostileFileNamesItsPlace(String version, @Nullable String hex, String message) {
+  void aMalformedFileIsRejectedWithTheErrorPosition(
+      String version, @Nullable String hex, String message) {
     assertThatThrownBy(() -> RecordedFiles.read(file(version, hex == null ? "" : hex)))
         .isInstanceOf(RdbException.class)
         .hasMessage(message);

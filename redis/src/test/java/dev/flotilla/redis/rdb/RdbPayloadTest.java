@@ -71,7 +71,7 @@ class RdbPayloadTest {
           c302020061                     | a compressed string is shorter than it says, at byte 5
           c30301016161                   | a compressed string is longer than it says, at byte 5
           """)
-  void aDamagedStringNamesItsPlace(String hex, String message) {
+  void aCorruptStringIsRejectedWithTheErrorPosition(String hex, String message) {
     assertThatThrownBy(() -> input(hex).string(100))
         .isInstanceOf(RdbException.class)
         .hasMessage(message);

@@ -159,7 +159,7 @@ final class RespDecoderTest {
   }
 
   @Test
-  void soIsOneWithTooManyWords() {
+  void aCommandWithTooManyArgumentsIsRefusedAndSkipped() {
     int count = InputLimits.MINIMUM.maxBytes() / RespDecoder.ARGUMENT_OVERHEAD_BYTES + 1;
     assertThat(decode("*" + count + "\r\n" + "$0\r\n\r\n".repeat(count) + PING))
         .containsExactly(TOO_LARGE, "PING");
@@ -186,7 +186,7 @@ final class RespDecoderTest {
   }
 
   @Test
-  void aStrangerMaySendOnlySmallCommands() {
+  void anUnauthenticatedClientMaySendOnlySmallCommands() {
     decoder.setAuthenticated(false);
     assertThat(decode("*2\r\n$4\r\nauth\r\n$16385\r\n"))
         .containsExactly("closes: ERR Protocol error: unauthenticated bulk length");
@@ -197,7 +197,7 @@ final class RespDecoderTest {
   }
 
   @Test
-  void whatTheEncoderWritesIsDecodedFromPiecesOfAnySize() {
+  void encodedCommandsAreDecodedFromChunksOfAnySize() {
     Random random = new Random(1);
     for (int round = 0; round < 300; round++) {
       List<ByteString> words = new ArrayList<>();

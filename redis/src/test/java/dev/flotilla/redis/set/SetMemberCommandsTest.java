@@ -47,7 +47,7 @@ class SetMemberCommandsTest {
   }
 
   @Test
-  void membersComeAndGo() {
+  void membersAreAddedQueriedAndRemoved() {
     expect("SADD s b a b", integer(2));
     expect("SADD s a", integer(0));
     expect("SCARD s", integer(2));
@@ -60,7 +60,7 @@ class SetMemberCommandsTest {
   }
 
   @Test
-  void fewIntegersAscend() {
+  void aSmallIntegerSetIsReturnedInAscendingOrder() {
     redis.run("SADD s 10 -3 9");
     expect("SMEMBERS s", set("-3", "9", "10"));
     expect("SSCAN s 0", array(bulk("0"), array(bulks("-3", "9", "10"))));
@@ -80,7 +80,7 @@ class SetMemberCommandsTest {
   }
 
   @Test
-  void randomMembersHaveRedissShapes() {
+  void spopAndSrandmemberRepliesMatchRedis() {
     expect("SPOP s", Reply.NULL);
     expect("SPOP s 2", set());
     expect("SRANDMEMBER s", Reply.NULL);
@@ -124,7 +124,7 @@ class SetMemberCommandsTest {
   }
 
   @Test
-  void setsCombine() {
+  void unionIntersectionAndDifferenceAreComputedAndCheckTypes() {
     redis.pipeline("SADD a 1 2 3 4", "SADD b 3 4 5", "SADD c 4", "SET text 1");
     expect("SUNION a absent b", set("1", "2", "3", "4", "5"));
     expect("SINTER a b a", set("3", "4"));

@@ -66,7 +66,7 @@ class ApproximateTrimmingTest {
   }
 
   @Test
-  void aLongStreamOfSmallEntriesIsNotReadUntilAHundredAreTooMany() {
+  void aTrimReadsNoPagesUntilTheStreamIsAHundredEntriesOverMaxlen() {
     add(10_099, "", _ -> "x".repeat(100));
     redis.groups.recording = true;
 

@@ -32,7 +32,7 @@ class NumberSyntaxTest {
         "-9223372036854775809",
         "18446744073709551617"
       })
-  void otherTextsAreNoIntegers(String text) {
+  void malformedIntegersAreRejected(String text) {
     assertThat(Integers.parse(copyFromUtf8(text))).isEmpty();
   }
 
@@ -70,13 +70,13 @@ class NumberSyntaxTest {
         "1e99999999999",
         "1.2.3"
       })
-  void otherTextsAreNoFloats(String text) {
+  void malformedFloatsAreRejected(String text) {
     assertThat(Floats.parse(copyFromUtf8(text))).isEmpty();
     assertThat(LongDouble.parse(copyFromUtf8(text))).isNull();
   }
 
   @Test
-  void boundsAreLessStrict() {
+  void rangeBoundsAcceptEmptyTextLeadingSpaceAndOverflow() {
     assertThat(Floats.parseBound(ByteString.EMPTY)).hasValue(0);
     assertThat(Floats.parseBound(copyFromUtf8(" 1e999"))).hasValue(Double.POSITIVE_INFINITY);
     assertThat(Floats.parseBound(copyFromUtf8(" "))).isEmpty();

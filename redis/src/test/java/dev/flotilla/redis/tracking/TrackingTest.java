@@ -99,7 +99,7 @@ class TrackingTest {
   }
 
   @Test
-  void anOwnWriteIsToldWithItsReply() {
+  void aClientsOwnWriteSendsTheInvalidationWithItsReply() {
     RedisFixture.Client client = tracker();
     client.run("GET k");
     redis.groups.holdEvents(true);
@@ -141,7 +141,7 @@ class TrackingTest {
 
   /** A client that obeys invalidations never keeps a stale value, under any interleaving. */
   @Test
-  void noCopyOutlivesItsValue() {
+  void aReadRacingWithAWriteIsCurrentOrInvalidated() {
     Random random = new Random(1);
     for (TrackingMode.Scope choice :
         List.of(TrackingMode.Scope.ALL_READS, TrackingMode.Scope.BROADCAST)) {
@@ -181,7 +181,7 @@ class TrackingTest {
   }
 
   @Test
-  void aChoiceCoversTheNextCommandOrMulti() {
+  void aCachingOverrideCoversOnlyTheNextCommandOrMulti() {
     RedisFixture.Client in = track(other.connect(), TrackingMode.Scope.OPT_IN, false);
     RedisFixture.Client out = track(other.connect(), TrackingMode.Scope.OPT_OUT, false);
     for (RedisFixture.Client client : List.of(in, out)) {
@@ -194,7 +194,7 @@ class TrackingTest {
   }
 
   @Test
-  void noLoopHidesOnlyChangesThatAreAllItsOwn() {
+  void noLoopSuppressesOnlyTheClientsOwnChanges() {
     RedisFixture.Client client = track(other.connect(), TrackingMode.Scope.BROADCAST, true, "a:");
     assertThat(run(client, "MSET a:1 1 a:2 2 b 3")).containsExactly("+OK");
     assertThat(received(client)).isEmpty();
@@ -207,7 +207,7 @@ class TrackingTest {
   }
 
   @Test
-  void aNameIsToldOnlyToThoseWhoMayReadIt() {
+  void invalidationsNameOnlyKeysTheClientMayRead() {
     RedisFixture.Client all = track(other.connect(), TrackingMode.Scope.BROADCAST, false, "");
     RedisFixture.Client reader = tracker();
     reader.run("GET secret");
@@ -219,7 +219,7 @@ class TrackingTest {
   }
 
   @Test
-  void allIsForgottenWhenChangesAreLost() {
+  void lostChangesInvalidateAllKeys() {
     RedisFixture.Client client = tracker();
     client.run("GET {t}k");
     redis.groups.holdEvents(true);
@@ -251,7 +251,7 @@ class TrackingTest {
   }
 
   @Test
-  void allIsForgottenWhileChangesDoNotArrive() {
+  void aStalledWatchInvalidatesAllKeys() {
     RedisFixture.Client client = tracker();
     client.run("GET k");
     redis.advance(Duration.ofSeconds(10));
@@ -268,7 +268,7 @@ class TrackingTest {
   }
 
   @Test
-  void allIsForgottenWhenTheWatchBeginsAfterTheClientWasAnswered() {
+  void aWatchThatStartsAfterTrackingWasConfirmedInvalidatesAllKeys() {
     redis.groups.set(1, MemoryGroups.Trouble.DOWN);
     RedisFixture.Client client = track(other.connect(), TrackingMode.Scope.BROADCAST, false, "");
     redis.groups.set(1, MemoryGroups.Trouble.NONE);
@@ -279,7 +279,7 @@ class TrackingTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"GET k", "EVAL_RO \"return redis.call('GET', 'k')\" 0"})
-  void aChangeThatTheReadHasSeenIsNotTold(String read) {
+  void aChangeAlreadySeenByTheReadSendsNoInvalidation(String read) {
     RedisFixture.Client client = tracker();
     RedisFixture.Client marking = track(redis.connect(), TrackingMode.Scope.ALL_READS, true);
     for (RedisFixture.Client writer : List.of(redis.connect(), marking)) {
@@ -298,7 +298,7 @@ class TrackingTest {
   }
 
   @Test
-  void anExpiryIsToldOnlyToThoseWhoHaveReadTheKeyBeforeIt() {
+  void anExpiryInvalidatesOnlyReadsThatPrecededIt() {
     RedisFixture.Client before = tracker();
     RedisFixture.Client after = tracker();
     List.of("SET k 1", "PEXPIRE k 5000", "PEXPIRE k 500").forEach(redis::run);
@@ -319,7 +319,7 @@ class TrackingTest {
   }
 
   @Test
-  void anImportIsToldAlthoughItRestoresAnOlderRevision() {
+  void anImportInvalidatesAKeyEvenWithAnOlderRevision() {
     RedisFixture.Client client = tracker();
     List.of("SET {t}k 1", "SET {t}other 1", "PEXPIRE {t}k 100000").forEach(redis::run);
     Put.Builder put = Put.newBuilder().setKey(ByteString.copyFromUtf8("redis/0/{t}k"));
@@ -347,7 +347,7 @@ class TrackingTest {
   }
 
   @Test
-  void distanceAloneMakesNobodyForgetEverything() {
+  void highLatencyAloneDoesNotInvalidateAllKeys() {
     redis.groups.roundTrip = Duration.ofMillis(150);
     RedisFixture.Client client = tracker();
     client.run("GET k");

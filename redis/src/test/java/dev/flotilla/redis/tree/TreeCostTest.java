@@ -151,7 +151,7 @@ class TreeCostTest {
 
   /** For a longer run, set {@code -Dflotilla.pushes=5000000}. */
   @Test
-  void queueDoesNotAge() {
+  void aQueuesTreeStaysCompactAfterManyPushesAndPops() {
     TreeFixture<TreeList> queue = TreeFixture.list(1, new PageSizes(256, 256, 128));
     ByteString job = text("j".repeat(100));
     queue.change(tree -> IntStream.range(0, 300).forEach(_ -> tree.addFirst(job)));

@@ -28,7 +28,7 @@ class KeyTypeTest {
   }
 
   @Test
-  void onlyItsFamilyAndItsTreeNameACollectionsType() throws IOException {
+  void onlyCommandFamiliesAndTreesReferToSpecificCollectionTypes() throws IOException {
     Pattern named = Pattern.compile("(KeyType\\.|VALUE_TYPE_)(HASH|LIST|SET|ZSET|STREAM)\\b");
     Path root = Path.of("src/main/java/dev/flotilla/redis");
     List<String> naming = new ArrayList<>();

@@ -103,7 +103,7 @@ class BlockingTest {
   }
 
   @Test
-  void unblockingGivesNothingOrAnError() {
+  void clientUnblockRepliesWithNilOrAnError() {
     Client quiet = blocked("BLPOP q 0");
     Client loud = blocked("BLPOP q 0");
 
@@ -136,7 +136,7 @@ class BlockingTest {
   }
 
   @Test
-  void anotherTypeNeitherEndsAWaitNorHoldsUpItsOwnWaiters() {
+  void aWriteOfAnotherTypeWakesOnlyWaitersForThatType() {
     List<Client> ofList = List.of(blocked("BLPOP k q 0"), blocked("BLPOP k q 0"));
     Client ofSet = blocked("BZPOPMIN k 0");
 
@@ -360,7 +360,7 @@ class BlockingTest {
   /** Workers with overlapping queues and timeouts at both balancers, in random interleavings. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
-  void eachJobIsTakenOnceAndNobodySleepsBesideOne(int seed) {
+  void eachJobIsPoppedOnceAndNoWorkerBlocksOnANonEmptyQueue(int seed) {
     Random random = new Random(seed);
     List<Balancer> balancers = List.of(redis.balancer(), workers);
     List<String> queues =
@@ -415,7 +415,7 @@ class BlockingTest {
   }
 
   @Test
-  void aWaiterKeepsItsPlaceWhileItRunsInVain() {
+  void aWaiterKeepsItsQueuePositionAfterASpuriousWakeup() {
     for (int steps = 0; steps < 30; steps++) {
       blocked("BLPOP b 0");
       Client older = blocked("BLPOP a b 0");

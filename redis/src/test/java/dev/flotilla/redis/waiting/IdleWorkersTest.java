@@ -79,7 +79,7 @@ class IdleWorkersTest {
   }
 
   @Test
-  void aCrowdSharesItsProbesInWhateverOrderItNamesTheQueues() {
+  void workersShareReadsRegardlessOfTheOrderOfTheirKeys() {
     List<String> queues = new ArrayList<>(List.of(KEYS.split(" ")));
     Random random = new Random(1);
     List<Client> crowd = new ArrayList<>();
@@ -95,7 +95,7 @@ class IdleWorkersTest {
 
   @ParameterizedTest
   @CsvSource({"LPUSH q1 job, '[q1, job]'", "SET q1 text, -WRONGTYPE"})
-  void aPopThatJoinsEqualOnesDoesNotTimeOutBesideAnUnreportedWrite(String write, String reply) {
+  void aPopJoiningIdenticalWaitersSeesAWriteTheWatchHasNotReported(String write, String reply) {
     workers(1, "BRPOP %s 2");
     redis.advance(Duration.ofMillis(100));
     redis.groups.holdEvents(true);

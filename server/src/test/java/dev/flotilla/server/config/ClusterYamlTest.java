@@ -109,7 +109,7 @@ class ClusterYamlTest {
   }
 
   @Test
-  void anUnknownKeyNamesItsLineAndAGuess() {
+  void anUnknownKeyIsReportedWithItsLineAndASuggestion() {
     refused(
         SMALL + "timings:\n  hartbeat: 50ms\n",
         "c.yaml:9: timings.hartbeat: there is no such key (did you mean heartbeat?); expected one"
@@ -476,7 +476,7 @@ class ClusterYamlTest {
   }
 
   @Test
-  void whatTheWriterWritesTheReaderReads() {
+  void aConfigurationRoundTripsThroughYaml() {
     ClusterConfig config = new LocalLayout(18_080, 3, 3).config("x-1", BASE);
     assertThat(read(ClusterYaml.write(config))).isEqualTo(config);
     ClusterConfig apart = read(SMALL);
@@ -532,7 +532,7 @@ class ClusterYamlTest {
   }
 
   @Test
-  void aLocalLayoutRefusesShapesThatCannotBe() {
+  void aLocalLayoutRejectsInvalidGroupAndNodeCounts() {
     assertThatThrownBy(() -> new LocalLayout(8_080, 2, 3, 2)).hasMessageContaining("nodes, 2");
     assertThatThrownBy(() -> new LocalLayout(8_080, 1, 3, 4)).hasMessageContaining("in a group");
     assertThatThrownBy(() -> new LocalLayout(8_080, 0, 3)).hasMessageContaining("--groups");
@@ -557,7 +557,7 @@ class ClusterYamlTest {
   }
 
   @Test
-  void joiningWhatIsNotThereOrBeganWithTheNodeIsRefused() {
+  void joiningAnUnknownGroupOrOneTheNodeFoundedIsRefused() {
     refused(
         SMALL + "  - {name: n4, grpc: \"10.0.0.4:7001\", join: [g2]}\n",
         "c.yaml:8: nodes.n4.join: there is no group g2 (did you mean g1?)");

@@ -20,7 +20,7 @@ final class EarlierFilesTest {
   }
 
   @Test
-  void itsSettingsTakeEffectAndAreWrittenOnlyWhenGiven() {
+  void format1SettingsTakeEffectAndAreWrittenOnlyWhenGiven() {
     ClusterConfig config =
         parse(
             CLUSTER

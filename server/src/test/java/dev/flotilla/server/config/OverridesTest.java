@@ -18,7 +18,7 @@ final class OverridesTest {
   }
 
   @Test
-  void flagsAndVariablesAboutNodesArePassedOnAndNothingThatOpensOrFounds() {
+  void nodeOverridesAreInheritedButBootstrapAndInsecureAreNot() {
     Overrides running =
         Overrides.of(
             List.of("nodes.n1.grpc=127.0.0.1:1", "bootstrap=true", "insecure=true"),

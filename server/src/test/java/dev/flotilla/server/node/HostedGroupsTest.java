@@ -20,7 +20,7 @@ class HostedGroupsTest {
   }
 
   @Test
-  void aNodeHostsWhatTheFileSaysAndWhatItHasLivedIn() throws Exception {
+  void aNodeHostsItsConfiguredGroupsAndThoseWithDataOnDisk() throws Exception {
     ClusterConfig config = new LocalLayout(8_080, 3, 1).config("c", temp);
     ClusterConfig joined = config.with(config.node(1).withJoins(List.of(3)));
     assertThat(hostedBy(config, 1)).containsExactly("g1", "etcd", "meta");
@@ -33,7 +33,7 @@ class HostedGroupsTest {
   }
 
   @Test
-  void aFounderWithoutDataHasLostItUnlessItsGroupIsNew() throws Exception {
+  void aFoundersMissingDataIsReportedUnlessTheClusterIsBootstrapping() throws Exception {
     ClusterConfig begins = new LocalLayout(8_080, 2, 1).config("c", temp);
     ClusterConfig config = begins.withBootstrap(false).with(begins.node(1).withJoins(List.of(2)));
     assertThat(HostedGroups.withMissingData(begins, begins.node(1))).isEmpty();

@@ -24,7 +24,7 @@ class LogLayoutTest {
   }
 
   @Test
-  void nobodyWritesALineOfTheirOwn() {
+  void newlinesInMessagesCannotForgeLogLines() {
     assertThat(lines("cluster {}", null, FORGED))
         .singleElement()
         .asString()
@@ -36,7 +36,7 @@ class LogLayoutTest {
   }
 
   @Test
-  void nobodyCommandsTheReadersTerminal() {
+  void terminalControlCharactersAreEscaped() {
     assertThat(lines("{}", null, "\u001b[2J\r\u009b1m\u2028").getFirst())
         .endsWith("\\u001b[2J\\r\\u009b1m\\u2028");
   }

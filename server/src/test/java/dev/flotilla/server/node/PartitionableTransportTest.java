@@ -52,14 +52,14 @@ class PartitionableTransportTest {
   }
 
   @Test
-  void whatIsNotCutPasses() {
+  void allTrafficPassesWithoutAPartition() {
     everythingPassesOnce();
     assertThat(line.sent).containsExactly("messages 2", "bulk 2", "messages 3", "bulk 3");
     assertThat(heard).containsExactly("messages 2", "bulk 2", "messages 3", "bulk 3");
   }
 
   @Test
-  void nothingPassesToOrFromThoseItIsCutOffFrom() {
+  void aPartitionDropsTrafficToAndFromTheNamedPeers() {
     transport.partition(Set.of(3));
     everythingPassesOnce();
     assertThat(line.sent).containsExactly("messages 2", "bulk 2");
@@ -68,7 +68,7 @@ class PartitionableTransportTest {
   }
 
   @Test
-  void pulsesAreCutLikeMessagesAndTheDistanceShows() {
+  void aPartitionDropsPulsesButStillReportsTheRoundTripTime() {
     transport.partition(Set.of(3));
 
     transport.sendPulse(2, MessageBatch.getDefaultInstance());
@@ -79,7 +79,7 @@ class PartitionableTransportTest {
   }
 
   @Test
-  void cutOffFromEverybodyItIsAloneUntilItIsHealed() {
+  void aFullPartitionDropsAllTrafficUntilItIsHealed() {
     transport.partition();
     everythingPassesOnce();
     assertThat(line.sent).isEmpty();

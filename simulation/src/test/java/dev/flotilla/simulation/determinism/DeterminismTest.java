@@ -146,7 +146,7 @@ final class DeterminismTest {
   private final SortedMap<String, ClassModel> ours = ours();
 
   @Test
-  void nothingInsideDependsOnWhereAndWhenItRuns() {
+  void simulatedCodeUsesNoSourceOfNondeterminism() {
     Chance chance = new Chance(ours);
     List<String> found = new ArrayList<>();
     Set<String> unneeded = new TreeSet<>(OUTSIDE.keySet());
@@ -172,14 +172,14 @@ final class DeterminismTest {
   }
 
   @Test
-  void allModulesAreLookedAt() {
+  void everySimulatedPackageIsScanned() {
     for (String prefix : INSIDE) {
       assertThat(ours.keySet()).as(prefix).anyMatch(name -> name.startsWith(prefix));
     }
   }
 
   @Test
-  void everyOffenceIsSeen() throws IOException {
+  void everyKindOfNondeterminismIsDetected() throws IOException {
     Chance chance = new Chance(ClassFiles.of(DeterminismTest.class));
     Map<String, Set<String>> seen = new TreeMap<>();
     for (ClassModel model : ClassFiles.of(DeterminismTest.class).values()) {

@@ -40,7 +40,7 @@ final class MemoryWaitTest {
   }
 
   @Test
-  void withoutTurnsTheSameClientsDeadlock() {
+  void clientsDeadlockWhenTurnTakingIsDisabled() {
     CrowdedPool run =
         new CrowdedPool(MemoryPlan.SMALLEST, 0, /* takesTurns= */ false).run(TEN_MINUTES);
     assertThat(run.unfinishedClients).isPositive();

@@ -32,7 +32,7 @@ final class BehaviourTest {
 
   @Test
   @Timeout(600)
-  void whatTheLastReleaseAnsweredIsStillAnswered() throws Exception {
+  void responsesMatchTheLastReleasesRecording() throws Exception {
     String checkout = System.getProperty("flotilla.behaviour");
     if (checkout != null) {
       new Recorder(new Release(Path.of(checkout)), temp.resolve("recorded")).record();
@@ -46,7 +46,7 @@ final class BehaviourTest {
   @ParameterizedTest
   @CsvSource({"0.3.0, 0.4.0 0.5.0", "0.4.0, 0.5.0", "0.5.0, ''"})
   @Timeout(600)
-  void whatAnEarlierReleaseAnsweredIsStillAnswered(String release, String later) throws Exception {
+  void responsesMatchTheRecordingsOfEarlierReleases(String release, String later) throws Exception {
     List<String> inherited = new ArrayList<>(Answer.lines("intended.txt"));
     for (String version : Splitter.on(' ').omitEmptyStrings().split(later)) {
       inherited.addAll(Answer.lines(version + "-intended.txt"));

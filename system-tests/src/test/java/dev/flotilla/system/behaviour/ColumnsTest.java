@@ -33,7 +33,7 @@ final class ColumnsTest {
   }
 
   @Test
-  void onlyTheHeadsAreRecorded() {
+  void onlyColumnHeadersAreRecorded() {
     assertThat(printed(STEP, ">BYTES,WITH TTL,FOLDER")).isEqualTo(RELEASED);
   }
 

@@ -40,7 +40,7 @@ final class ComparisonTest {
   }
 
   @Test
-  void additionsAndVaryingValuesAreNoDifference() {
+  void addedFieldsAndVaryingValuesAreIgnored() {
     assertThat(problems(RELEASED.replace("'revision':7", "'revision':9,'more':true"))).isEmpty();
   }
 

@@ -78,7 +78,7 @@ final class PeriodicTasksTest {
           Map.entry("WatchStream", ONE_CALL));
 
   @Test
-  void noClassRepeatsWorkByItself() {
+  void allPeriodicWorkUsesPeriodicTaskUnlessExempt() {
     Stream<JavaClass> product =
         new ClassFileImporter()
                 .withImportOption(new ImportOption.DoNotIncludeTests())
@@ -107,7 +107,7 @@ final class PeriodicTasksTest {
   }
 
   @Test
-  void everyKindOfBareTaskIsSeen() {
+  void everyKindOfHandWrittenPeriodicTaskIsDetected() {
     assertThat(new ClassFileImporter().importClasses(Scheduled.class, Timed.class, Looping.class))
         .hasSize(3)
         .allMatch(PeriodicTasksTest::isBare);

@@ -190,7 +190,7 @@ final class SpringStarterTest {
   }
 
   @Test
-  void anArgumentWithoutAValueIsNeverAHit() {
+  void keysThatDifferOnlyByObjectIdentityDoNotShareAnEntry() {
     assertThat(cache("identity").get(new SimpleKey(new Object(), 1), () -> "a")).isEqualTo("a");
     assertThat(cache("identity").get(new SimpleKey(new Object(), 1), () -> "b")).isEqualTo("b");
   }
@@ -206,7 +206,7 @@ final class SpringStarterTest {
   }
 
   @Test
-  void aKeyWhoseStateIsOutOfSightIsNeverAHit() {
+  void keysThatDifferOnlyInTransientFieldsDoNotShareAnEntry() {
     assertThat(cache("hidden").get(new Day(1), () -> "a")).isEqualTo("a");
     assertThat(cache("hidden").get(new Day(2), () -> "b")).isEqualTo("b");
   }

@@ -84,7 +84,7 @@ class ComposeFileTest {
   }
 
   @Test
-  void onlyTheSecondFileOpensTheRedisPort() throws IOException {
+  void onlyTheRedisOverrideFileOpensTheRedisPort() throws IOException {
     assertThat(cluster().balancer().redis()).isNull();
     assertThat(services().get("balancer").toString()).doesNotContain("6379");
 
@@ -102,7 +102,7 @@ class ComposeFileTest {
   }
 
   @Test
-  void onlyTheThirdFileOpensThePortForStaleReads() throws IOException {
+  void onlyTheRedisStaleOverrideFileOpensThePortForStaleReads() throws IOException {
     assertThat(cluster().balancer().redisStale()).isNull();
 
     JsonNode added = read(COMPOSE.resolve("compose.redis-stale.yaml")).at("/services/balancer");
@@ -116,7 +116,7 @@ class ComposeFileTest {
   }
 
   @Test
-  void noServiceMayDoMoreThanItNeeds() throws IOException {
+  void everyServiceRunsWithLeastPrivilege() throws IOException {
     services()
         .forEach((name, service) -> {
           assertThat(service.path("read_only").asBoolean(false)).as(name).isTrue();

@@ -161,7 +161,7 @@ class HelmChartTest {
   }
 
   @Test
-  void probesAreQuickToDoubtAndSlowToKill() throws IOException {
+  void probesUseTheRightEndpointsAndLongStartupAndLivenessTimeouts() throws IOException {
     Manifests manifests = render(DEFAULTS);
     for (JsonNode set : manifests.ofKind("StatefulSet")) {
       JsonNode node = containerOf(set);
@@ -189,7 +189,7 @@ class HelmChartTest {
   }
 
   @Test
-  void podsMayDoNothingTheyNeedNot() throws IOException {
+  void podsRunWithLeastPrivilege() throws IOException {
     List<JsonNode> workloads = render(DEFAULTS).workloads();
     assertThat(workloads).hasSize(4);
     for (JsonNode workload : workloads) {
@@ -258,7 +258,7 @@ class HelmChartTest {
   }
 
   @Test
-  void whoComesLaterJoinsAndFoundsNothing() throws IOException {
+  void joinersJoinTheGroupAndAreNotFounders() throws IOException {
     Manifests manifests = render("groups: [{name: g7, id: 7, founders: 3, joiners: 2}]");
     assertThat(manifests.the("StatefulSet", "flotilla-g7").path("spec").path("replicas").asInt(0))
         .isEqualTo(5);
@@ -297,7 +297,7 @@ class HelmChartTest {
   }
 
   @Test
-  void onAnIpv6OnlyNetworkEverybodyListensThere() throws IOException {
+  void anIpv6ListenAddressAppliesToEveryNode() throws IOException {
     ClusterConfig cluster = cluster(render("listen: \"::\""));
     assertThat(cluster.nodes())
         .allMatch(node -> node.grpc().listen().toString().equals("[::]:7001"));
@@ -363,7 +363,7 @@ class HelmChartTest {
   }
 
   @Test
-  void withoutMonitoringNothingOfItsKindIsMade() throws IOException {
+  void noMonitoringResourcesAreRenderedByDefault() throws IOException {
     assertThat(render(DEFAULTS).all())
         .noneMatch(document -> document.path("apiVersion").asString("").startsWith("monitoring."));
   }
@@ -439,7 +439,7 @@ class HelmChartTest {
   }
 
   @Test
-  void theNetworkPolicyLetsInWhoIsNamed() throws IOException {
+  void theNetworkPolicyAdmitsTheConfiguredClients() throws IOException {
     assertThat(render("networkPolicy: {enabled: false}").ofKind("NetworkPolicy")).isEmpty();
     Manifests manifests =
         render(
@@ -476,7 +476,7 @@ class HelmChartTest {
         "image: {digest: abc}",
         "listen: 10.0.0.1"
       })
-  void theSchemaRefusesWhatIsNotMeant(String values) {
+  void theSchemaRejectsInvalidValues(String values) {
     assertThatThrownBy(() -> render(values)).hasMessageContaining("specifications of the schema");
   }
 

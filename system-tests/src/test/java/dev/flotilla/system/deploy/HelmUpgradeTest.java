@@ -98,7 +98,7 @@ class HelmUpgradeTest {
   }
 
   @Test
-  void whatTheOperatorHasRemovedStaysAway() throws IOException {
+  void valuesSetToNullAreNotRestoredToTheirDefaults() throws IOException {
     String values =
         """
         security: {uid: null}

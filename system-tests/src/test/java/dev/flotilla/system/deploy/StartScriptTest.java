@@ -52,7 +52,7 @@ class StartScriptTest {
   }
 
   @Test
-  void outsideAStatefulSetItChangesNothing() throws Exception {
+  void outsideAStatefulSetArgumentsPassThroughUnchanged() throws Exception {
     assertThat(start(Map.of(), "node", "--name", "n1").output()).isEqualTo("node --name n1");
     assertThat(start(Map.of()).output()).isEmpty();
   }

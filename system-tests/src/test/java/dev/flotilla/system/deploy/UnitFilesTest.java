@@ -39,7 +39,7 @@ class UnitFilesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {NODE, BALANCER, BACKUP})
-  void servicesAreLockedInAndTheJvmMayCompile(String name) throws IOException {
+  void servicesAreSandboxedButAllowJitCompilation(String name) throws IOException {
     assertThat(unit(name))
         .contains(
             "User=flotilla",
@@ -92,7 +92,7 @@ class UnitFilesTest {
   /** systemd-analyze must accept every line and rate the exposure at most 2.0 out of 10. */
   @ParameterizedTest
   @ValueSource(strings = {"flotilla-node@n1.service", BALANCER, BACKUP})
-  void systemdUnderstandsThemAndFindsThemHardened(String instance) throws Exception {
+  void unitsPassSystemdAnalyzeVerifyAndSecurity(String instance) throws Exception {
     assumeTrue(
         Files.isExecutable(ANALYZE) && Files.isDirectory(TARGETS), "systemd is not installed here");
     Path units = Files.createDirectories(root.resolve("etc/systemd/system"));

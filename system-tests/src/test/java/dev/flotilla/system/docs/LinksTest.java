@@ -75,7 +75,7 @@ final class LinksTest {
    * some time.
    */
   @Test
-  void whatAnEarlierReleasePrintedStillLeadsSomewhere() throws IOException {
+  void linksPrintedByEarlierReleasesStillResolve() throws IOException {
     assertThat(pathsIn(ROOT.resolve(ManualNote.FILE).resolveSibling("printed-links.txt")))
         .hasSizeGreaterThan(50)
         .allMatch(LinksTest::exists);

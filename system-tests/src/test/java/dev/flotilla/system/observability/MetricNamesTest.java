@@ -6,14 +6,14 @@ import org.junit.jupiter.api.Test;
 
 class MetricNamesTest {
   @Test
-  void aNameAloneIsAName() {
+  void aBareMetricNameIsExtracted() {
     assertThat(MetricNames.ofExpression("up")).containsExactly("up");
     assertThat(MetricNames.ofExpression(" group:flotilla_raft_elections:increase15m > 6"))
         .containsExactly("group:flotilla_raft_elections:increase15m");
   }
 
   @Test
-  void labelsMatchersRangesAndTextsAreNoNames() {
+  void labelsMatchersRangesAndStringsAreIgnored() {
     assertThat(
             MetricNames.ofExpression(
                 "sum by (group, op) (rate(a_total{job=~\"x|y{}\", code!='b \\' c'}[5m])) / 2e3"))
@@ -25,7 +25,7 @@ class MetricNamesTest {
   }
 
   @Test
-  void operatorsAndFunctionsAreNoNames() {
+  void operatorsAndFunctionsAreIgnored() {
     assertThat(
             MetricNames.ofExpression(
                 "clamp(max by (node) ((a * b - a offset 1m * b offset 1m) / 60), 0, 1)"
@@ -39,7 +39,7 @@ class MetricNamesTest {
   }
 
   @Test
-  void variablesOfDashboardsAndCommentsAreNoNames() {
+  void dashboardVariablesAndCommentsAreIgnored() {
     assertThat(
             MetricNames.ofExpression(
                 "rate(a{group=~\"$group\"}[$__rate_interval]) > $limit + ${other} # b\n + c"))
@@ -47,14 +47,14 @@ class MetricNamesTest {
   }
 
   @Test
-  void whatIsBrokenOffIsReadToItsEnd() {
+  void truncatedExpressionsAreTolerated() {
     assertThat(MetricNames.ofExpression("sum(a{b=\"c")).containsExactly("a");
     assertThat(MetricNames.ofExpression("sum by (a")).isEmpty();
     assertThat(MetricNames.ofExpression("")).isEmpty();
   }
 
   @Test
-  void aScrapeNamesItsSamples() {
+  void sampleNamesAreExtractedFromAScrape() {
     String scrape =
         """
         # HELP a_seconds How long.

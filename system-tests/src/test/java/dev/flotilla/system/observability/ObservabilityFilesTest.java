@@ -42,7 +42,7 @@ class ObservabilityFilesTest {
   }
 
   @Test
-  void everyAlertSaysHowBadItIsAndHowLongItWaitedAndWhatToDo() throws IOException {
+  void everyAlertHasASeverityAPendingPeriodAndAnnotations() throws IOException {
     assertThat(RuleFiles.alerts()).hasSizeGreaterThan(14);
     for (Rule alert : RuleFiles.alerts()) {
       assertThat(alert.labels()).as(alert.name()).containsOnlyKeys("severity");
@@ -61,7 +61,7 @@ class ObservabilityFilesTest {
   }
 
   @Test
-  void noNameIsGivenTwice() throws IOException {
+  void ruleNamesAreUnique() throws IOException {
     assertThat(RuleFiles.rules().stream().map(Rule::name)).doesNotHaveDuplicates();
   }
 
@@ -76,7 +76,7 @@ class ObservabilityFilesTest {
   }
 
   @Test
-  void everySectionOfTheRunbookIsForAnAlertThereIs() throws IOException {
+  void everyAlertNamedInTheRunbookExists() throws IOException {
     Set<String> alerts = names(RuleFiles.alerts());
     Matcher named = ALERT.matcher(Files.readString(RUNBOOK));
     int checked = 0;
@@ -109,7 +109,7 @@ class ObservabilityFilesTest {
   }
 
   @Test
-  void recordedSeriesSayTheirLevelAndTheirOperation() throws IOException {
+  void recordingRulesAreNamedLevelMetricOperation() throws IOException {
     assertThat(names(RuleFiles.recordings()))
         .allSatisfy(name -> assertThat(name).matches("[a-z_]+:[a-z0-9_]+:[a-z0-9_]+"));
   }
@@ -151,7 +151,7 @@ class ObservabilityFilesTest {
   }
 
   @Test
-  void whatIsAskedForUnderARecordedNameIsRecorded() throws IOException {
+  void recordingRulesAreExactlyThoseThatQueriesUse() throws IOException {
     Set<String> asked = new TreeSet<>();
     for (Rule rule : RuleFiles.rules()) {
       asked.addAll(MetricNames.ofExpression(rule.expression()));
@@ -164,7 +164,7 @@ class ObservabilityFilesTest {
   }
 
   @Test
-  void namesThatAreAskedForLookLikeOurs() throws IOException {
+  void queriedMetricsHaveAFlotillaJvmOrProcessPrefix() throws IOException {
     assertThat(namesAskedFor())
         .hasSizeGreaterThan(40)
         .allSatisfy(name -> assertThat(name).matches("(flotilla|jvm|process)_[a-z0-9_]+"));

@@ -71,7 +71,8 @@ class KeyPagesTest {
 
   @ParameterizedTest
   @MethodSource("falseEnds")
-  void anotherStoreOrAnEmptyPageWithMoreIsNoEnd(RangeResponse second) throws Exception {
+  void aChangedClusterIdOlderRevisionOrEmptyNonFinalPageFailsTheListing(RangeResponse second)
+      throws Exception {
     answers.add(second);
 
     assertThat(pages.next()).isEqualTo(KEY);

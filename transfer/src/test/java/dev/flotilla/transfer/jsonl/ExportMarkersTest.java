@@ -35,7 +35,7 @@ final class ExportMarkersTest {
   }
 
   @Test
-  void anyBytesGiveTheLineOfTheirTree() throws IOException {
+  void linesMatchJacksonsOutputForArbitraryBytes() throws IOException {
     List<ObjectNode> lines = new ArrayList<>();
     for (byte[] bytes : values()) {
       OptionalLong expiry =
@@ -56,7 +56,7 @@ final class ExportMarkersTest {
   }
 
   @Test
-  void noKeysGiveOneLine() throws IOException {
+  void anEmptyExportHasOnlyTheEndMarker() throws IOException {
     writer.finish();
     assertThat(out.toString(UTF_8)).isEqualTo("{\"export_keys\":0}\n");
   }

@@ -47,7 +47,7 @@ class ExportedChunkTest {
           'type':'zset','elements':[{'member':'a','score':'1.5'}]  | 'type':'zset','elements':[{'member':'a','score':1.5}]
           'type':'set','elements':['a'],'ttl':'1s'                 | 'type':'set','elements':['a'],'expires_at_millis':1000
           """)
-  void peopleMayWriteItAnotherWay(String theirs, String ours) {
+  void alternativeJsonFormsParseToTheSameChunk(String theirs, String ours) {
     assertThat(parse(theirs)).isEqualTo(parse(ours));
   }
 

@@ -14,7 +14,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 final class JsonSourceFuzzTest {
   @Test
-  void exportedKeys() {
+  void fuzzedLinesAreParsedOrRejectedAndNeverYieldExpiredKeys() {
     Fuzzer.of("exported keys")
         .allow(JacksonException.class)
         .allow(DamagedInputException.class)

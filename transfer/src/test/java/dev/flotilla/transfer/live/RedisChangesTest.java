@@ -58,7 +58,7 @@ final class RedisChangesTest {
   }
 
   @Test
-  void notificationsThatReturnJustBeforeTheSettingIsReadAreALoss() throws InterruptedException {
+  void aWriteBetweenTwoConfigSetsDuringTheCheckIsReportedAsLost() throws InterruptedException {
     changes.subscribe(1_000);
     configSets.incrementAndGet();
     beforeSettingIsRead =

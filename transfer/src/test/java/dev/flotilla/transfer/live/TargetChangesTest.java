@@ -39,7 +39,7 @@ final class TargetChangesTest {
   }
 
   @Test
-  void aWatchThatHasStartedAgainIsALoss() throws Exception {
+  void aRestartedWatchIsReportedAsLostChanges() throws Exception {
     subscribe();
     info = STATISTICS.formatted(2, 1);
     assertThat(changes.take(false).lossReason).isNotNull();
@@ -56,7 +56,7 @@ final class TargetChangesTest {
   }
 
   @Test
-  void aBalancerThatCannotTellHasLostChanges() throws Exception {
+  void aBalancerWithoutTrackingStatisticsIsAssumedToHaveLostChanges() throws Exception {
     info = "";
     subscribe();
     assertThat(changes.take(false).lossReason).isNotNull();

@@ -68,7 +68,7 @@ class DistantRollCallsTest {
 
   @ParameterizedTest
   @CsvSource({"60, false", "60, true", "150, false", "150, true"})
-  void inTheLeadersSiteEachReadTakesOneRoundTripToTheNearestOther(int nearest, boolean written) {
+  void aReadInTheLeadersSiteTakesOneRoundTripToTheNearestFollower(int nearest, boolean written) {
     place(1, 200, nearest);
 
     assertThat(readOften(written)).isBetween((long) nearest, nearest + 10L);
@@ -76,7 +76,7 @@ class DistantRollCallsTest {
   }
 
   @Test
-  void inAnotherSiteItTakesOneToTheLeaderWhichIsNotFlooded() {
+  void aRemoteReadTakesOneRoundTripToTheLeaderWithoutFloodingIt() {
     place(150, 100, 1);
 
     assertThat(readOften(false)).isBetween(150L, 175L);
@@ -85,7 +85,7 @@ class DistantRollCallsTest {
   }
 
   @Test
-  void thereAKeyThatHasChangedTakesTwo() {
+  void aRemoteReadOfAChangedKeyTakesTwoRoundTrips() {
     place(150, 100, 1);
 
     assertThat(readOften(true)).isLessThan(350);
@@ -105,7 +105,7 @@ class DistantRollCallsTest {
   }
 
   @Test
-  void aSilentLeaderSendsTheReadsOfAllRoundsTheOrdinaryWay() {
+  void aSilentLeaderMakesReadsOfAllRoundsFallBackToUncachedReads() {
     place(150, 100, 1);
     scene.answering.remove(1);
     Read first = scene.read("a");
@@ -120,7 +120,7 @@ class DistantRollCallsTest {
 
   @ParameterizedTest
   @CsvSource({"1, 150, 60, 160", "60, 100, 1, 160", "150, 100, 1, 250", "1, 20, 20, 100"})
-  void inEverySiteStaleReadsWaitForNobodyAndEndAtTheirBound(
+  void staleReadsAreServedImmediatelyInEverySiteUntilTheStalenessBound(
       int leader, int second, int third, int boundMillis) {
     place(leader, second, third);
     scene.getStale("a", ANY_ROUND);
@@ -147,7 +147,7 @@ class DistantRollCallsTest {
   }
 
   @Test
-  void aGroupWithoutClaimsIsKnownAsSuchFromAfar() {
+  void aRemoteBalancerLearnsThatAKeyIsUnreserved() {
     place(150, 100, 1);
     ByteString key = ByteString.copyFromUtf8("a");
     scene.calls.isUnreserved(key);
@@ -167,7 +167,7 @@ class DistantRollCallsTest {
   }
 
   @Test
-  void anOvertakenAnswerFillsNothing() {
+  void anOutOfOrderReplyDoesNotCacheAnOldValue() {
     place(1, 150, 60);
     List<Read> reads = new ArrayList<>();
     scene.write("b", "old");
@@ -185,7 +185,7 @@ class DistantRollCallsTest {
   }
 
   @Test
-  void aLateAnswerBringsItsTimeAlongWithItsRecords() {
+  void aLateReplyNeverMixesAnExpiredKeyWithALaterWrite() {
     place(1, 150, 60);
     scene.write("c", "alive", scene.groupMillis + 60_000);
     Read cached = scene.read("c");
@@ -206,7 +206,7 @@ class DistantRollCallsTest {
   }
 
   @Test
-  void anAnswerFromBeforeTheLastJournalCountsForNothing() {
+  void aReplyFromAnEarlierJournalIsIgnored() {
     place(1, 150, 60);
     List<Read> reads = new ArrayList<>();
     scene.write("b", "old");
@@ -226,7 +226,7 @@ class DistantRollCallsTest {
   }
 
   @Test
-  void anUnknownCursorCountsOnlyIfItIsStillThePresentOne() {
+  void aLateUnknownCursorReplyMakesItsReadMissTheCache() {
     place(1, 150, 60);
     List<Read> reads = new ArrayList<>();
     Call first = call("b", reads);

@@ -84,7 +84,7 @@ class RecordCacheTest {
   }
 
   @Test
-  void itGivesOnlyTheLastRecordOfAKey() {
+  void aHitAlwaysReturnsTheLatestRecordOfAKey() {
     assertThat(hitsBesideModel(1, 100, 200, it -> KeyHash.of(key(it)))).isGreaterThan(7_000);
     assertThat(hitsBesideModel(2, 3_000, 600, it -> KeyHash.of(key(it)))).isGreaterThan(1_000);
     assertThat(hitsBesideModel(3, 200, 8_000, it -> KeyHash.of(key(it)))).isGreaterThan(1_000);
@@ -98,7 +98,7 @@ class RecordCacheTest {
   }
 
   @Test
-  void itKeepsToItsShareWhateverTheKeysAndValuesAre() {
+  void theCacheStaysWithinItsMemoryLimitForAllKeyAndValueSizes() {
     SplittableRandom random = new SplittableRandom(7);
     int[][] sizes = {{8, 0}, {8, 128}, {RecordCache.MAX_KEY_BYTES, RecordCache.MAX_VALUE_BYTES}};
     for (int[] size : sizes) {
@@ -132,7 +132,7 @@ class RecordCacheTest {
   }
 
   @Test
-  void anEmptyCacheTakesNextToNothing() {
+  void anEmptyCacheUsesAlmostNoMemory() {
     assertThat(new RecordCache(1L << 34).bytes()).isLessThan(8 << 10);
   }
 
@@ -145,7 +145,7 @@ class RecordCacheTest {
   }
 
   @Test
-  void aRecordBelongsToItsGroupAndItsTime() {
+  void aRecordIsFoundOnlyForItsGroupAndUntilItIsOutdated() {
     RecordCache cache = new RecordCache(SHARE);
     cache.put(5, key(1), GROUP, 10, State.FILLED, CachedRecord.ABSENT);
     assertThat(cache.find(5, key(1), GROUP, 10)).isNotEqualTo(RecordCache.NONE);

@@ -93,7 +93,7 @@ class RollCallsTest {
   }
 
   @Test
-  void whatIsUnusualIsLeftToAnOrdinaryRead() {
+  void lockedOversizedAndExpiredKeysMissTheCache() {
     scene.records.put("locked", JournalRecord.getDefaultInstance());
     assertThat(scene.get("a", "locked")).isEqualTo(MISSED);
 
@@ -110,7 +110,7 @@ class RollCallsTest {
   }
 
   @Test
-  void belowItsLevelNoRollIsCalled() {
+  void belowTheRequiredFeatureLevelNoRollCallIsSent() {
     scene.assign(slot -> 1, Levels.V0_4);
     assertThat(scene.read("a").result).isEqualTo(MISSED);
     scene.pass(100);
@@ -118,7 +118,7 @@ class RollCallsTest {
   }
 
   @Test
-  void aReadOfTwoGroupsUsesOnlyRecordsThatWereThereBefore() {
+  void aCrossGroupReadUsesOnlyRecordsCachedBeforeItsRound() {
     scene.assign(slot -> slot == Slots.of(A) ? 1 : 2, Levels.V0_5);
     Read read = scene.read("a", "b");
     for (int node : List.of(1, 2, 1, 2)) {
@@ -212,7 +212,7 @@ class RollCallsTest {
   // ---- unresponsive nodes and late responses ----
 
   @Test
-  void silenceSendsAllReadsTheOrdinaryWayUntilTheRoundEnds() {
+  void anUnansweredRoundMakesAllReadsMissTheCacheUntilItEnds() {
     List<Read> reads = List.of(scene.read("a"), scene.read("a"));
     scene.pass(48);
     assertThat(reads).extracting(it -> it.result).containsOnly(WAITS);
@@ -236,7 +236,7 @@ class RollCallsTest {
   }
 
   @Test
-  void afterARefusalReadsDoNotTryBothWays() {
+  void afterARefusalReadsBrieflyBypassTheCache() {
     Read read = scene.read("a");
     scene.refuse(1);
     scene.answer(2);
@@ -247,7 +247,7 @@ class RollCallsTest {
   }
 
   @Test
-  void theLateAnswerOfAnOldLeaderFillsNothing() {
+  void aLateReplyFromAnOldLeaderIsNotCached() {
     scene.read("b");
     Call old = scene.take(1);
     Reply.Builder late = scene.replyTo(old);
@@ -261,7 +261,7 @@ class RollCallsTest {
   }
 
   @Test
-  void aLateAnswerFillsNothingInAGroupThatHadNoSlotsMeanwhile() {
+  void aLateReplyIsNotCachedAfterItsGroupLostAndRegainedItsSlots() {
     scene.read("b");
     Call old = scene.take(1);
     Reply.Builder late = scene.replyTo(old);
@@ -280,7 +280,7 @@ class RollCallsTest {
   // ---- speculative reads ----
 
   @Test
-  void aGuessAnswersNoReadAndEndsWithTheNextChange() {
+  void aSpeculativeRecordServesNoNormalReadAndIsDroppedOnChange() {
     CachedRecord guess = new CachedRecord(ValueType.VALUE_TYPE_STRING, A, 0, 2, 0, false);
     scene.calls.putSpeculative(A, guess);
     scene.write("a", "2");
@@ -310,7 +310,7 @@ class RollCallsTest {
   }
 
   @Test
-  void aLeaderAloneDoesNotRenewTheBound() {
+  void theLeadersReplyAloneDoesNotRenewTheStalenessBound() {
     scene.pass(99);
     scene.read("a");
     scene.answer(1);
@@ -346,7 +346,7 @@ class RollCallsTest {
   }
 
   @Test
-  void theRollIsCalledUnaskedOnlyWhileStaleReadsCome() {
+  void backgroundRollCallsRunOnlyWhileStaleReadsArrive() {
     for (int millis = 0; millis < 3_000; millis += 10) {
       assertThat(scene.getStale("a", 0)).isEqualTo("1");
       scene.pass(10);

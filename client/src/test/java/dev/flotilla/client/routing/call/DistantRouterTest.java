@@ -66,7 +66,7 @@ final class DistantRouterTest extends RouterScene {
   }
 
   @Test
-  void aSilentGroupStillDoes() {
+  void aSilentGroupCountsAsUnreachable() {
     List.of(1, 2, 3).forEach(nodes::frozen);
     var unused = put("k");
     pass(1_000);
@@ -119,12 +119,12 @@ final class DistantRouterTest extends RouterScene {
   }
 
   @Test
-  void alsoWhileNoLeaderIsKnown() {
+  void aStaleReadTakesTheNearestReplicaWhileNoLeaderIsKnown() {
     assertThat(List.of(readStale(), readStale())).containsOnly(List.of(3));
   }
 
   @Test
-  void butNotForLessThanTenMilliseconds() {
+  void aStaleReadStaysAtTheLeaderIfItWouldSaveUnderTenMilliseconds() {
     nodes.place(FAR, 10, 100, 1);
     findLeader();
 
@@ -141,7 +141,7 @@ final class DistantRouterTest extends RouterScene {
   }
 
   @Test
-  void aReplicaThatHearsNoLeaderIsShunnedForAWhile() {
+  void staleReadsTemporarilyAvoidAReplicaWithoutALeader() {
     findLeader();
     nodes.cutOff.add(3);
     assertThat(readStale()).containsExactly(3, 1);
@@ -154,7 +154,7 @@ final class DistantRouterTest extends RouterScene {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void soIsOneThatIsDownOrFrozen(boolean frozen) {
+  void staleReadsAvoidAReplicaThatIsDownOrFrozen(boolean frozen) {
     findLeader();
     if (frozen) {
       nodes.frozen(3);

@@ -55,7 +55,7 @@ class GroupCommitTest {
   }
 
   @Test
-  void theQueueLeavesWhenMostAnsweredWritersHaveReturned() {
+  void theQueueIsFlushedWhenMostAnsweredWritersHaveWrittenAgain() {
     add(64);
     answerOldest(64);
     batchSizes.clear();
@@ -76,7 +76,7 @@ class GroupCommitTest {
   }
 
   @Test
-  void theQueueLeavesWhenItIsAsLongAsTheWritesInFlightOrFull() {
+  void theQueueIsFlushedWhenItIsFullOrMatchesTheWritesInFlight() {
     saturate();
     add(1_024 - MIN_IN_FLIGHT);
     assertThat(batchSizes).containsExactly(16, 32, 64, 128, 256, 256, 256);

@@ -103,7 +103,7 @@ final class LayoutChangeTest extends RouterScene {
   }
 
   @Test
-  void aLayoutSurvivesTheWire() {
+  void aLayoutRoundTripsThroughProtobuf() {
     Layout sent = layout(6, LATER, GROUP, LATER);
     Layout received = Layout.of(sent.toProto());
     assertThat(received.toProto()).isEqualTo(sent.toProto());
@@ -170,7 +170,7 @@ final class LayoutChangeTest extends RouterScene {
   }
 
   @Test
-  void aRequestForARemovedGroupItselfEnds() {
+  void aRequestAddressedToARemovedGroupFailsAsUnavailable() {
     List.of(1, 2, 3).forEach(nodes::down);
     CompletableFuture<KvAnswer> answer =
         router.execute(new KvRequest.WriteProbe(GROUP), CallOptions.DEFAULT);
@@ -180,7 +180,7 @@ final class LayoutChangeTest extends RouterScene {
   }
 
   @Test
-  void aClusterThatWasCreatedAnewUnderItsOldNameIsCalledSo() {
+  void aRecreatedClusterIsReportedAsATermRegression() {
     nodes.lead(GROUP, 2, 1);
     CompletableFuture<KvAnswer> answer = put("k");
     time.pass(Duration.ofSeconds(6));

@@ -80,7 +80,7 @@ final class LevelTest implements NodeConnections, NodeConnections.NodeChannel {
   }
 
   @Test
-  void aLevelThatIsNotKnownIsNoReasonToFinalizeAnUpgrade() {
+  void anUnknownLevelIsReportedWithoutAFinalizeHint() {
     metaIsDown = true;
     follow();
     CompletableFuture<KvAnswer> answer = transact(Duration.ofMillis(300));
@@ -102,7 +102,7 @@ final class LevelTest implements NodeConnections, NodeConnections.NodeChannel {
   }
 
   @Test
-  void refusalsBeforeFinalizingShareOneQuestionAndDoNotWait() {
+  void requestsBeforeFinalizingFailFastAndShareOneLevelLookup() {
     store(Levels.V0_3);
     follow();
 

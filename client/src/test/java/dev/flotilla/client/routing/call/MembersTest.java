@@ -53,7 +53,7 @@ final class MembersTest extends RouterScene {
 
   /** Otherwise the router would never retry an unconfigured leader after its connection broke. */
   @Test
-  void aForgottenLeaderIsAskedAgainAlthoughItsTermIsNoNews() {
+  void aHintWithAKnownTermStillAddsTheForgottenLeaderAsAMember() {
     LeaderCache leaders = new LeaderCache();
     GroupMembership members =
         new GroupMembership(List.of(new GroupView.Member(1, address(1))), () -> {});
@@ -67,7 +67,7 @@ final class MembersTest extends RouterScene {
   }
 
   @Test
-  void aHintWithoutAnAddressToANodeNobodyKnowsIsNoHelp() {
+  void aHintToAnUnknownNodeWithoutAValidAddressIsIgnored() {
     GroupMembership members =
         new GroupMembership(List.of(new GroupView.Member(1, address(1))), () -> {});
     members.addHintedLeader(9, "");
@@ -180,7 +180,7 @@ final class MembersTest extends RouterScene {
   }
 
   @Test
-  void nonsenseIsNotBelieved() {
+  void invalidMembershipReportsAreIgnored() {
     Members.Builder crowd = members(9, 9).toBuilder();
     for (int node = 1; node <= GroupMembership.MAX_MEMBERS + 1; node++) {
       crowd.addMembers(Member.newBuilder().setNode(node).setAddress(address(node)));

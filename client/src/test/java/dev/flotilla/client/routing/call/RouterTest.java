@@ -62,7 +62,7 @@ final class RouterTest extends RouterScene {
   }
 
   @Test
-  void roundsThatFindNobodyKeepTheirDistance() {
+  void leaderProbesBackOffWhileThereIsNoLeader() {
     nodes.noLeader(GROUP);
     for (int i = 0; i < 100; i++) {
       put("k" + i);
@@ -73,7 +73,7 @@ final class RouterTest extends RouterScene {
   }
 
   @Test
-  void nobodyIsAskedWhenNobodyWaits() {
+  void leaderProbesStopWhenNoRequestIsWaiting() {
     nodes.noLeader(GROUP);
     put("k");
     time.pass(Duration.ofSeconds(7));
@@ -122,7 +122,7 @@ final class RouterTest extends RouterScene {
   }
 
   @Test
-  void olderKnowledgeNeverReplacesNewer() {
+  void theLeaderCacheIgnoresLeadersOfOlderTerms() {
     LeaderCache cache = new LeaderCache();
     assertThat(cache.learn(1, new Leader(2, 5))).isTrue();
     assertThat(cache.learn(1, new Leader(3, 4))).isFalse();
@@ -143,7 +143,7 @@ final class RouterTest extends RouterScene {
   // ---- failover ----
 
   @Test
-  void aBrokenStreamMeansAskingTheOthersWithTheSameNumber() {
+  void aWriteOnABrokenStreamIsResentUnchangedToTheNewLeader() {
     warmUp(1, 3);
     nodes.loseAnswers();
     CompletableFuture<KvAnswer> answer = put("k");
@@ -185,7 +185,7 @@ final class RouterTest extends RouterScene {
   }
 
   @Test
-  void aFrozenLeaderIsGivenUpForANewOneAndOnlyThen() {
+  void aWriteToAFrozenLeaderIsResentOnlyOnceANewLeaderExists() {
     warmUp(1, 3);
     nodes.frozen(1);
     CompletableFuture<KvAnswer> answer = put("k");
@@ -211,7 +211,7 @@ final class RouterTest extends RouterScene {
   }
 
   @Test
-  void whoWaitsForNewsChecksItsLeaderOnceASecond() {
+  void aLongPollProbesForTheLeaderOnceASecond() {
     warmUp(1, 3);
     nodes.probesAt.clear();
     CompletableFuture<MvccAnswer> news =
@@ -241,7 +241,7 @@ final class RouterTest extends RouterScene {
   }
 
   @Test
-  void pollsThatBringNewsCheckNoLeader() {
+  void pollsThatSeeProgressSendNoLeaderProbes() {
     warmUp(1, 3);
     nodes.probesAt.clear();
     for (long index = 1; index <= 10; index++) {
@@ -284,7 +284,7 @@ final class RouterTest extends RouterScene {
    * With round-robin, the second read could hit the lagging replica every time.
    */
   @Test
-  void aStaleReadOfAnIndexGoesToTheMemberThatHasShownIt() {
+  void aStaleReadWithAMinimumIndexGoesToAMemberThatHasAppliedIt() {
     nodes.noLeader(GROUP);
     nodes.down(2);
     nodes.applyUpTo(3, 9);

@@ -41,7 +41,7 @@ final class GroupBreakerTest {
    * expired.
    */
   @Test
-  void probesThatHangDoNotKeepTheBreakerFromFindingTheGroupWell() {
+  void hangingProbesDoNotPreventTheBreakerFromClosing() {
     pass(GroupBreaker.OPEN_TIME);
     permitted(100);
     pass(GroupBreaker.OPEN_TIME);
@@ -51,7 +51,7 @@ final class GroupBreakerTest {
   }
 
   @Test
-  void aFailoverIsNoReasonToRefuse() {
+  void failuresShorterThanTheTimeoutDoNotOpenTheBreaker() {
     GroupBreaker closed = new GroupBreaker("g1", () -> nowNanos);
     for (int i = 0; i < GroupBreaker.WINDOW; i++) {
       assertThat(closed.tryAcquire()).isTrue();

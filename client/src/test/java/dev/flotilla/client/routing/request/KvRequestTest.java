@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class KvRequestTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "tick {}", "assign_slots {}", "batch { commands { put {} } }"})
-  void aCommandWithoutAKeyIsNoWrite(String text) throws Exception {
+  void aWriteWithoutAKeyIsRejected(String text) throws Exception {
     Command command = TextFormat.parse(text, Command.class);
 
     assertThatIllegalArgumentException().isThrownBy(() -> new KvRequest.Write(command));
@@ -22,7 +22,7 @@ final class KvRequestTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "list {}", "events {}", "state {}"})
-  void aQueryWithoutAKeyIsNoRead(String text) throws Exception {
+  void aReadWithoutAKeyIsRejected(String text) throws Exception {
     Query query = TextFormat.parse(text, Query.class);
 
     assertThatIllegalArgumentException()

@@ -53,7 +53,7 @@ class ValueReaderTest {
   }
 
   @Test
-  void aSmallValueNeedsOneReadAndNoRoom() {
+  void aSmallValueNeedsOneReadAndNoMemoryReservation() {
     assertThat(((KvAnswer.Found) read().join()).value().size()).isEqualTo(5);
     assertThat(limits).containsExactly(10);
     assertThat(reserved).isEmpty();
@@ -80,7 +80,7 @@ class ValueReaderTest {
   }
 
   @Test
-  void withoutRoomTheReadIsRefused() {
+  void aReadFailsAsOverloadedIfMemoryCannotBeReserved() {
     sizes = List.of(100);
     room = CompletableFuture.completedFuture(false);
     assertFailed(FailureCode.OVERLOADED);

@@ -109,7 +109,7 @@ final class EtcdServerTest {
   }
 
   @Test
-  void whoHangsUpStopsWatching() throws InterruptedException {
+  void aDisconnectCancelsTheWatch() throws InterruptedException {
     try (RawCall call = post("/v3/watch", "{\"create_request\":{}}")) {
       watches.take().onNext(WatchResponse.newBuilder().setCreated(true).build());
       assertThat(call.status()).isEqualTo(200);
@@ -119,7 +119,7 @@ final class EtcdServerTest {
   }
 
   @Test
-  void whoHangsUpStopsWaitingForALock() throws InterruptedException {
+  void aDisconnectCancelsAWaitingLockCall() throws InterruptedException {
     try (RawCall _ = post("/v3/lock/lock", "{}")) {
       assertThat(notices.take()).isEqualTo("lock wanted");
     }
@@ -129,7 +129,7 @@ final class EtcdServerTest {
 
   /** Otherwise a client that keeps renewing its lease would acquire the lock without knowing it. */
   @Test
-  void whoWaitsForALockHasLeftTheQueueWhenTheServicesAreClosed() {
+  void closingTheServicesRemovesLockWaitersFromTheQueue() {
     try (EtcdPort port = new EtcdPort();
         RawCall _ = lock(port);
         RawCall _ = lock(port)) {
@@ -181,7 +181,7 @@ final class EtcdServerTest {
   }
 
   @Test
-  void pagesOfOtherSitesMayNotWriteAndNobodyAllowsThemToRead() {
+  void aCrossOriginWriteIsForbidden() {
     String head = " HTTP/1.1\r\nHost: localhost\r\nOrigin: http://evil.example\r\n";
     try (RawCall put =
         RawCall.send(etcd.port(), "POST /v3/kv/put" + head + "Content-Length: 2\r\n\r\n{}")) {

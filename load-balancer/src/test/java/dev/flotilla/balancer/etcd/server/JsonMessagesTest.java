@@ -76,7 +76,7 @@ final class JsonMessagesTest {
   }
 
   @Test
-  void whatFollowsTheWantedMessagesIsNotRead() {
+  void inputAfterTheRequestedNumberOfMessagesIsIgnored() {
     assertThat(JsonMessages.read(bytes("{\"limit\":1} nonsense"), RANGE, 1)).hasSize(1);
   }
 
@@ -102,12 +102,12 @@ final class JsonMessagesTest {
         "{\"key\"}",
         "\u0000"
       })
-  void otherTextsAreRefused(String text) {
+  void malformedMessagesAreRefused(String text) {
     assertThatThrownBy(() -> read(text, RANGE)).isInstanceOf(JsonMessages.MalformedException.class);
   }
 
   @Test
-  void halfACharacterIsNoName() {
+  void anUnpairedSurrogateInAStringIsRefused() {
     AuthUserAddRequest user = AuthUserAddRequest.getDefaultInstance();
     assertThat(read("{\"name\":\"\\ud83d\\ude00\"}", user).getFirst().getName()).isEqualTo("😀");
     assertThatThrownBy(() -> read("{\"name\":\"a\\ud83d\"}", user))
