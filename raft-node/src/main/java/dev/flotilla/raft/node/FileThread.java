@@ -1,7 +1,6 @@
 package dev.flotilla.raft.node;
 
 import dev.flotilla.raft.log.BackgroundWork;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -27,7 +26,7 @@ public final class FileThread implements BackgroundWork, AutoCloseable {
 
   @Override
   public void pause() {
-    LockSupport.parkNanos(PAUSE_NANOS);
+    thread.pause(PAUSE_NANOS);
   }
 
   @Override

@@ -69,6 +69,11 @@ public final class PollingThread {
     parked = false;
   }
 
+  /** Waits within a pass, even if work arrives. Only the thread itself may call this. */
+  void pause(long nanos) {
+    LockSupport.parkNanos(this, nanos);
+  }
+
   /** Ends the thread after its current pass. */
   public void stop() {
     stopping = true;
