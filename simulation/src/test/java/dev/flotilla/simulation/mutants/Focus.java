@@ -145,6 +145,14 @@ enum Focus {
           .fault(Kind.ISOLATE, every(900).lasting(100, 900))
           .fault(Kind.KILL, every(900).lasting(20, 300))),
 
+  /** Replicas return without their disks while elections are frequent. */
+  ELECTIONS_AFTER_LOST_DISKS(sketch ->
+      sketch
+          .work(6, 4, 10, 10, 0)
+          .compaction(1_000, 16 << 10)
+          .fault(Kind.WIPE, every(200).lasting(20, 50))
+          .fault(Kind.ISOLATE, every(300).lasting(200, 600))),
+
   /** Clients and balancers get unknown outcomes and retry. */
   RETRIES(sketch ->
       sketch

@@ -64,7 +64,7 @@ final class MembershipMutants {
                 "votes-of-replaced-replicas-counted",
                 "H50",
                 "a replica that lost its disk still votes")
-            .in(Focus.LOST_DISKS)
+            .in(Focus.ELECTIONS_AFTER_LOST_DISKS)
             .edit(
                 "ReplicaState",
                 "return registered == 0 ? !membership.isInitialised() : registered == incarnation;",
