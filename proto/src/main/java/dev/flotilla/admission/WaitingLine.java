@@ -34,7 +34,7 @@ final class WaitingLine {
   private static final int TURNS_PER_CLOSED = 8;
 
   /**
-   * The requests of one caller (a user or an address). Those in {@code closed} are {@link
+   * The requests of one {@link QueuedTicket#caller}. Those in {@code closed} are {@link
    * Presence#SENT_AND_CLOSED}, and get one in {@link #TURNS_PER_CLOSED} turns while others wait.
    */
   private final class CallerLine {

@@ -29,7 +29,7 @@ public final class Waiter {
   /** The waiters, including this one, that wait for the same keys. */
   final WaitingGroup group;
 
-  /** The ticket (a sequence number from {@link Waiters}) taken before the command's first read. */
+  /** The {@linkplain Waiters ticket} taken before the command's first read. */
   final long arrivalTicket;
 
   /** The wait queues that need the result of the current run; empty if none is in flight. */

@@ -141,7 +141,7 @@ public final class EtcdCopy {
   public long keepTargetRevisionAhead() throws CopyException, InterruptedException {
     long sourceRevision = source.range(countOnlyRequest()).getHeader().getRevision();
     // The target is asked only when less than a quarter of the headroom is known to remain. If half
-    // remains, as it may after an earlier run, a raise would needlessly discard history.
+    // remains, as it may when a copy is repeated, a raise would needlessly discard history.
     if (compacted < sourceRevision + REVISION_HEADROOM / 4) {
       compacted = sourceRevision + REVISION_HEADROOM / 2;
       if (!isCompactedAt(compacted)) {
