@@ -191,6 +191,11 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     records.parts().beginSweep(sweepMode(), entry.fromClients());
   }
 
+  @Override
+  protected int newParts() {
+    return records.parts().newParts();
+  }
+
   /** Removes an expired record, or defers that until its slot's migration has ended. */
   @Override
   protected void sweep(ExpiryIndex.DueEntry due) {

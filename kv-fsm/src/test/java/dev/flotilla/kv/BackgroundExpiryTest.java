@@ -91,6 +91,23 @@ final class BackgroundExpiryTest {
   }
 
   @Test
+  void atLevel8AClientThatReplacesCollectionsCannotOutpaceTheSweep() {
+    level = Levels.V0_7;
+    wake();
+    int partsEach = 200;
+    PartEdit[] parts = TypedSteps.contents(partsEach, "x".repeat(4_096));
+    replica.apply(TxnSteps.txn(TypedSteps.create("large", "root", parts)));
+    wake();
+
+    for (int round = 0; round < 10; round++) {
+      replica.apply(Commands.delete("large"));
+      replica.apply(TxnSteps.txn(TypedSteps.create("large", "root", parts)));
+    }
+
+    assertThat(TypedSteps.storedParts(replica)).isEqualTo(partsEach);
+  }
+
+  @Test
   void aClientCannotEnablePacingAndLevel7DoesNot() {
     expireManyKeys();
     replica.apply(Command.newBuilder().setTick(Tick.newBuilder().setPacedSweep(true)).build());

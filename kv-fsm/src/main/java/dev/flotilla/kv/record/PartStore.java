@@ -30,11 +30,16 @@ public final class PartStore {
   /** The limit of a client's entry in that mode, which suffices for a small collection. */
   private static final int PACED_CLIENT_BYTES = 16 << 10;
 
+  /** A new part counts as at least this large, because it may be a page that fills up later. */
+  private static final int MIN_NEW_PART_BYTES = 2 << 10;
+
   private final ReplicatedState state;
   private final RecordStore records;
   private int partsLeft;
   private long bytesLeft;
   private boolean hasChanged;
+  private boolean isPacedClientEntry;
+  private int newParts;
 
   PartStore(ReplicatedState state, RecordStore records) {
     this.state = state;
@@ -61,6 +66,12 @@ public final class PartStore {
       PartRecord after = PartEdits.apply(edit, before == null ? null : before.content());
       if (before != null || after != null) {
         records.replace(key, before, after);
+      }
+      if (isPacedClientEntry && before == null && after != null) {
+        // Sweeping twice as much as is written keeps writers from outpacing the short ticks.
+        newParts++;
+        partsLeft += 2;
+        bytesLeft += 2L * Math.max(after.valueBytes(), MIN_NEW_PART_BYTES);
       }
     }
   }
@@ -118,9 +129,16 @@ public final class PartStore {
 
   /** Resets the sweep's budget. Must be called before the sweep of each log entry. */
   public void beginSweep(SweepMode mode, boolean fromClients) {
+    isPacedClientEntry = mode == SweepMode.PACED && fromClients;
+    newParts = 0;
     partsLeft = SWEEP_PARTS;
     bytesLeft =
         mode != SweepMode.PACED ? SWEEP_BYTES : fromClients ? PACED_CLIENT_BYTES : PACED_BYTES;
+  }
+
+  /** Returns how many parts the current entry has created, if they oblige it to sweep. */
+  public int newParts() {
+    return newParts;
   }
 
   /** Returns whether this replica has written a part since it started. */

@@ -73,6 +73,11 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   /** Called after the entry's commands. */
   protected void endEntry() {}
 
+  /** Returns how many records the entry has added that only the sweep may remove in the end. */
+  protected int newParts() {
+    return 0;
+  }
+
   /** Returns the mode, which must depend only on the replicated state. */
   protected SweepMode sweepMode() {
     return SweepMode.IN_EVERY_ENTRY;
@@ -157,7 +162,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
       results.add(execute(command, entry.fromClients()));
     }
     endEntry();
-    int added = (int) (expiry.additions() - additionsBefore);
+    int added = (int) (expiry.additions() - additionsBefore) + newParts();
     if (mode != SweepMode.IN_EVERY_ENTRY && entry.fromClients()) {
       // Removing more than the entry has added keeps writers from outpacing the sweep.
       sweepUpTo(added + Math.min(added, MAX_EXTRA_SWEEP));
