@@ -188,7 +188,9 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
       case ApplierWork.Checkpoint checkpoint -> checkpoint(handle(checkpoint.group()), checkpoint);
       case ApplierWork.Flush flush -> {
         StateMachineHandle handle = handle(flush.group());
-        boolean isIdle = clock.nanoTime() - handle.appliedNanos >= IDLE_NANOS;
+        long nowNanos = clock.nanoTime();
+        boolean isIdle =
+            Math.min(nowNanos - handle.appliedNanos, nowNanos - handle.queriedNanos) >= IDLE_NANOS;
         flush(handle, flush.urgent() || (flush.forced() && isIdle));
       }
       case ApplierWork.Status status -> status(status.status(), status.future());

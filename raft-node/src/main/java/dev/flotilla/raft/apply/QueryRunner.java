@@ -51,7 +51,8 @@ final class QueryRunner {
   }
 
   void run(StateMachineHandle handle, ApplierWork.Query query) {
-    times.onDequeued(query.calls().getFirst(), clock.nanoTime());
+    handle.queriedNanos = clock.nanoTime();
+    times.onDequeued(query.calls().getFirst(), handle.queriedNanos);
     if (handle.failure != null) {
       refuse(query.calls());
     } else if (handle.machine.applied().index() < query.minIndex()) {

@@ -36,6 +36,9 @@ public final class StateMachineHandle {
   /** When the last entry was applied. */
   long appliedNanos;
 
+  /** When the last query arrived. */
+  long queriedNanos;
+
   /** The entries and snapshots that cannot be applied until the disk has free space. */
   final BlockedApplies blocked = new BlockedApplies();
 

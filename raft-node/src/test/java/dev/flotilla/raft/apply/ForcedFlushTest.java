@@ -12,7 +12,9 @@ import dev.flotilla.raft.env.ManualClock;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.node.EventQueue;
+import dev.flotilla.raft.node.RecordingClient;
 import dev.flotilla.raft.node.RegisterMachine;
+import dev.flotilla.raft.request.ClientCall;
 import dev.flotilla.raft.request.CommandFrame;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -44,8 +46,7 @@ final class ForcedFlushTest {
             StateMachine.class.getClassLoader(), new Class<?>[] {StateMachine.class}, recorder);
   }
 
-  @Test
-  void theFlushBlocksOnlyIfUrgentOrAfterASecondWithoutEntries() throws IOException {
+  private Applier applierAfterOneEntry() throws IOException {
     var handle = new StateMachineHandle(GROUP, "g1", recordingMachine(), new GroupMetrics(() -> 0));
     Applier applier =
         new Applier(
@@ -57,6 +58,30 @@ final class ForcedFlushTest {
     byte[] frame = CommandFrame.encode(List.of(ByteString.copyFromUtf8("set k v")));
     Entry entry = new Entry(1, 1, EntryKind.COMMAND, 0, frame);
     applier.submit(new ApplierWork.Apply(GROUP, List.of(entry), List.of(), entry.sizeBytes()));
+    return applier;
+  }
+
+  @Test
+  void aGroupThatAnswersQueriesIsNotIdle() throws IOException {
+    Applier applier = applierAfterOneEntry();
+    applier.pass();
+    clock.advanceNanos(1_000_000_000L);
+    RecordingClient client = new RecordingClient();
+    ByteString body = ByteString.copyFromUtf8("get k");
+    long deadline = clock.nanoTime() + 1;
+    var call =
+        new ClientCall(client, client.nextId(), GROUP, ClientCall.Kind.QUERY, body, deadline, 0);
+    applier.submit(new ApplierWork.Query(GROUP, List.of(call), 1, 1, Long.MAX_VALUE, 0));
+
+    applier.submit(new ApplierWork.Flush(GROUP, /* forced= */ true, /* urgent= */ false));
+    applier.pass();
+
+    assertThat(calls).contains("query", "flushAsync").doesNotContain("flush");
+  }
+
+  @Test
+  void theFlushBlocksOnlyIfUrgentOrAfterASecondWithoutEntries() throws IOException {
+    Applier applier = applierAfterOneEntry();
 
     applier.submit(new ApplierWork.Flush(GROUP, /* forced= */ true, /* urgent= */ false));
     applier.pass();
