@@ -55,7 +55,7 @@ public final class WriteBackRuns {
   /** A restart executes again what the store lacks, which takes longer if each write reads. */
   public static void replay(long seed) {
     new WriteBackRuns(seed).requireStoredWithin(/* maxWrites= */ 300_000, /* reads= */ false);
-    new WriteBackRuns(seed).requireStoredWithin(/* maxWrites= */ 10_000, /* reads= */ true);
+    new WriteBackRuns(seed).requireStoredWithin(/* maxWrites= */ 2_500, /* reads= */ true);
   }
 
   private void requireStoredWithin(int maxWrites, boolean reads) {

@@ -36,6 +36,9 @@ final class RocksDbReclaimer implements AutoCloseable {
    */
   static final int COOLDOWN_RUNS = 20;
 
+  /** A large database waits about a minute after it opens, because a restart needs the cores. */
+  static final int STARTUP_RUNS = 5;
+
   private static final long MAX_COOLDOWN_GARBAGE_BYTES = 128 << 20;
 
   /** The approximate maximum that a compaction writes before RocksDB deletes its input files. */
@@ -83,6 +86,7 @@ final class RocksDbReclaimer implements AutoCloseable {
   /** Held while the database is used, so that it is not closed meanwhile. */
   private final ReentrantLock lock = new ReentrantLock();
 
+  private int startupRunsLeft;
   private int cooldownRunsLeft;
   private volatile long completedRequests;
   private volatile long diskBytes;
@@ -102,6 +106,7 @@ final class RocksDbReclaimer implements AutoCloseable {
     }
     List<LiveFileMetaData> tables = db.getLiveFilesMetaData();
     diskBytes = size(tables);
+    startupRunsLeft = diskBytes >= MIN_PACED_BYTES ? STARTUP_RUNS : 0;
     freedBytes.set(Math.min(diskBytes, tombstones * recordBytes));
     recentBytes.set(bytesAboveLastLevel(tables));
     replacingBytes.set(recentBytes.get());
@@ -177,6 +182,10 @@ final class RocksDbReclaimer implements AutoCloseable {
       replaced = canWait ? 0 : replaced;
     }
     boolean worthIt = freed + replaced >= Math.max(MIN_GARBAGE_BYTES, diskBytes / GARBAGE_DIVISOR);
+    if (startupRunsLeft > 0) {
+      startupRunsLeft--;
+      worthIt &= !hasSpaceFor(MAX_STEP_BYTES);
+    }
     if ((worthIt || seenRequests > completedRequests) && hasSpaceFor(diskBytes - freed)) {
       db.compactRange(db.getDefaultColumnFamily(), null, null, options);
       awaitDeletions();

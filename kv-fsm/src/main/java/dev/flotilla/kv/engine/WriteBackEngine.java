@@ -47,7 +47,7 @@ public final class WriteBackEngine implements KvEngine {
   static final int MAX_UNWRITTEN_RECORDS = 262_144;
 
   /** The same bound for writes that came with a cache miss each, which a restart would repeat. */
-  static final int MAX_UNWRITTEN_MISSES = 8_192;
+  static final int MAX_UNWRITTEN_MISSES = 2_048;
 
   /**
    * The total memory divided by the limit for short-lived records. Before a scan or a batch, these

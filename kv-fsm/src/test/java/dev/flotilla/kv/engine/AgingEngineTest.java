@@ -180,6 +180,24 @@ final class AgingEngineTest {
     assertThat(diskBytes()).isLessThan(MEGABYTE);
   }
 
+  @Test
+  void aLargeDatabaseIsNotRewrittenRightAfterARestart() throws IOException {
+    put("large", 0, 20, MEGABYTE);
+    engine.flush();
+    delete("large", 0, 20, MEGABYTE);
+    engine.flush();
+    engine.close();
+    open();
+
+    for (int run = 0; run < RocksDbReclaimer.STARTUP_RUNS; run++) {
+      resources.reclaimSpace();
+    }
+    assertThat(diskBytes()).isGreaterThan(20L * MEGABYTE);
+
+    resources.reclaimSpace();
+    assertThat(diskBytes()).isLessThan(MEGABYTE);
+  }
+
   /** RocksDB counts the records of only twenty tables when it opens a database. */
   @Test
   void aFewDeletesBeforeARestartCauseNoRewriteOfManyTables() {
