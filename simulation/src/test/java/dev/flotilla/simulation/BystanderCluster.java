@@ -16,7 +16,10 @@ import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.raft.v1.AppendEntries;
 import dev.flotilla.proto.raft.v1.BulkMessage;
+import dev.flotilla.proto.raft.v1.MessageBatch;
+import dev.flotilla.proto.raft.v1.RaftMessage;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.fsm.StateMachine;
@@ -39,6 +42,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
@@ -60,6 +64,7 @@ public final class BystanderCluster {
   public final World world;
   private final IntFunction<Costs> costs;
   private ObjIntConsumer<Host> onSnapshotBytes = (_, _) -> {};
+  private BiConsumer<Host, AppendEntries> onAppend = (_, _) -> {};
 
   public record Costs(long recordNanos, long diskReadNanos) {
     /** A step of an expiry, which removes 64 keys, then takes about 2.5 ms. */
@@ -114,6 +119,14 @@ public final class BystanderCluster {
               case "withChecks" -> arguments[2];
               case "onReadArrival" -> new RunObserver.ReadArrival(0, 0, 0, 0);
               case "onRollCall" -> (Consumer<Reply>) _ -> {};
+              case "onSend" -> {
+                ((MessageBatch) arguments[1])
+                    .getMessagesList().stream()
+                        .filter(message -> message.getGroup() == 1 && message.hasAppendEntries())
+                        .map(RaftMessage::getAppendEntries)
+                        .forEach(append -> onAppend.accept((Host) arguments[0], append));
+                yield null;
+              }
               case "onSendBulk" -> {
                 if (arguments[2] instanceof BulkMessage message && message.hasChunk()) {
                   onSnapshotBytes.accept((Host) arguments[0], message.getChunk().getData().size());
@@ -144,6 +157,11 @@ public final class BystanderCluster {
   /** Reports the sender and the size of each chunk of a snapshot. */
   void onSnapshotBytes(ObjIntConsumer<Host> listener) {
     onSnapshotBytes = listener;
+  }
+
+  /** Reports the sender of each append of group 1. */
+  void onAppend(BiConsumer<Host, AppendEntries> listener) {
+    onAppend = listener;
   }
 
   private StateMachine open(Host host, int group, String directory) {
@@ -284,7 +302,7 @@ public final class BystanderCluster {
   }
 
   /** Runs until background work is done, which must be within so long of its start. */
-  void awaitWork(BooleanSupplier isDone, long startNanos, long limitMillis) {
+  public void awaitWork(BooleanSupplier isDone, long startNanos, long limitMillis) {
     while (!isDone.getAsBoolean() && now() - startNanos <= limitMillis * MILLI) {
       runFor(10 * MILLI);
     }

@@ -43,6 +43,7 @@ final class MaintenanceSimulationTest {
         Named.of("a few slow reads", WriteBackRuns::mostlyFastReads),
         Named.of("a checkpoint and a fast read", WriteBackRuns::handOffs),
         Named.of("a deleted collection", RedisWorkRuns::deletedCollection),
+        Named.of("collections that are replaced", RedisWorkRuns::replacedCollections),
         Named.of("a flush's sweep", RedisWorkRuns::flush),
         Named.of("a large COPY", RedisWorkRuns::largeCopy),
         Named.of("a large MSET", RedisWorkRuns::largeMset),
@@ -60,6 +61,9 @@ final class MaintenanceSimulationTest {
         Named.of("an eviction among adjacent hot keys", EvictionRuns::adjacentHotKeys),
         Named.of("the steps of etcd's cleanup", MvccCleanupRuns::stepSizes),
         Named.of("a snapshot transfer", AdminWorkRuns::snapshotTransfer),
+        Named.of("a follower's catch-up", CatchUpRuns::besideBystander),
+        Named.of("a slow follower's catch-up", CatchUpRuns::slowFollowerBesideWriter),
+        Named.of("a catch-up that commits need", CatchUpRuns::followerThatCommitsNeed),
         Named.of("reads on a slow disk", MaintenanceRuns::readsOnSlowDisk),
         Named.of("writes on a slow disk", MaintenanceRuns::writesOnSlowDisk));
   }

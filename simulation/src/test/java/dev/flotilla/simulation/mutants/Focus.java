@@ -5,6 +5,7 @@ import static dev.flotilla.simulation.mutants.Sketch.Recurrence.every;
 import dev.flotilla.simulation.AdminWorkRuns;
 import dev.flotilla.simulation.BackpressureRuns;
 import dev.flotilla.simulation.CachedRuns;
+import dev.flotilla.simulation.CatchUpRuns;
 import dev.flotilla.simulation.ContendedRuns;
 import dev.flotilla.simulation.EvictionRuns;
 import dev.flotilla.simulation.LargeRuns;
@@ -430,6 +431,10 @@ enum Focus {
   ADJACENT_HOT_KEYS(new Bounds(EvictionRuns::adjacentHotKeys)),
   MVCC_CLEANUP(new Bounds(MvccCleanupRuns::stepSizes)),
   SNAPSHOT_TRANSFER(new Bounds(AdminWorkRuns::snapshotTransfer)),
+  CATCH_UP_BESIDE_CLIENTS(new Bounds(CatchUpRuns::besideBystander)),
+  SLOW_CATCH_UP(new Bounds(CatchUpRuns::slowFollowerBesideWriter)),
+  NEEDED_CATCH_UP(new Bounds(CatchUpRuns::followerThatCommitsNeed)),
+  REPLACED_COLLECTIONS(new Bounds(RedisWorkRuns::replacedCollections)),
   FIRST_EXPIRY(new Bounds(MaintenanceRuns::firstExpiryOfProcess)),
   KEYS_BESIDE_CLIENTS(new Bounds(RedisWorkRuns::keys)),
   REPLAYED_WRITES(new Bounds(WriteBackRuns::replay)),

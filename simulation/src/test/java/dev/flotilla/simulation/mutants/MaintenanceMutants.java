@@ -57,6 +57,8 @@ final class MaintenanceMutants {
             .edit("SweepMode", "/* clientRecords= */ 0", "8"),
         of("long-steps-of-parts", Focus.DELETED_COLLECTION, "a tick removes megabytes of pages")
             .edit("PartStore", "mode != SweepMode.PACED", "true"),
+        of("parts-without-debt", Focus.REPLACED_COLLECTIONS, "writers outpace the sweep of pages")
+            .edit("PartStore", "isPacedClientEntry && before == null", "false && before == null"),
         of("long-steps-of-moves", Focus.MOVE_BESIDE_CLIENTS, "a move ignores clients")
             .edit("ClientLoad", "return !isIgnored", "return false"),
         of("long-steps-of-commands", Focus.LARGE_COPY, "a large command ignores small ones")
@@ -126,6 +128,12 @@ final class MaintenanceMutants {
             "OutgoingTransfer",
             "context.backgroundBudget().spend(0, data.size())",
             "0"),
+        of("long-steps-of-catch-up", Focus.CATCH_UP_BESIDE_CLIENTS, "a pass reads megabytes")
+            .edit("Replication", "|| replica.log.isCached(progress.nextIndex)", "|| true"),
+        of("catch-up-without-credit", Focus.SLOW_CATCH_UP, "writers outpace a slow follower")
+            .edit("Replication", "2L * entry.sizeBytes()", "0"),
+        of("needed-catch-up-is-paced", Focus.NEEDED_CATCH_UP, "commits wait for small steps")
+            .edit("Replication", "!replica.quorum().isSatisfiedBy(this::keepsUp)", "false"),
         of("eviction-unpaced", Focus.LOWERED_QUOTA, "its steps are not background work")
             .edit("BackgroundSteps", "BackgroundKind.EVICTION", "null"),
         of("long-steps-of-eviction", Focus.LOWERED_QUOTA, "steps grow without writers")

@@ -55,6 +55,17 @@ public final class RedisWorkRuns {
     bystander.stopWhen(run.cluster::isCleanedUp, 3_500).requireMeanAndP99(1.5, 8);
   }
 
+  /** A client fills and deletes lists faster than the ticks remove their pages. */
+  public static void replacedCollections(long seed) {
+    RedisWorkRuns run = new RedisWorkRuns(seed, SLOW_CPU);
+    SimulatedBystander.runningIn(run.cluster, seed);
+    for (int round = 0; round < 20; round++) {
+      run.callEach(PIPELINE_COMMANDS, _ -> "RPUSH {a}list ~a ~b ~c ~d");
+      run.call("DEL {a}list");
+    }
+    run.cluster.awaitWork(run.cluster::isCleanedUp, run.cluster.now(), 800);
+  }
+
   public static void largeCopy(long seed) {
     RedisWorkRuns run = withLargeList(seed);
     SimulatedBystander bystander = SimulatedBystander.runningIn(run.cluster, seed);
