@@ -125,6 +125,7 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
       // This is a watch waiting for new log entries. Watches are not rate-limited.
       return encode(awaitIndex(requireKeyspace(call.getGroup()), call.getMinIndex(), options));
     }
+    // Any group is allowed, because clients also probe the sharded groups with this query.
     MvccRequest state =
         new MvccRequest.Read(
             group(call.getGroup()).id(),

@@ -204,7 +204,7 @@ public final class NodeBudget {
    * Returns the maximum share of new background work while clients are active. It rises gradually,
    * as in TCP's slow start, because the work's effect on client latency is not known yet. A kind
    * with a least share is exempt, because a client waits for its result. So are moves, which start
-   * small by themselves, and would start over whenever the turn returns to this node.
+   * small by themselves, and would start over whenever this node leads the next move's source.
    */
   private double slowStartShare(BackgroundKind kind) {
     long intervals = (nanoTime.getAsLong() - work(kind).startedNanos) / INTERVAL_NANOS;

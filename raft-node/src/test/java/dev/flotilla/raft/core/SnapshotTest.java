@@ -41,7 +41,8 @@ class SnapshotTest {
     return leader;
   }
 
-  private static void probeFails(TestReplica leader) {
+  /** Both followers answer a heartbeat. Node 3 answers no probe, so the leader sends it again. */
+  private static void heartbeatRound(TestReplica leader) {
     leader.tickAtDeadline();
     Heartbeat beat = only(sent(leader.take()), Heartbeat.class).getLast();
     leader.receive(from(3).to(1).term(1).round(beat.round()).heartbeatReply());
@@ -68,7 +69,7 @@ class SnapshotTest {
   @Test
   void aFollowerBehindTheLogIsSentASnapshotOnce() {
     TestReplica leader = leaderWithALostFollower();
-    probeFails(leader);
+    heartbeatRound(leader);
     assertThat(only(leader.take(), SnapshotNeeded.class)).containsExactly(new SnapshotNeeded(3));
     assertThat(only(leader.propose(5), SnapshotNeeded.class)).isEmpty();
     assertThat(leader.status().peers().getLast().state()).isEqualTo("snapshot");
@@ -80,7 +81,7 @@ class SnapshotTest {
   @Test
   void replicationGoesOnWhenTheReplicaAcknowledgesTheSnapshot() {
     TestReplica leader = leaderWithALostFollower();
-    probeFails(leader);
+    heartbeatRound(leader);
     leader.propose(5);
     leader.take();
     leader.step(new Input.SnapshotSent(3, true, 5));
@@ -93,11 +94,11 @@ class SnapshotTest {
   @Test
   void h43TheLeaderProbesAtTheSnapshotIndexIfItsAcknowledgementIsLost() {
     TestReplica leader = leaderWithALostFollower();
-    probeFails(leader);
+    heartbeatRound(leader);
     leader.propose(5);
     leader.step(new Input.SnapshotSent(3, true, 5));
     leader.take();
-    probeFails(leader);
+    heartbeatRound(leader);
     AppendEntries probe =
         only(sent(leader.take()), AppendEntries.class).stream()
             .filter(request -> request.to() == 3)
@@ -109,40 +110,41 @@ class SnapshotTest {
   @Test
   void h43AFailedTransferIsTriedAgainAfterAWhileAndOnlyWithALivingFollower() {
     TestReplica leader = leaderWithALostFollower();
-    probeFails(leader);
+    heartbeatRound(leader);
     leader.take();
     leader.step(new Input.SnapshotSent(3, false, 5));
     assertThat(only(leader.take(), SnapshotNeeded.class)).isEmpty();
+    long retryNanos = TestReplica.OPTIONS.electionTimeoutMinNanos();
     int again = 0;
     long start = leader.now;
     while (again == 0) {
-      probeFails(leader);
+      heartbeatRound(leader);
       again = only(leader.take(), SnapshotNeeded.class).size();
-      assertThat(leader.now - start).isLessThan(700 * MILLIS);
+      assertThat(leader.now - start).isLessThan(retryNanos + 200 * MILLIS);
     }
-    assertThat(leader.now - start).isGreaterThan(400 * MILLIS);
+    assertThat(leader.now - start).isGreaterThan(retryNanos - 100 * MILLIS);
   }
 
   @Test
   void h43TheLogAfterASnapshotUnderWayIsKeptButNotForEver() {
     TestReplica leader = leaderWithALostFollower();
-    probeFails(leader);
+    heartbeatRound(leader);
     leader.propose(5);
     leader.sync();
     leader.acknowledge(2, 6);
     leader.step(new Input.Applied(6));
     leader.take();
     assertThat(leader.step(new Input.Compact(6))).isEmpty();
-    leader.pass(60_000);
-    probeFails(leader);
-    probeFails(leader);
+    leader.pass(ReplicationPlan.PIN_NANOS / MILLIS);
+    heartbeatRound(leader);
+    heartbeatRound(leader);
     assertThat(leader.status().base().index()).isEqualTo(6);
   }
 
   @Test
   void h43TheLogIsKeptLongerForASnapshotThatTakesLonger() {
     TestReplica leader = leaderWithALostFollower();
-    probeFails(leader);
+    heartbeatRound(leader);
     leader.propose(5);
     leader.sync();
     leader.acknowledge(2, 6);
@@ -150,39 +152,45 @@ class SnapshotTest {
     leader.take();
     leader.step(new Input.Compact(6, 300_000_000_000L, true, false));
     leader.pass(300_000);
-    probeFails(leader);
-    probeFails(leader);
+    heartbeatRound(leader);
+    heartbeatRound(leader);
     assertThat(leader.status().base().index()).isEqualTo(5);
-    leader.pass(60_000);
-    probeFails(leader);
-    probeFails(leader);
+    leader.pass(ReplicationPlan.PIN_NANOS / MILLIS);
+    heartbeatRound(leader);
+    heartbeatRound(leader);
     assertThat(leader.status().base().index()).isEqualTo(6);
   }
 
   @Test
   void h43EveryProgressStateHasADefinedNextSend() {
-    SnapshotMeta base = new SnapshotMeta(5, 1, voters(1, 2, 3));
+    long baseIndex = 5;
+    long lastIndex = 9;
+    long nowNanos = 50;
+    SnapshotMeta base = new SnapshotMeta(baseIndex, 1, voters(1, 2, 3));
     for (Progress.State state : Progress.State.values()) {
-      for (long match = 0; match <= 9; match++) {
-        for (long next = match + 1; next <= 10; next++) {
+      for (long match = 0; match <= lastIndex; match++) {
+        for (long next = match + 1; next <= lastIndex + 1; next++) {
           for (boolean paused : new boolean[] {false, true}) {
             for (boolean waiting : new boolean[] {false, true}) {
               Progress progress = new Progress(2, 0, next, TestReplica.OPTIONS, 0);
               progress.state = state;
               progress.matchIndex = match;
               progress.paused = paused;
-              progress.snapshotRetryNanos = waiting ? 100 : Progress.NEVER;
+              progress.snapshotRetryNanos = waiting ? 2 * nowNanos : Progress.NEVER;
               ReplicationPlan.Next expected;
               if (state == Progress.State.SNAPSHOT || paused) {
                 expected = ReplicationPlan.Next.WAIT;
-              } else if (next <= 5) {
+              } else if (next <= baseIndex) {
                 expected = waiting ? ReplicationPlan.Next.WAIT : ReplicationPlan.Next.SNAPSHOT;
               } else if (state == Progress.State.PROBE) {
-                expected = match == 9 ? ReplicationPlan.Next.WAIT : ReplicationPlan.Next.APPEND;
+                expected =
+                    match == lastIndex ? ReplicationPlan.Next.WAIT : ReplicationPlan.Next.APPEND;
               } else {
-                expected = next == 10 ? ReplicationPlan.Next.WAIT : ReplicationPlan.Next.APPEND;
+                expected =
+                    next > lastIndex ? ReplicationPlan.Next.WAIT : ReplicationPlan.Next.APPEND;
               }
-              assertThat(ReplicationPlan.next(progress, base, 9, 50)).isEqualTo(expected);
+              assertThat(ReplicationPlan.next(progress, base, lastIndex, nowNanos))
+                  .isEqualTo(expected);
             }
           }
         }

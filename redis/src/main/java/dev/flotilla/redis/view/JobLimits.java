@@ -72,7 +72,10 @@ public interface JobLimits {
   /** Accounts for the replies that a MULTI has collected. */
   default void setReplyBytes(long bytes) {}
 
-  /** Returns the exception for a job that needs more memory, with this text if it is ordinary. */
+  /**
+   * Returns the exception that makes a batch rerun an ordinary job as a large one. The client sees
+   * {@code ordinaryError} only below feature level 7, which has no large jobs.
+   */
   default LimitExceeded exceeded(String ordinaryError) {
     return new LimitExceeded(RedisLimit.TRANSACTION_SIZE, ordinaryError);
   }

@@ -54,7 +54,7 @@ class GrownDataTest {
   }
 
   private Client withMemory(int mebibytes) {
-    redis.heapBytes = 2L * mebibytes << 20;
+    redis.heapBytes = 2L * mebibytes << 20; // a job may use half of the heap
     redis.largeJobs = new LargeJobOptions(Integer.MAX_VALUE, 500);
     return redis.addBalancer().connect();
   }
@@ -137,7 +137,7 @@ class GrownDataTest {
 
     assertThat(redis.call("EVAL", CLEAR, "0")).isEqualTo(Reply.integer(18_000));
 
-    long headerWrites =
+    long slotsLockedInAllSteps =
         redis.groups.commands.stream()
             .mapToLong(step ->
                 step.getLargeStep().getOpsList().stream()
@@ -146,7 +146,9 @@ class GrownDataTest {
                     .distinct()
                     .count())
             .sum();
-    assertThat(headerWrites).isBetween(900L, 5_000L);
+    assertThat(slotsLockedInAllSteps)
+        .as("1,000 tags; locking in scan order would give up to 18,000")
+        .isBetween(900L, 5_000L);
   }
 
   @Test
@@ -155,7 +157,9 @@ class GrownDataTest {
     RedisFixture.Balancer balancer = redis.addBalancer();
 
     assertThat(balancer.connect().call("EVAL", CLEAR, "0")).isEqualTo(Reply.integer(14_000));
-    assertThat(balancer.runs).isLessThanOrEqualTo(9);
+    assertThat(balancer.runs)
+        .as("runs of the script; one for each page would give 18")
+        .isLessThanOrEqualTo(9);
   }
 
   @Test

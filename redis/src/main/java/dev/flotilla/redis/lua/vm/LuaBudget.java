@@ -10,7 +10,9 @@ import java.util.function.LongSupplier;
  * clock is used, so a repeated run reaches its limit at the same point.
  *
  * <p>Memory is charged before it is allocated. Garbage stays charged until the VM measures the
- * reachable memory, which it does at least whenever half of the remaining capacity has been used.
+ * reachable memory, which it does whenever half of the remaining capacity has been used. A
+ * measurement visits every live object, so an eighth of the limit is allocated between two, and
+ * garbage can end a script that is closer than that to its limit.
  */
 public final class LuaBudget {
   /** The initial step limit of a script. */
