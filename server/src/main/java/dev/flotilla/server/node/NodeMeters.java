@@ -105,7 +105,7 @@ record NodeMeters(
         metrics.clientDelay);
     page.gauge(
         "node_background_ratio",
-        "Fraction of the time that the node's snapshots, backups and other background work may use; 1 without client load.",
+        "Fraction of the time that the node's snapshots, backups and other background work may use; 1 while no client waits.",
         budget.share());
     page.counter(
         "move_rest_seconds",
