@@ -106,7 +106,7 @@ public final class BystanderCluster {
     }
     world.hosts().forEach(Host::start);
     world.balancers().getFirst().router().learnLevel(level);
-    IDS.forEach(this::placeLeader);
+    IDS.forEach(group -> placeLeader(group, /* node= */ group));
   }
 
   /**
@@ -183,15 +183,15 @@ public final class BystanderCluster {
             1, world.topology().slots().ranges(group), KvSettings.DEFAULT, () -> Levels.NEWEST));
   }
 
-  private void placeLeader(int group) {
+  void placeLeader(int group, int node) {
     runUntil("the group has its slots", () -> isServing(group));
     var _ =
         world
             .leader(group)
             .runtime()
             .transferLeadership(
-                TransferLeadershipRequest.newBuilder().setGroup(group).setTarget(group).build());
-    runUntil("the leader has moved", () -> isServing(group) && world.leader(group).id() == group);
+                TransferLeadershipRequest.newBuilder().setGroup(group).setTarget(node).build());
+    runUntil("the leader has moved", () -> isServing(group) && world.leader(group).id() == node);
   }
 
   private boolean isServing(int group) {

@@ -9,6 +9,7 @@ import static dev.flotilla.simulation.BystanderCluster.requireAtMost;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.simulation.BystanderCluster.Costs;
 import dev.flotilla.simulation.world.Host;
@@ -145,6 +146,25 @@ public final class MaintenanceRuns {
     keepStalling(leader);
     bystander.start(/* perSecond= */ 100, /* writePercent= */ 0);
     bystander.stopWhen(hasExpired(cluster), 60_000).requirePercentile(99, 30);
+  }
+
+  /** One node leads all three groups. Their waits overlap, so the debt grows as for one. */
+  public static void expiryHeldBackInSeveralGroups(long seed) {
+    BystanderCluster cluster = new BystanderCluster(seed, _ -> USUAL);
+    cluster.placeLeader(/* group= */ 2, /* node= */ 1);
+    cluster.placeLeader(/* group= */ 3, /* node= */ 1);
+    Host leader = cluster.world.host(1);
+    leader.runtime().budget().setFloorPercent(1);
+    SimulatedBystander bystander = new SimulatedBystander(cluster, seed, ALL_GROUPS);
+    loadExpiringKeys(cluster, 12_000, ALL_GROUPS);
+    keepStalling(leader);
+    bystander.start(/* perSecond= */ 100, /* writePercent= */ 0);
+    cluster.runFor(12_000 * MILLI);
+    // Twelve seconds are 0.02 of the ten minutes to full debt.
+    double debt = leader.runtime().budget().debt(BackgroundKind.CLEANUP);
+    if (debt < 0.015 || debt > 0.025) {
+      throw new Violation("clients do not notice maintenance", "the debt is " + debt);
+    }
   }
 
   private static void keepStalling(Host host) {

@@ -52,6 +52,7 @@ final class MaintenanceSimulationTest {
         Named.of("a move beside a small application", AdminWorkRuns::moveBesideSmallApplication),
         Named.of("a move whose handover times out", AdminWorkRuns::moveAfterTimedOutHandover),
         Named.of("a move under saturation", AdminWorkRuns::moveUnderSaturation),
+        Named.of("an expiry in several groups", MaintenanceRuns::expiryHeldBackInSeveralGroups),
         Named.of("a size scan", AdminWorkRuns::sizeScan),
         Named.of("a new quota's count", AdminWorkRuns::quotaCount),
         Named.of("a compaction of history", AdminWorkRuns::historyCompaction),

@@ -72,6 +72,9 @@ public final class NodeBudget {
 
     /** The time for which steps were held back, less the time in which none was waiting. */
     long backlogNanos;
+
+    /** The time at which the step that was reserved last may begin. */
+    long heldUntilNanos;
   }
 
   private final LongSupplier nanoTime;
@@ -91,6 +94,7 @@ public final class NodeBudget {
       Work work = new Work();
       work.nextStepNanos = nanoTime.getAsLong();
       work.startedNanos = work.nextStepNanos;
+      work.heldUntilNanos = work.nextStepNanos;
       works.put(kind, work);
     }
   }
@@ -196,7 +200,10 @@ public final class NodeBudget {
       reserve(work, cost, Math.max(least, allowed));
     }
     long waitNanos = reserve(work, cost, Math.max(least, allowed));
-    work.backlogNanos = Math.min(FULL_DEBT_NANOS, backlogNanos + waitNanos);
+    // The waits of several groups overlap, and that time counts once.
+    long overlapNanos = Math.clamp(work.heldUntilNanos - nanoTime.getAsLong(), 0, waitNanos);
+    work.heldUntilNanos = nanoTime.getAsLong() + waitNanos;
+    work.backlogNanos = Math.min(FULL_DEBT_NANOS, backlogNanos + waitNanos - overlapNanos);
     return waitNanos;
   }
 

@@ -5,6 +5,7 @@ import static dev.flotilla.proto.task.BackgroundKind.LARGE_COMMAND;
 import static dev.flotilla.proto.task.BackgroundKind.MOVE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -152,6 +153,23 @@ class NodeBudgetTest {
   void cleanupYieldsSoonerThanAMove() {
     assertThat(waitsInMillis(MOVE, 0.5, 0)).containsExactly(0L, 4L, 8L);
     assertThat(waitsInMillis(CLEANUP, 0.5, 0)).containsExactly(0L, 8L, 16L);
+  }
+
+  @Test
+  void debtGrowsWithTimeAndNotWithTheNumberOfGroupsThatWait() {
+    int groups = 16;
+    budget.recordStep(CLEANUP, 5 * MILLI);
+    long[] mayBeginAt = new long[groups];
+    Arrays.fill(mayBeginAt, now);
+    for (long end = now + 60_000 * MILLI; now < end; interval(0, 10)) {
+      for (int group = 0; group < groups; group++) {
+        if (mayBeginAt[group] <= now) {
+          mayBeginAt[group] = now + budget.reserveStep(CLEANUP, 1, 0);
+        }
+      }
+    }
+    // One minute is a tenth of the time to full debt.
+    assertThat(budget.debt(CLEANUP)).isBetween(0.09, 0.11);
   }
 
   @Test

@@ -419,6 +419,7 @@ enum Focus {
   MASS_FIELD_EXPIRY(new Bounds(RedisWorkRuns::fieldExpiry)),
   MOVE_BESIDE_CLIENTS(new Bounds(AdminWorkRuns::move)),
   MOVE_UNDER_SATURATION(new Bounds(AdminWorkRuns::moveUnderSaturation)),
+  EXPIRY_HELD_BACK_IN_GROUPS(new Bounds(MaintenanceRuns::expiryHeldBackInSeveralGroups)),
   EXPIRY_ON_ALL_FILLING_DISKS(new Bounds(MaintenanceRuns::expiryOnAllFillingDisks)),
   MOVE_BESIDE_FEW_CLIENTS(new Bounds(AdminWorkRuns::moveBesideSmallApplication)),
   TIMED_OUT_HANDOVER(new Bounds(AdminWorkRuns::moveAfterTimedOutHandover)),

@@ -53,6 +53,8 @@ final class MaintenanceMutants {
         of("age-is-no-debt", Focus.EXPIRY_HELD_BACK, "an old backlog raises no floor")
             .edit("WakeSchedule", "Math.min(1, ageNanos / FULL_DEBT_NANOS)", "0")
             .edit("NodeBudget", "(double) backlogNanos / FULL_DEBT_NANOS", "0"),
+        of("debt-per-group", Focus.EXPIRY_HELD_BACK_IN_GROUPS, "overlapping waits add up")
+            .edit("NodeBudget", "waitNanos - overlapNanos", "waitNanos"),
         of("clients-sweep", Focus.SHORT_EXPIRY, "a client's entry removes expired keys")
             .edit("SweepMode", "/* clientRecords= */ 0", "8"),
         of("long-steps-of-parts", Focus.DELETED_COLLECTION, "a tick removes megabytes of pages")
