@@ -21,8 +21,8 @@ public final class CatchUpRuns {
   /** The missed writes exceed the log's cache by this much, but cause no snapshot. */
   private static final int UNCACHED_BYTES = 6 << 20;
 
-  /** More entries than a replica repeats from its own log after the restart. */
-  private static final int FIRST_ENTRIES = 8;
+  /** More entries than a restarted follower has in its own log but has not applied. */
+  private static final int ENTRIES_PAST_LOCAL_LOG = 8;
 
   private static final long NANOS_PER_READ_BYTE = 25;
 
@@ -88,7 +88,9 @@ public final class CatchUpRuns {
     returning.start();
     long applied = returning.stateMachine(1).applied().index();
     returning.diskFaults().setSyncNanos(syncMillis * MILLI);
-    cluster.runUntil("the catch-up has begun", () -> hasApplied(applied + FIRST_ENTRIES));
+    cluster.runUntil(
+        "the follower has applied new entries from the leader",
+        () -> hasApplied(applied + ENTRIES_PAST_LOCAL_LOG));
   }
 
   private void keepWriting(int intervalMillis) {
