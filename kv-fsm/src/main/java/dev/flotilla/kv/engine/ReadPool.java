@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * The values are discarded, so no result depends on the pool. Thread-safe.
  *
  * <p>Handing a read to another thread costs more than a read from the page cache. The pool
- * therefore times the reads, and is {@linkplain #isNeeded needed} only while many are slow.
+ * therefore times the reads, and is {@linkplain #isNeeded needed} only while many are slow, and
+ * those take enough time to hold up other requests.
  */
 public final class ReadPool {
   /** A pool that is never needed. */
@@ -39,6 +40,12 @@ public final class ReadPool {
 
   /** On busy cores, a few reads in a hundred are slow because their thread was preempted. */
   private static final double MIN_SLOW_FRACTION = 0.1;
+
+  /** Slow reads hold up other requests if they take more than one in this many nanoseconds. */
+  private static final int TOLERATED_TIME_DIVISOR = 4;
+
+  /** The time that a burst of slow reads may take beyond that share. */
+  private static final long TOLERATED_BURST_NANOS = 5_000_000;
 
   /**
    * How many reads the pool stays needed after the reads were last slow. Without this hysteresis, a
@@ -65,6 +72,10 @@ public final class ReadPool {
   /** Concurrent updates may be lost, which an estimate can afford. */
   private volatile double slowFraction;
 
+  /** A leaky bucket of the time that slow reads have taken, as of the end of the last one. */
+  private volatile long excessNanos;
+
+  private volatile long lastSlowReadNanos;
   private volatile int readsLeft;
 
   /** The executor rejects reads when too many are queued, and those are skipped. */
@@ -159,18 +170,28 @@ public final class ReadPool {
 
   private void record(long startedNanos, int bytes) {
     if (bytes <= MAX_TIMED_BYTES) {
-      double sample = nanoTime.getAsLong() - startedNanos > SLOW_NANOS ? 1 : 0;
+      long now = nanoTime.getAsLong();
+      double sample = now - startedNanos > SLOW_NANOS ? 1 : 0;
       double before = slowFraction;
       // The cut-off keeps the average from reaching denormal numbers, which are slow.
       if (sample > 0 || before > WEIGHT / 2) {
         slowFraction = before + WEIGHT * (sample - before);
       }
       int left = readsLeft;
-      if (slowFraction > MIN_SLOW_FRACTION) {
+      if (sample > 0 && holdsUpOthers(startedNanos, now) && slowFraction > MIN_SLOW_FRACTION) {
         readsLeft = HOLD_READS;
       } else if (left > 0) {
         readsLeft = left - 1;
       }
     }
+  }
+
+  /** Counts the time of a slow read, and returns whether such reads take more than is tolerated. */
+  private boolean holdsUpOthers(long startedNanos, long endedNanos) {
+    long leaked = Math.max(0, endedNanos - lastSlowReadNanos) / TOLERATED_TIME_DIVISOR;
+    long excess = Math.max(0, excessNanos - leaked) + endedNanos - startedNanos;
+    lastSlowReadNanos = endedNanos;
+    excessNanos = Math.min(excess, 2 * TOLERATED_BURST_NANOS);
+    return excess > TOLERATED_BURST_NANOS;
   }
 }

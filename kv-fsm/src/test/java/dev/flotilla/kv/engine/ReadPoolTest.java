@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -81,6 +83,37 @@ final class ReadPoolTest {
       assertThat(pool.isNeeded()).as("after a short run of cache hits").isTrue();
       assertThat(pool.warm(engine, Collections.nCopies(ReadPool.HOLD_READS, bytes("a")))).isDone();
       assertThat(pool.isNeeded()).isFalse();
+    }
+  }
+
+  @Test
+  void slowReadsThatTakeLittleOfTheTimeStayOnTheCallingThread() {
+    long readNanos = 2 * ReadPool.SLOW_NANOS;
+    AtomicLong now = new AtomicLong();
+    ReadPool pool = new ReadPool(Runnable::run, () -> now.getAndAdd(readNanos));
+    try (KvEngine engine = rocksDb()) {
+      for (byte[] key : KEYS) {
+        var _ = pool.read(engine, key);
+        now.addAndGet(5 * readNanos);
+      }
+      assertThat(pool.isNeeded()).as("with pauses between the reads").isFalse();
+
+      KEYS.forEach(key -> pool.read(engine, key));
+      assertThat(pool.isNeeded()).as("without pauses").isTrue();
+    }
+  }
+
+  @Test
+  void rareReadsFromAVerySlowDiskNeedThePool() {
+    long readNanos = TimeUnit.MILLISECONDS.toNanos(10);
+    AtomicLong now = new AtomicLong();
+    ReadPool pool = new ReadPool(Runnable::run, () -> now.getAndAdd(readNanos));
+    try (KvEngine engine = rocksDb()) {
+      for (byte[] key : KEYS) {
+        var _ = pool.read(engine, key);
+        now.addAndGet(TimeUnit.SECONDS.toNanos(1));
+      }
+      assertThat(pool.isNeeded()).isTrue();
     }
   }
 
