@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.redis.BatchingRuns;
+import dev.flotilla.simulation.redis.HotKeyPauseRuns;
 import dev.flotilla.simulation.redis.LockWaitRuns;
 import dev.flotilla.simulation.redis.OverloadRuns;
 import dev.flotilla.simulation.redis.PausedGroupRuns;
 import dev.flotilla.simulation.redis.RepeatedPauseRuns;
 import dev.flotilla.simulation.redis.SharingRuns;
+import dev.flotilla.simulation.redis.SilentGroupRuns;
 import java.util.List;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.BeforeAll;
@@ -36,6 +38,8 @@ final class OverloadSimulationTest {
         Named.of("a bulk load", OverloadRuns::bulkLoad),
         Named.of("a paused leader", PausedGroupRuns::pauseEachGroup),
         Named.of("one pause after another", RepeatedPauseRuns::pauseAtEachStep),
+        Named.of("a pause beside a hot key", HotKeyPauseRuns::pauseBesideHotKey),
+        Named.of("silent groups", _ -> SilentGroupRuns.checkEachRule()),
         Named.of("the sizes of commits", _ -> BatchingRuns.checkEachRule()),
         Named.of("waits for locks", _ -> LockWaitRuns.checkEachRule()),
         Named.of("shared commits", _ -> SharingRuns.checkEachRule()),

@@ -143,6 +143,7 @@ final class TxnDeadline {
   CompletableFuture<Void> awaitPrepares(List<CompletableFuture<GroupAnswer>> answers) {
     CompletableFuture<Void> all =
         CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new));
+    retryPolicy.onAwaitingPrepares(() -> all.complete(null));
     long waitNanos = retryPolicy.prepareTimeoutNanos();
     if (waitNanos > 0) {
       // After a pause of this process, the second timer leaves time to read the waiting responses.

@@ -58,6 +58,9 @@ public interface RetryPolicy {
     return 0;
   }
 
+  /** Offers a way to end the wait for the Prepares early, as if it had timed out. */
+  default void onAwaitingPrepares(Runnable stopWaiting) {}
+
   /** Reports a group that has not prepared within {@link #prepareTimeoutNanos}. */
   default void onPrepareTimeout(int group) {}
 

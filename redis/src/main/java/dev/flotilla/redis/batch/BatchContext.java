@@ -1,7 +1,10 @@
 package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.cache.RollCalls;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.expiry.FieldExpiry;
 import dev.flotilla.proto.level.Levels;
@@ -19,6 +22,7 @@ import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.redis.waiting.Waiters;
 import dev.flotilla.slot.Slots;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.random.RandomGenerator;
@@ -51,7 +55,7 @@ public final class BatchContext {
 
   final PageCache pageCache;
 
-  final RollCalls recordCache;
+  public final RollCalls recordCache;
 
   public final SpeculativeReads speculativeReads;
   public final CommitSizing commitSizing;
@@ -132,6 +136,12 @@ public final class BatchContext {
           key.name,
           key.approximateClockMillis() == 0 ? 0 : fields.dueAt() - key.approximateClockMillis());
     }
+  }
+
+  /** Sends a read that only shows whether the key's group answers. */
+  CompletableFuture<KvAnswer> ping(ByteString key, CallOptions options) {
+    return router.execute(
+        KvRequest.Read.withoutValue(key, KvRequest.Consistency.LINEARIZABLE), options);
   }
 
   public int groupOf(ByteString key) {

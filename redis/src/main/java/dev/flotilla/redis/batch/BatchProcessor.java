@@ -6,7 +6,6 @@ import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
@@ -64,6 +63,9 @@ public final class BatchProcessor {
 
   /** Whether writes have been sent and may take effect. */
   private boolean committing;
+
+  /** Whether the batch only waits for the records of its keys, so that it may end at once. */
+  private boolean isReadingKeys;
 
   /** The key that caused the most recent conflict, or null. */
   private @Nullable ByteString contendedKey;
@@ -159,6 +161,14 @@ public final class BatchProcessor {
     if ((keys > TxnLimits.MAX_OPS || delaysOthers(keys)) && runAsLargeJob()) {
       return;
     }
+    ByteString silentKey = batch.awaitSilentGroup();
+    if (silentKey != null) {
+      if (!replaceWith(batch.splitIfStalled())) {
+        awaitGroupOf(silentKey);
+      }
+      return;
+    }
+    batch.beginAttempt(/* onInterruption= */ () -> runOnLoop(this::splitIfReading));
     // A first attempt that may write can speculate on cached records. After a recent conflict, a
     // batch reserves its keys instead.
     boolean speculates = runs == 0 && !batch.reservesKeys() && batch.anyJob(Job::mayWrite);
@@ -171,6 +181,28 @@ public final class BatchProcessor {
     }
     lastReads = reader.reads;
     read(reader);
+  }
+
+  /** Sends no commit yet, which would lock keys in other groups while this one is silent. */
+  private void awaitGroupOf(ByteString key) {
+    enterPhase(LatencyPhase.READING);
+    long timeoutNanos = batch.deadline.remainingNanos(context.nanoTime());
+    LoopFutures.thenAccept(
+        context.ping(key, new CallOptions(timeoutNanos, null, batch)),
+        this::runOnLoop,
+        answer -> {
+          if (answer instanceof Failed failed && failed.code().retryable()) {
+            onFailure(failed);
+          } else {
+            attempt();
+          }
+        });
+  }
+
+  private void splitIfReading() {
+    if (isReadingKeys) {
+      replaceWith(batch.splitIfStalled());
+    }
   }
 
   /** Returns whether one commit of so many keys would hold up the groups' other clients. */
@@ -192,10 +224,12 @@ public final class BatchProcessor {
 
   private void read(BatchReader reader) {
     enterPhase(LatencyPhase.READING);
+    isReadingKeys = reader.reads.nextListing() == null;
     reader.read(outcome -> onRead(reader, outcome));
   }
 
   private void onRead(BatchReader reader, BatchReader.Outcome outcome) {
+    isReadingKeys = false;
     switch (outcome) {
       case BatchReader.Progress.COMPLETE -> run(reader);
       case BatchReader.Progress.KEY_CHANGED -> onConflict();
@@ -509,20 +543,13 @@ public final class BatchProcessor {
 
   /** Large jobs run one at a time, so those of a dead group would hold up all others. */
   private void runAsLargeJobIfAnswering(RetryCause cause, int group, String reason) {
-    ByteString key =
-        batch.jobs().stream()
-            .flatMap(job -> job.keys.stream())
-            .filter(each -> group == 0 || context.groupOf(each) == group)
-            .findFirst()
-            .orElse(null);
+    ByteString key = batch.anyKey(each -> group == 0 || context.groupOf(each) == group);
     if (key == null) {
       failWithTryAgain(cause, reason);
       return;
     }
     LoopFutures.thenAccept(
-        context.router.execute(
-            KvRequest.Read.withoutValue(key, KvRequest.Consistency.LINEARIZABLE),
-            new CallOptions(ClusterTimeouts.timeoutNanos(context.router), null)),
+        context.ping(key, new CallOptions(ClusterTimeouts.timeoutNanos(context.router), null)),
         this::runOnLoop,
         answer -> {
           if (answer instanceof Failed failed && EngineErrors.isGroupDown(failed)) {

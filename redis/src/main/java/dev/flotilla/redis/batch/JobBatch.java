@@ -1,12 +1,15 @@
 package dev.flotilla.redis.batch;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.memory.JobMemory;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A batch of {@linkplain Job jobs} that commit together, with their deadline, memory and key
@@ -18,6 +21,8 @@ public abstract class JobBatch implements RetryPolicy {
   final JobMemory memory;
   final KeyReservations reservations;
 
+  private volatile CompletableFuture<Boolean> interruption = new CompletableFuture<>();
+
   protected JobBatch(BatchContext context, BatchDeadline deadline) {
     this.deadline = deadline;
     this.memory = new JobMemory(context.environment.memory(), /* isLarge= */ false, 0);
@@ -27,6 +32,25 @@ public abstract class JobBatch implements RetryPolicy {
   protected final void releaseMemoryAndReservations() {
     memory.release();
     reservations.release();
+  }
+
+  final void beginAttempt(Runnable onInterruption) {
+    interruption = new CompletableFuture<>();
+    var _ = interruption.thenRun(onInterruption);
+  }
+
+  /** Ends the attempt's wait for records or Prepares. A Commit that has been sent goes on. */
+  protected final void interrupt() {
+    interruption.complete(true);
+  }
+
+  @Override
+  public final void onAwaitingPrepares(Runnable stopWaiting) {
+    var _ = interruption.thenRun(stopWaiting);
+  }
+
+  final @Nullable ByteString anyKey(Predicate<ByteString> test) {
+    return jobs().stream().flatMap(job -> job.keys.stream()).filter(test).findFirst().orElse(null);
   }
 
   protected abstract List<Job> jobs();
@@ -61,6 +85,13 @@ public abstract class JobBatch implements RetryPolicy {
    * nothing, if all values are equal.
    */
   protected abstract List<JobBatch> splitBy(Function<JobSource, Object> classifier);
+
+  /**
+   * Stalls the batch if some of its groups are {@linkplain
+   * dev.flotilla.client.routing.cache.RollCalls#isSilent silent} and others are not. Returns a key
+   * of a silent group then, but only once for each group, and otherwise null.
+   */
+  protected abstract @Nullable ByteString awaitSilentGroup();
 
   /** Separates the connections that do not need the awaited group, if there are any. */
   protected abstract List<JobBatch> splitIfStalled();

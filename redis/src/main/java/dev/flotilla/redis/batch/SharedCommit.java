@@ -272,6 +272,11 @@ final class SharedCommit implements RetryPolicy {
   }
 
   @Override
+  public void onAwaitingPrepares(Runnable stopWaiting) {
+    members.forEach(member -> member.batch.onAwaitingPrepares(stopWaiting));
+  }
+
+  @Override
   public void onPrepareTimeout(int group) {
     policy.recordLate(group);
   }

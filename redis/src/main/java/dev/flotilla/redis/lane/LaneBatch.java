@@ -38,6 +38,8 @@ final class LaneBatch extends JobBatch {
   private static final int UNKNOWN_GROUP = 0;
   private static final int IN_DOUBT = -1;
 
+  final SilenceCheck silence;
+
   private final BatchContext context;
   private final Lanes lanes;
   private final Lane lane;
@@ -87,6 +89,7 @@ final class LaneBatch extends JobBatch {
   LaneBatch(BatchContext context, Lanes lanes, Lane lane, List<Job> jobs, BatchDeadline deadline) {
     super(context, deadline);
     this.context = context;
+    this.silence = new SilenceCheck(context);
     this.lanes = lanes;
     this.lane = lane;
     this.jobs = jobs;
@@ -221,9 +224,38 @@ final class LaneBatch extends JobBatch {
     if (blocked == null
         ? context.nanoTime() - stallsAtNanos >= turnNanos
         : blockedForGroup != awaitedGroup || !blockedForKey.equals(lockedKey)) {
-      lane().activeBatches -= blocked == null ? 1 : 0;
-      updateBlockedAssignments();
+      stall();
     }
+  }
+
+  private void stall() {
+    lane().activeBatches -= blocked == null ? 1 : 0;
+    updateBlockedAssignments();
+  }
+
+  /** Interrupts a batch that waits for a silent group, if it holds up other jobs. */
+  void onSilence() {
+    if (!ended && stallOnSilentGroup() != null && SilenceCheck.sharesKeys(jobs)) {
+      interrupt();
+    }
+  }
+
+  @Override
+  protected @Nullable ByteString awaitSilentGroup() {
+    ByteString key = stallOnSilentGroup();
+    if (key != null) {
+      silence.markAwaited(key);
+    }
+    return key;
+  }
+
+  private @Nullable ByteString stallOnSilentGroup() {
+    ByteString key = isLargeJob || wasInDoubt() ? null : silence.findKey(jobs);
+    if (key != null) {
+      awaitedGroup = context.groupOf(key);
+      stall();
+    }
+    return key;
   }
 
   /** Stalls the batch at once and releases its memory and reservations, for a large job. */
@@ -233,8 +265,7 @@ final class LaneBatch extends JobBatch {
     releaseMemoryAndReservations();
     deadline.timer.enter(LatencyPhase.QUEUED, context.nanoTime());
     awaitedGroup = UNKNOWN_GROUP;
-    lane().activeBatches -= blocked == null ? 1 : 0;
-    updateBlockedAssignments();
+    stall();
   }
 
   /**

@@ -45,6 +45,7 @@ public final class LaneScheduler {
     this.lanes = new Lanes(context, keysInUse, this::startSoon);
     this.committer = new Committer(context);
     this.largeJobs = new LargeJobQueue(context);
+    context.recordCache.onSilence(() -> List.copyOf(started).forEach(LaneBatch::onSilence));
   }
 
   /**
@@ -139,6 +140,7 @@ public final class LaneScheduler {
   }
 
   private void start(LaneBatch batch) {
+    batch.silence.monitorGroups(batch.jobs());
     newProcessor(batch).start();
   }
 

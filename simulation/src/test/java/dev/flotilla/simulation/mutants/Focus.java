@@ -21,12 +21,14 @@ import dev.flotilla.simulation.WriteBackRuns;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.redis.BatchingRuns;
 import dev.flotilla.simulation.redis.LargeValueRuns;
+import dev.flotilla.simulation.redis.HotKeyPauseRuns;
 import dev.flotilla.simulation.redis.LockWaitRuns;
 import dev.flotilla.simulation.redis.OverloadRuns;
 import dev.flotilla.simulation.redis.PausedGroupRuns;
 import dev.flotilla.simulation.redis.RedisWorkRuns;
 import dev.flotilla.simulation.redis.SharedQueueRuns;
 import dev.flotilla.simulation.redis.SharingRuns;
+import dev.flotilla.simulation.redis.SilentGroupRuns;
 import dev.flotilla.simulation.world.Violation;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
@@ -448,6 +450,8 @@ enum Focus {
   PATIENT_CROWD(new Bounds(OverloadRuns::patientCrowd)),
   BULK_LOAD(new Bounds(OverloadRuns::bulkLoad)),
   PAUSED_GROUP(new Bounds(PausedGroupRuns::pauseEachGroup)),
+  HOT_KEY_PAUSE(new Bounds(HotKeyPauseRuns::pauseBesideHotKey)),
+  SILENT_GROUP_RULES(new Bounds(SilentGroupRuns::checkOneRule)),
   BATCHING_RULES(new Bounds(BatchingRuns::checkOneRule)),
   LOCK_WAIT_RULES(new Bounds(LockWaitRuns::checkOneRule)),
   SHARING_RULES(new Bounds(SharingRuns::checkOneRule)),

@@ -32,6 +32,7 @@ final class Mutants {
             SiteMutants.all(),
             IntentMutants.all(),
             GroupCommitMutants.all(),
+            SilentGroupMutants.all(),
             MaintenanceMutants.all(),
             OverloadMutants.all())
         .flatMap(List::stream)

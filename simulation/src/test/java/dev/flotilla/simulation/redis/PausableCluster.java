@@ -6,6 +6,7 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
+import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.kv.v1.Command;
@@ -41,6 +42,12 @@ final class PausableCluster {
   /** The group whose requests wait for {@link #resume}, or 0. */
   int pausedGroup;
 
+  /** Whether only the paused group's roll calls wait, as if its leader were merely slow. */
+  boolean pausesOnlyRollCalls;
+
+  /** The number of ordinary reads that have been sent. */
+  int reads;
+
   /** Sees each command and its group before it is sent or held back. */
   ObjIntConsumer<Command> onCommand = (_, _) -> {};
 
@@ -67,6 +74,8 @@ final class PausableCluster {
     Command command = Protobufs.parse(Command.parser(), request.getCommand());
     onCommand.accept(command, request.getGroup());
     commits += command.hasCommit() ? 1 : 0;
+    boolean isRollCall = request.getConsistency() == ReadConsistency.READ_CONSISTENCY_ROLL_CALL;
+    reads += request.hasQuery() && !isRollCall ? 1 : 0;
     Consumer<Reply> delayed =
         reply -> base.port.process.after(latencyMillis * MILLI, () -> onReply.accept(reply));
     if (request.getGroup() == fullGroup && request.hasCommand()) {
@@ -75,7 +84,7 @@ final class PausableCluster {
               .setOutcome(Outcome.OUTCOME_NOT_APPLIED)
               .setError(ErrorCode.ERROR_CODE_DISK_FULL)
               .build());
-    } else if (request.getGroup() == pausedGroup) {
+    } else if (request.getGroup() == pausedGroup && (isRollCall || !pausesOnlyRollCalls)) {
       heldBack.add(() -> send.accept(delayed));
     } else {
       send.accept(delayed);

@@ -292,6 +292,7 @@ final class GroupRollCaller {
       fail(round);
       return;
     }
+    rollCalls.recordAnswer(id);
     long fillNumber = rollCalls.nextFillNumber();
     GroupCache.AdvanceResult result =
         groupCache.advance(round.cursor, reply, page, fillNumber, round.sentNanos);
@@ -473,6 +474,9 @@ final class GroupRollCaller {
     current.stalled = true;
     rounds.clear();
     rounds.add(current);
+    if (!current.leaderHasAnswered) {
+      rollCalls.recordSilence(id);
+    }
     fallBackAll(all);
   }
 

@@ -16,6 +16,7 @@ import dev.flotilla.slot.Slots;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -89,6 +90,8 @@ public final class RollCalls {
   /** The number of leader responses so far, with which each response's records are tagged. */
   private long fillNumber;
 
+  private final BitSet silentGroups = new BitSet();
+  private Runnable silenceListener = () -> {};
   private long reportedBytes;
   private LongConsumer sizeListener = bytes -> {};
 
@@ -227,6 +230,10 @@ public final class RollCalls {
       // got slots again, it would get a second GroupRollCaller, and the two would track
       // invalidations separately for the same cached records.
       groups.keySet().retainAll(layout.groups().stream().map(GroupView::id).toList());
+      silentGroups.stream()
+          .boxed()
+          .toList()
+          .forEach(id -> silentGroups.set(id, groups.containsKey(id)));
     }
     return layout;
   }
@@ -384,6 +391,47 @@ public final class RollCalls {
     if (address != RecordCache.NONE) {
       cache.drop(address);
     }
+  }
+
+  // ---- silent groups ----
+
+  /**
+   * Returns whether the key's group is <i>silent</i>: a round has stalled without the leader's
+   * response, and no leader has responded since. This is only a hint, and needs rounds to run.
+   */
+  public boolean isSilent(ByteString key) {
+    if (!hasSilentGroups() || !silentGroups.get(ownerOf(key, layout()).id)) {
+      return false;
+    }
+    monitor(key);
+    return true;
+  }
+
+  public boolean hasSilentGroups() {
+    return !silentGroups.isEmpty();
+  }
+
+  /** Runs background rounds in the key's group for a while, so that its silence is noticed. */
+  public void monitor(ByteString key) {
+    Layout layout = layout();
+    if (layout.level() >= Levels.V0_5) {
+      keepWarm(ownerOf(key, layout), SPECULATIVE_REFRESH_NANOS, now());
+    }
+  }
+
+  /** Calls the listener on the event loop when a group has become silent. */
+  public void onSilence(Runnable listener) {
+    silenceListener = listener;
+  }
+
+  void recordSilence(int group) {
+    silentGroups.set(group);
+    // After a pause of this process, the delay leaves time to read the waiting responses.
+    loop.timer().after(CHECK_NANOS, silenceListener);
+  }
+
+  void recordAnswer(int group) {
+    silentGroups.clear(group);
   }
 
   // ---- rounds ----

@@ -1,0 +1,78 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.cache.RollCalls;
+import dev.flotilla.redis.batch.BatchContext;
+import dev.flotilla.redis.job.Job;
+import java.util.BitSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the {@linkplain RollCalls#isSilent silent} groups of one {@link LaneBatch}. The jobs that
+ * need such a group wait for it apart from the lane and without locks, so that their keys in other
+ * groups stay usable. That changes no result, because every commit validates its reads.
+ */
+final class SilenceCheck {
+  /** So many pipelined jobs are bulk work, which a stall would cut into many small batches. */
+  private static final int MIN_BULK_JOBS = 64;
+
+  private final BatchContext context;
+
+  /** The groups that the batch has waited for. One that is only slow must not starve it. */
+  private final BitSet awaitedGroups = new BitSet(0);
+
+  SilenceCheck(BatchContext context) {
+    this.context = context;
+  }
+
+  /** Makes sure that a silent group will be noticed, if it could hold up other jobs. */
+  void monitorGroups(List<Job> jobs) {
+    if (!isBulk(jobs) && sharesKeys(jobs)) {
+      List<ByteString> keys = keysOf(jobs).stream().distinct().toList();
+      if (keys.stream().mapToInt(context::groupOf).distinct().count() > 1) {
+        keys.forEach(context.recordCache::monitor);
+      }
+    }
+  }
+
+  /** Returns a key of a silent group that was not awaited yet, unless all groups are silent. */
+  @Nullable ByteString findKey(List<Job> jobs) {
+    if (!context.recordCache.hasSilentGroups() || isBulk(jobs)) {
+      return null;
+    }
+    List<ByteString> keys = keysOf(jobs);
+    List<ByteString> silent = keys.stream().filter(context.recordCache::isSilent).toList();
+    return silent.size() < keys.size()
+        ? silent.stream()
+            .filter(key -> !awaitedGroups.get(context.groupOf(key)))
+            .findFirst()
+            .orElse(null)
+        : null;
+  }
+
+  void markAwaited(ByteString key) {
+    awaitedGroups.set(context.groupOf(key));
+  }
+
+  /** Returns whether several jobs, in the batch or behind it, use one of its keys. */
+  static boolean sharesKeys(List<Job> jobs) {
+    for (Job job : jobs) {
+      for (int i = 0; i < job.assignments.size(); i++) {
+        if (job.assignments.get(i).jobs > 1) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private static boolean isBulk(List<Job> jobs) {
+    return jobs.size() >= MIN_BULK_JOBS
+        && jobs.stream().allMatch(job -> job.source.assignment.jobs > 1);
+  }
+
+  private static List<ByteString> keysOf(List<Job> jobs) {
+    return jobs.stream().flatMap(job -> job.keys.stream()).toList();
+  }
+}

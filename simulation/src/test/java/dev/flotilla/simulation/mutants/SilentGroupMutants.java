@@ -1,0 +1,42 @@
+package dev.flotilla.simulation.mutants;
+
+import java.util.List;
+
+/** Mutants of the rules by which a Redis lane proceeds while one of its groups is silent. */
+final class SilentGroupMutants {
+  private SilentGroupMutants() {}
+
+  static List<Mutant> all() {
+    return List.of(
+        hotKey("silence-unnoticed", "a lane waits for a silent group")
+            .edit("RollCalls", "silentGroups.set(group);", ""),
+        hotKey("hot-lane-unmonitored", "blind writes never notice a silent group")
+            .edit("LaneScheduler", "batch.silence.monitorGroups(batch.jobs());", ""),
+        hotKey("prepares-not-interrupted", "a whole batch awaits a silent group's Prepare")
+            .edit("TxnDeadline", "retryPolicy.onAwaitingPrepares(() -> all.complete(null));", ""),
+        hotKey("reads-not-interrupted", "a whole batch awaits a silent group's records")
+            .edit("BatchProcessor", "if (isReadingKeys) {", "if (false) {"),
+        hotKey("silent-group-not-awaited", "a commit locks a hot key for a silent group")
+            .edit("BatchProcessor", "if (silentKey != null) {", "if (false) {"),
+        hotKey("new-batch-not-split", "later commands join those that await a silent group")
+            .edit("BatchProcessor", "if (!replaceWith(batch.splitIfStalled())) {", "if (true) {"),
+        scripted("slow-group-awaited-again", "a group with slow roll calls starves a batch")
+            .edit("LaneBatch", "silence.markAwaited(key);", ""),
+        scripted("silence-never-ends", "a group that was silent once costs a read forever")
+            .edit("RollCalls", "silentGroups.clear(group);", ""),
+        scripted("only-group-awaited", "a batch of one group reads before it commits")
+            .edit("SilenceCheck", "silent.size() < keys.size()", "true"),
+        scripted("bulk-batch-stalled", "a slow group cuts up long pipelines")
+            .edit("SilenceCheck", "MIN_BULK_JOBS = 64", "MIN_BULK_JOBS = 1_000"),
+        scripted("lone-batch-interrupted", "a slow group aborts commits that hold up nobody")
+            .edit("LaneBatch", "SilenceCheck.sharesKeys(jobs)", "true"));
+  }
+
+  private static Mutant hotKey(String name, String what) {
+    return Mutant.of(name, "group commit", what).in(Focus.HOT_KEY_PAUSE).within(20);
+  }
+
+  private static Mutant scripted(String name, String what) {
+    return Mutant.of(name, "group commit", what).in(Focus.SILENT_GROUP_RULES).within(20);
+  }
+}
