@@ -96,6 +96,21 @@ public final class WriteBackRuns {
     List<byte[]> keys = IntStream.range(1_000, 1_040).mapToObj(WriteBackRuns::bytesOf).toList();
     var _ = run.cache.prefetch(() -> keys);
     require(run.otherThreads.size() < keys.size() / 2, "each read wakes a thread");
+    for (int i = 0; i < 5_000; i++) {
+      var _ = run.cache.prefetch(() -> List.of(bytesOf(1)));
+    }
+    require(!run.cache.readsAreSlow(), "the pool stays in use although all keys are cached");
+    new WriteBackRuns(seed).requireNoPoolWhileMostlyIdle();
+  }
+
+  /** Every read is slow, but ends long before the next request arrives. */
+  private void requireNoPoolWhileMostlyIdle() {
+    readNanos = 1_000_000;
+    for (int i = 0; i < 100; i++) {
+      var _ = cache.get(bytesOf(i));
+      require(!cache.readsAreSlow(), "the pool is used although no request is held up");
+      nowNanos += 10 * readNanos;
+    }
   }
 
   private int storedWrites() {

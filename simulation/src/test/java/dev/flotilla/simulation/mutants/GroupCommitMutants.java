@@ -20,6 +20,8 @@ final class GroupCommitMutants {
                 "ShortLivedRecords",
                 "sink.accept(key.array(), value)); clear();",
                 "sink.accept(key.array(), value));"),
+        of("key-lengths-forgotten", Focus.SHARED_COMMITS, "a lock hides those of other lengths")
+            .edit("ShortLivedRecords", "keyLengths |= 1L", "keyLengths = 1L"),
         of("shared-refusal-succeeds", Focus.SHARED_COMMITS, "a refused batch is acknowledged")
             .edit(
                 "SharedCommit",
@@ -61,6 +63,10 @@ final class GroupCommitMutants {
             .edit("SharingPolicy", "isDistant || member", "member"),
         scripted("primary-of-first-batch", "the primary is a group that few batches need")
             .edit("SharingPolicy", "counts[group] > counts[best]", "false"),
+        scripted("rerun-commits-alone", "a batch that ran twice shares no commit")
+            .edit("BatchProcessor", "++commits == 1", "runs == 1"),
+        scripted("outcome-waits-shared", "an MSET awaits the outcome of another's MULTI")
+            .edit("SharingPolicy", "member.awaitsOutcome()", "false"),
         scripted("shared-commit-short", "a shared commit has the least limit")
             .edit("CommitSizing", "MIN_COMMANDS << doublings", "MIN_COMMANDS"),
         of("commit-size-fixed", Focus.BATCHING_RULES, "more groups get smaller shares of a commit")
@@ -93,6 +99,8 @@ final class GroupCommitMutants {
             .edit("Lane", "MIN_UNITS_PER_GROUP = 32", "MIN_UNITS_PER_GROUP = 0"),
         of("long-batch-stalls", Focus.BATCHING_RULES, "pipelines are cut up behind a long batch")
             .edit("CommitSizing", "jobs * usualNanosPerJob", "0"),
+        of("waiting-batch-timed", Focus.BATCHING_RULES, "one pause delays a lane's next stalls")
+            .edit("CommitSizing", "nanos / jobs <= MAX_NANOS_PER_JOB", "true"),
         of(
                 "long-batch-retried-whole",
                 Focus.BATCHING_RULES,
@@ -145,10 +153,16 @@ final class GroupCommitMutants {
             .edit("TxnPlan", ".allMatch(", ".anyMatch("),
         lockWait("lock-wait-shortens-commit", "contention makes an outcome unknown")
             .edit("TxnDeadline", "lockWaitNanos += router.now() - lastSentNanos;", ""),
+        lockWait("lock-wait-extends-doubt", "a Commit in doubt outlasts its timeout")
+            .edit("TxnDeadline", "(inDoubt ? 0 : lockWaitNanos)", "lockWaitNanos"),
+        lockWait("commit-in-doubt-backs-off", "a bulk write in doubt keeps its locks for longer")
+            .edit("TxnDeadline", "inDoubt || retryReason !=", "retryReason !="),
         lockWait("contended-batch-stalls", "a lane adds to the contention")
             .edit("CommitSizing", "STEPS_UNTIL_TURN * stepNanos", "0"),
         lockWait("turn-ignores-load", "a stuck lock holds up a whole lane")
             .edit("CommitSizing", "STEPS_UNTIL_TURN * stepNanos", "MAX_TURN_NANOS"),
+        lockWait("turn-outlasts-leader", "a group without a leader holds up a whole lane")
+            .edit("LaneBatch", "turnNanos = 0;", ""),
         lockWait("hot-key-relocked", "other balancers never find a key unlocked")
             .edit("SharingPolicy", "return !hasHotKey;", "return true;"),
         lockWait("short-batch-awaits-turn", "a few commands hold up their lane")

@@ -189,6 +189,12 @@ final class MaintenanceMutants {
             .edit("ReadPool", "return readsLeft > 0;", "return true;"),
         of("cache-hits-ignored", Focus.MOSTLY_FAST_READS, "a rare slow read starts the pool")
             .edit("WriteBackEngine", "hitsSinceMiss++;", ""),
+        of("prefetch-hits-ignored", Focus.MOSTLY_FAST_READS, "cached keys keep the pool in use")
+            .edit("WriteBackEngine", "reads.recordCacheHits(all.size() - missing.size());", ""),
+        of("pool-used-when-idle", Focus.MOSTLY_FAST_READS, "harmless slow reads start the pool")
+            .edit("ReadPool", "return excess > TOLERATED_BURST_NANOS;", "return true;"),
+        of("slow-read-time-kept", Focus.MOSTLY_FAST_READS, "slow reads add up across idle time")
+            .edit("ReadPool", "excessNanos - leaked", "excessNanos"),
         of("thread-for-each-read", Focus.MOSTLY_FAST_READS, "fast reads share no task")
             .edit("ReadPool", "MAX_KEYS_PER_TASK = 8", "MAX_KEYS_PER_TASK = 1"),
         of("checkpoint-blocks", Focus.HAND_OFFS, "the apply thread writes back for a checkpoint")

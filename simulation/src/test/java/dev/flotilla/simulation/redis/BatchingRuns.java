@@ -31,7 +31,8 @@ public final class BatchingRuns {
           BatchingRuns::setAndExpireNeedNoRead,
           BatchingRuns::anExpiryTimeThatWasReadIsExact,
           BatchingRuns::steadyCommitsAreForgottenTwiceASecond,
-          BatchingRuns::smallRequestsOnOneKeyAreNoBulkWork);
+          BatchingRuns::smallRequestsOnOneKeyAreNoBulkWork,
+          BatchingRuns::aBatchThatWaitedDoesNotDelayTheNextStall);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
@@ -105,6 +106,25 @@ public final class BatchingRuns {
     }
     sendPipelines(FULL_COMMIT + 1, _ -> hotKey);
     expectCommits(2, "for a long batch and one more pipeline");
+  }
+
+  private void aBatchThatWaitedDoesNotDelayTheNextStall() {
+    sendLongBatchToPausedGroup();
+    cluster.pass(2_000);
+    cluster.resume();
+    var _ = cluster.awaitCommits();
+    sendLongBatchToPausedGroup();
+    cluster.pass(20);
+    Stream<String> keys = Stream.of(cluster.keyIn(1), cluster.keyIn(2), hotKey);
+    cluster.send(keys.map(key -> "SET " + key + " 0").toList(), _ -> {});
+    cluster.pass(250);
+    require(cluster.commits() > 0, "an earlier pause kept the lane from proceeding");
+  }
+
+  private void sendLongBatchToPausedGroup() {
+    forgetSmallRequests();
+    cluster.pausedGroup = 5;
+    sendPipelines(FULL_COMMIT, _ -> hotKey);
   }
 
   private void aLongBatchThatMeetsALockIsDivided() {

@@ -1,11 +1,21 @@
 package dev.flotilla.simulation.redis;
 
+import static dev.flotilla.simulation.redis.PausableCluster.MILLI;
 import static dev.flotilla.simulation.redis.PausableCluster.multi;
 
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.RetryPolicy;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -23,7 +33,9 @@ public final class LockWaitRuns {
           LockWaitRuns::aLongBatchAwaitsItsTurnBeforeItStalls,
           LockWaitRuns::aShortBatchStallsWithoutDelay,
           LockWaitRuns::oneLockedKeyDoesNotDelayAStall,
-          LockWaitRuns::aKeyInEveryCommitIsUnlockedAtOnce);
+          LockWaitRuns::aKeyInEveryCommitIsUnlockedAtOnce,
+          LockWaitRuns::aWaitForALeaderEndsTheWaitForATurn,
+          LockWaitRuns::aCommitInDoubtIgnoresEarlierLockWaits);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, /* groups= */ 4);
@@ -126,11 +138,77 @@ public final class LockWaitRuns {
     require(cluster.awaitCommits() > 0, "the pipeline did not commit");
   }
 
+  private void aCommitInDoubtIgnoresEarlierLockWaits() {
+    AwaitsOutcomeOnce policy = new AwaitsOutcomeOnce();
+    cluster.lockUntilResume(hotKey, /* primaryGroup= */ 4);
+    var answer = sendBulkWrite(new CallOptions(3_000 * MILLI, null, policy));
+    cluster.pass(1_500);
+    cluster.resume();
+    cluster.pausedGroup = 1;
+    cluster.base.runUntil("the Commit is in doubt", () -> policy.inDoubtSinceNanos != 0);
+    cluster.forgetCommits();
+    cluster.pass(100);
+    require(cluster.commits() > 0, "a Commit in doubt backed off as if it had met a lock");
+    cluster.pass(3_200);
+    require(answer.isDone(), "a Commit in doubt outlasted its timeout");
+  }
+
+  /** Has a Commit in doubt sent again for one more timeout. */
+  private final class AwaitsOutcomeOnce implements RetryPolicy {
+    long inDoubtSinceNanos;
+
+    @Override
+    public boolean mayRetry(boolean inDoubt) {
+      return true;
+    }
+
+    @Override
+    public boolean excludesLockWaits() {
+      return true;
+    }
+
+    @Override
+    public boolean awaitsOutcome() {
+      if (inDoubtSinceNanos == 0) {
+        inDoubtSinceNanos = cluster.now();
+      }
+      return cluster.now() == inDoubtSinceNanos;
+    }
+  }
+
+  /** Writes keys in group 1, which becomes the primary, and the hot key. */
+  private CompletableFuture<KvAnswer> sendBulkWrite(CallOptions options) {
+    List<Command> ops =
+        Stream.concat(Stream.generate(() -> cluster.keyIn(1)).limit(15), Stream.of(hotKey))
+            .map(key -> Put.newBuilder().setKey(ByteString.copyFromUtf8("redis/0/" + key)))
+            .map(put -> Command.newBuilder().setPut(put).build())
+            .toList();
+    return cluster.base.port.process.router().execute(KvRequest.Txn.ordered(ops, null), options);
+  }
+
   private void aLongBatchAwaitsItsTurnBeforeItStalls() {
     sendBehindLockedBatch(/* length= */ 64, List.of(hotKey, cluster.keyIn(3)));
     require(cluster.commits() == 0, "a pipeline was cut up around the long batch");
     cluster.pass(500);
     require(cluster.commits() == 1, "the lane did not proceed");
+  }
+
+  private void aWaitForALeaderEndsTheWaitForATurn() {
+    List<String> lockedKeys = List.of(hotKey, cluster.keyIn(3));
+    sendBehindLockedBatch(/* length= */ 64, lockedKeys, /* latencyMillis= */ 60);
+    cluster.pausedGroup = 2;
+    boolean[] isHeldBack = {false};
+    cluster.onCommand = (command, group) -> isHeldBack[0] |= command.hasPrepare() && group == 2;
+    cluster.base.runUntil("the batch retries", () -> isHeldBack[0]);
+    var transfer = TransferLeadershipRequest.newBuilder().setGroup(2).setTarget(3).build();
+    var _ = cluster.base.world.leader(2).runtime().transferLeadership(transfer);
+    cluster.pass(50);
+    require(cluster.commits() == 0, "the batch did not await its turn");
+    // The former leader rejects the Prepare, and the new one does not answer.
+    cluster.resume();
+    cluster.pausedGroup = 2;
+    cluster.pass(300);
+    require(cluster.commits() > 0, "the lane waited for a group's new leader");
   }
 
   private void aShortBatchStallsWithoutDelay() {
@@ -143,14 +221,18 @@ public final class LockWaitRuns {
     require(cluster.commits() == 1, "the lane waited for a single lock");
   }
 
-  /** The second pipeline can commit its first commands once the first has stalled. */
   private void sendBehindLockedBatch(int length, List<String> lockedKeys) {
+    sendBehindLockedBatch(length, lockedKeys, /* latencyMillis= */ 10);
+  }
+
+  /** The second pipeline can commit its first commands once the first has stalled. */
+  private void sendBehindLockedBatch(int length, List<String> lockedKeys, int latencyMillis) {
     List<String> lines = new ArrayList<>(pipeline(length, "SET %s 0"));
     for (String key : lockedKeys) {
       cluster.lockUntilResume(key, /* primaryGroup= */ 4);
       lines.add("SET " + key + " 0");
     }
-    cluster.latencyMillis = 10;
+    cluster.latencyMillis = latencyMillis;
     cluster.send(lines.stream().distinct().toList(), _ -> {});
     cluster.pass(10);
     cluster.forgetCommits();

@@ -53,7 +53,9 @@ public final class SharingRuns {
           SharingRuns::aWriteKeepsItsTimeout,
           SharingRuns::aBusyLoopDelaysNoOtherWriter,
           SharingRuns::anAbandonedWriteIsNotRetried,
-          SharingRuns::aWriteInDoubtIsRetriedForOneCaller);
+          SharingRuns::aWriteInDoubtIsRetriedForOneCaller,
+          SharingRuns::aBatchThatRanTwiceStillShares,
+          SharingRuns::batchesThatAwaitTheOutcomeStayApart);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
@@ -177,6 +179,29 @@ public final class SharingRuns {
       cluster.send(increments.subList(2, 4), _ -> {});
       expectCommits(1, "with cached revisions");
     }
+  }
+
+  private void aBatchThatRanTwiceStillShares() {
+    cluster.latencyMillis = 10;
+    for (int i = 0; i < CROWD; i++) {
+      String key = cluster.keyIn(1);
+      List<String> lines = new ArrayList<>(PausableCluster.multi(List.of(key, cluster.keyIn(2))));
+      // The first run is discarded, because it lacks the clock for the expiry time.
+      lines.addAll(lines.size() - 1, List.of("EXPIRE " + key + " 60", "PEXPIRETIME " + key));
+      cluster.send(lines, _ -> {});
+    }
+    int commits = cluster.awaitCommits();
+    require(commits < CROWD, "each batch committed alone after its second run");
+  }
+
+  /** A MULTI waits for a commit in doubt, and would keep an MSET waiting beyond its timeout. */
+  private void batchesThatAwaitTheOutcomeStayApart() {
+    for (int i = 0; i < 2; i++) {
+      send(1, 2);
+      String mset = "MSET %s 0 %s 0".formatted(cluster.keyIn(1), cluster.keyIn(2));
+      cluster.send(List.of(mset), _ -> {});
+    }
+    expectCommits(2, "for two MULTIs and two MSETs");
   }
 
   private List<String> multi(int... groups) {
