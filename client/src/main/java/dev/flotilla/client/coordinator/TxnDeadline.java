@@ -94,7 +94,7 @@ final class TxnDeadline {
     if (retryReason != null) {
       recordWait(retryReason.phase());
     }
-    if (!inDoubt && retryReason == RetryReason.KEY_LOCKED && retryPolicy.excludesLockWaits()) {
+    if (retryReason == RetryReason.KEY_LOCKED && retryPolicy.excludesLockWaits()) {
       lockWaitNanos += router.now() - lastSentNanos;
     }
     retryPolicy.onRetry();
@@ -143,7 +143,9 @@ final class TxnDeadline {
   CompletableFuture<Void> awaitPrepares(List<CompletableFuture<GroupAnswer>> answers) {
     CompletableFuture<Void> all =
         CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new));
-    retryPolicy.onAwaitingPrepares(() -> all.complete(null));
+    if (!inDoubt) {
+      retryPolicy.onAwaitingPrepares(() -> all.complete(null));
+    }
     long waitNanos = retryPolicy.prepareTimeoutNanos();
     if (waitNanos > 0) {
       // After a pause of this process, the second timer leaves time to read the waiting responses.

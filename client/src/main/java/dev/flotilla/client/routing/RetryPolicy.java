@@ -58,7 +58,7 @@ public interface RetryPolicy {
     return 0;
   }
 
-  /** Offers a way to end the wait for the Prepares early, as if it had timed out. */
+  /** Offers a way to end the wait for Prepares early, unless the transaction is in doubt. */
   default void onAwaitingPrepares(Runnable stopWaiting) {}
 
   /** Reports a group that has not prepared within {@link #prepareTimeoutNanos}. */

@@ -101,6 +101,7 @@ public final class BatchProcessor {
     this.batch = batch;
     this.queueLargeJob = queueLargeJob;
     this.startSubBatch = startSubBatch;
+    batch.stopReading = () -> runOnLoop(this::splitIfReading);
   }
 
   public void start() {
@@ -168,7 +169,6 @@ public final class BatchProcessor {
       }
       return;
     }
-    batch.beginAttempt(/* onInterruption= */ () -> runOnLoop(this::splitIfReading));
     // A first attempt that may write can speculate on cached records. After a recent conflict, a
     // batch reserves its keys instead.
     boolean speculates = runs == 0 && !batch.reservesKeys() && batch.anyJob(Job::mayWrite);

@@ -6,7 +6,6 @@ import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.memory.JobMemory;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +20,10 @@ public abstract class JobBatch implements RetryPolicy {
   final JobMemory memory;
   final KeyReservations reservations;
 
-  private volatile CompletableFuture<Boolean> interruption = new CompletableFuture<>();
+  /** Ends the wait for records, if there is one. */
+  Runnable stopReading = () -> {};
+
+  private volatile Runnable stopAwaitingPrepares = () -> {};
 
   protected JobBatch(BatchContext context, BatchDeadline deadline) {
     this.deadline = deadline;
@@ -34,19 +36,15 @@ public abstract class JobBatch implements RetryPolicy {
     reservations.release();
   }
 
-  final void beginAttempt(Runnable onInterruption) {
-    interruption = new CompletableFuture<>();
-    var _ = interruption.thenRun(onInterruption);
-  }
-
-  /** Ends the attempt's wait for records or Prepares. A Commit that has been sent goes on. */
+  /** Ends the present wait for records or Prepares. A Commit that has been sent goes on. */
   protected final void interrupt() {
-    interruption.complete(true);
+    stopAwaitingPrepares.run();
+    stopReading.run();
   }
 
   @Override
   public final void onAwaitingPrepares(Runnable stopWaiting) {
-    var _ = interruption.thenRun(stopWaiting);
+    stopAwaitingPrepares = stopWaiting;
   }
 
   final @Nullable ByteString anyKey(Predicate<ByteString> test) {

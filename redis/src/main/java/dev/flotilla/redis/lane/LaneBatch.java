@@ -250,11 +250,12 @@ final class LaneBatch extends JobBatch {
   }
 
   private @Nullable ByteString stallOnSilentGroup() {
-    ByteString key = isLargeJob || wasInDoubt() ? null : silence.findKey(jobs);
-    if (key != null) {
-      awaitedGroup = context.groupOf(key);
-      stall();
+    ByteString key = silence.findKey(jobs);
+    if (key == null || isLargeJob || wasInDoubt()) {
+      return null;
     }
+    awaitedGroup = context.groupOf(key);
+    stall();
     return key;
   }
 

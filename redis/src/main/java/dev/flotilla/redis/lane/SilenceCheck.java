@@ -36,9 +36,14 @@ final class SilenceCheck {
     }
   }
 
-  /** Returns a key of a silent group that was not awaited yet, unless all groups are silent. */
+  /**
+   * Returns a key of a silent group that was not awaited yet. Returns null if all groups are
+   * silent, and for blocking commands, because later ones must not overtake them.
+   */
   @Nullable ByteString findKey(List<Job> jobs) {
-    if (!context.recordCache.hasSilentGroups() || isBulk(jobs)) {
+    if (!context.recordCache.hasSilentGroups()
+        || isBulk(jobs)
+        || jobs.stream().anyMatch(Job::mayBlock)) {
       return null;
     }
     List<ByteString> keys = keysOf(jobs);

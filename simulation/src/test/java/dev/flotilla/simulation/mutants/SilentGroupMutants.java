@@ -29,7 +29,11 @@ final class SilentGroupMutants {
         scripted("bulk-batch-stalled", "a slow group cuts up long pipelines")
             .edit("SilenceCheck", "MIN_BULK_JOBS = 64", "MIN_BULK_JOBS = 1_000"),
         scripted("lone-batch-interrupted", "a slow group aborts commits that hold up nobody")
-            .edit("LaneBatch", "SilenceCheck.sharesKeys(jobs)", "true"));
+            .edit("LaneBatch", "SilenceCheck.sharesKeys(jobs)", "true"),
+        scripted("blocked-client-overtaken", "a later blocking command gets the element")
+            .edit("SilenceCheck", "jobs.stream().anyMatch(Job::mayBlock)", "false"),
+        scripted("busy-leader-silent", "a leader that is always slow counts as silent")
+            .edit("GroupRollCaller", "round.needsMajority ? 0 : averageBackgroundNanos", "0"));
   }
 
   private static Mutant hotKey(String name, String what) {

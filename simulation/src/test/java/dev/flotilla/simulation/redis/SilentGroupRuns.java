@@ -2,7 +2,9 @@ package dev.flotilla.simulation.redis;
 
 import static dev.flotilla.simulation.redis.PausableCluster.multi;
 
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.simulation.world.Violation;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -20,7 +22,10 @@ public final class SilentGroupRuns {
           SilentGroupRuns::aGroupThatAnswersAgainCostsNoRead,
           SilentGroupRuns::aBatchWithoutOtherGroupsDoesNotWait,
           SilentGroupRuns::aLongPipelineDoesNotWait,
-          SilentGroupRuns::aBatchThatHoldsUpNobodyIsNotInterrupted);
+          SilentGroupRuns::aBatchThatHoldsUpNobodyIsNotInterrupted,
+          SilentGroupRuns::anInterruptedReadDoesNotAbortTheCommit,
+          SilentGroupRuns::aBlockedClientKeepsItsTurn,
+          SilentGroupRuns::aGroupThatIsAlwaysSlowIsNotSilent);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, /* groups= */ 3);
@@ -83,17 +88,69 @@ public final class SilentGroupRuns {
     expectCommitAfterReads(0);
   }
 
+  private void anInterruptedReadDoesNotAbortTheCommit() {
+    List<Command> steps = new ArrayList<>();
+    cluster.onCommand = (step, _) -> steps.add(step);
+    cluster.pausesOnlyRollCalls = false;
+    String hotKey = cluster.keyIn(1);
+    for (int i = 0; i < 2; i++) {
+      cluster.send(
+          List.of("MULTI", "INCR " + hotKey, "INCR " + cluster.keyIn(SILENT_GROUP), "EXEC"),
+          _ -> {});
+    }
+    cluster.pass(NOTICE_MILLIS);
+    cluster.resume();
+    var _ = cluster.awaitCommits();
+    long prepares = steps.stream().filter(Command::hasPrepare).count();
+    require(prepares == 1, prepares + " Prepares instead of one");
+  }
+
+  private void aBlockedClientKeepsItsTurn() {
+    String list = cluster.keyIn(1);
+    List<String> served = new ArrayList<>();
+    cluster.resume();
+    cluster.send(
+        List.of("BLPOP " + list + " " + cluster.keyIn(SILENT_GROUP) + " 0"),
+        _ -> served.add("first"));
+    cluster.pass(20);
+    cluster.pausesOnlyRollCalls = false;
+    cluster.pausedGroup = SILENT_GROUP;
+    cluster.pass(NOTICE_MILLIS);
+    cluster.send(List.of("RPUSH " + list + " x"), _ -> {});
+    cluster.pass(20);
+    cluster.send(List.of("BLPOP " + list + " 0"), _ -> served.add("second"));
+    cluster.pass(NOTICE_MILLIS);
+    cluster.resume();
+    cluster.pass(NOTICE_MILLIS);
+    require(served.equals(List.of("first")), "the element went to " + served);
+  }
+
+  private void aGroupThatIsAlwaysSlowIsNotSilent() {
+    for (int round = 0; round < 8; round++) {
+      cluster.pass(NOTICE_MILLIS);
+      cluster.resume();
+      cluster.pausedGroup = SILENT_GROUP;
+    }
+    cluster.pass(NOTICE_MILLIS);
+    send(cluster.keyIn(1), cluster.keyIn(SILENT_GROUP));
+    expectCommitAfterReads(0);
+  }
+
   private void send(String... keys) {
     cluster.send(multi(List.of(keys)), _ -> {});
   }
 
   private void expectCommitAfterReads(int reads) {
     cluster.pass(50);
-    if (cluster.commits() != 1 || cluster.reads != reads) {
-      throw new Violation(
-          "a silent group costs other commands little",
-          "%d commits after %d reads, instead of one after %d"
-              .formatted(cluster.commits(), cluster.reads, reads));
+    require(
+        cluster.commits() == 1 && cluster.reads == reads,
+        "%d commits after %d reads, instead of one after %d"
+            .formatted(cluster.commits(), cluster.reads, reads));
+  }
+
+  private static void require(boolean holds, String otherwise) {
+    if (!holds) {
+      throw new Violation("a silent group costs other commands little", otherwise);
     }
   }
 }

@@ -76,6 +76,9 @@ final class GroupRollCaller {
   private long bypassUntilNanos;
   private long averageRoundNanos;
 
+  /** The same for rounds that serve no read. They must not call a busy leader silent. */
+  private long averageBackgroundNanos;
+
   /** Whether this group is in the list of groups for which {@link RollCalls} schedules rounds. */
   boolean isActive;
 
@@ -374,6 +377,9 @@ final class GroupRollCaller {
   private void proceed(RollCallRound current) {
     Leadership leadership = current.leadership;
     if (!current.needsMajority) {
+      // The cap keeps one pause from hiding the next.
+      long tookNanos = Math.min(rollCalls.now() - current.sentNanos, 2 * stallNanos(current));
+      averageBackgroundNanos += (tookNanos - averageBackgroundNanos) / 8;
       end(current);
     } else if (leadership != null && current.confirms(leadership, current.term)) {
       confirm(current);
@@ -443,7 +449,7 @@ final class GroupRollCaller {
       }
       unblockOtherGroups(current);
       long wanRtt = current.wanRttNanos;
-      if (waitedNanos >= Math.max(STALL_NANOS + 2 * wanRtt, STALL_FACTOR * averageRoundNanos)) {
+      if (waitedNanos >= stallNanos(current)) {
         markStalled(current);
         return;
       }
@@ -461,6 +467,11 @@ final class GroupRollCaller {
     if (hasWaiting() && mayStartRound(nowNanos)) {
       rollCalls.scheduleRounds();
     }
+  }
+
+  private long stallNanos(RollCallRound round) {
+    long usualNanos = Math.max(averageRoundNanos, round.needsMajority ? 0 : averageBackgroundNanos);
+    return Math.max(STALL_NANOS + 2 * round.wanRttNanos, STALL_FACTOR * usualNanos);
   }
 
   /** Returns whether {@link #check} has anything left to do. */
