@@ -32,6 +32,7 @@ import dev.flotilla.slot.SlotRange;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,9 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
    * index entries, need fast scans.
    */
   public static final int SCANNED_PREFIX = KeyCodec.ORDERED_INDEX;
+
+  /** A hint for the read pool: {@link LikelyReads} does not predict the pages of collections. */
+  public static final Predicate<byte[]> PREFETCHABLE_KEYS = key -> !KeyCodec.isPart(key);
 
   /**
    * The command that advances the replicated clock, so that keys expire without writes. The node

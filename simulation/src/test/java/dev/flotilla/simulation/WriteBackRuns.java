@@ -5,6 +5,8 @@ import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.ReadPool;
 import dev.flotilla.kv.engine.WriteBackEngine;
+import dev.flotilla.kv.record.DataRecord.PartsId;
+import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.simulation.BystanderCluster.Costs;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Violation;
@@ -46,7 +48,7 @@ public final class WriteBackRuns {
   private WriteBackRuns(long seed) {
     Host host = new BystanderCluster(seed, _ -> Costs.USUAL).world.host(1);
     store = new InMemoryEngine(host.disk(), "store");
-    ReadPool reads = new ReadPool(otherThreads::add, () -> nowNanos += readNanos);
+    ReadPool reads = new ReadPool(otherThreads::add, () -> nowNanos += readNanos, KvStateMachine.PREFETCHABLE_KEYS);
     cache =
         new WriteBackEngine(
             store, otherThreads::add, reads, CACHE_BYTES, KvStateMachine.SCANNED_PREFIX);
@@ -101,6 +103,15 @@ public final class WriteBackRuns {
     }
     require(!run.cache.readsAreSlow(), "the pool stays in use although all keys are cached");
     new WriteBackRuns(seed).requireNoPoolWhileMostlyIdle();
+    new WriteBackRuns(seed).requireNoPoolForPages();
+  }
+
+  private void requireNoPoolForPages() {
+    readNanos = 1_000_000;
+    for (int page = 0; page < 100; page++) {
+      var _ = cache.get(KeyCodec.part(/* slot= */ 0, new PartsId(1, 0), page));
+    }
+    require(!cache.readsAreSlow(), "the pool is used for pages, which it does not load");
   }
 
   /** Every read is slow, but ends long before the next request arrives. */

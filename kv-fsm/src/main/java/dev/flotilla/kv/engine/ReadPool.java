@@ -7,6 +7,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +69,7 @@ public final class ReadPool {
 
   private final Executor threads;
   private final LongSupplier nanoTime;
+  private final Predicate<byte[]> isPrefetchable;
 
   /** Concurrent updates may be lost, which an estimate can afford. */
   private volatile double slowFraction;
@@ -78,8 +80,16 @@ public final class ReadPool {
   private volatile long lastSlowReadNanos;
   private volatile int readsLeft;
 
-  /** The executor rejects reads when too many are queued, and those are skipped. */
   public ReadPool(Executor threads, LongSupplier nanoTime) {
+    this(threads, nanoTime, _ -> true);
+  }
+
+  /**
+   * The executor rejects reads when too many are queued, and those are skipped. Slow reads of keys
+   * that are not prefetchable do not start the pool, which could not speed them up.
+   */
+  public ReadPool(Executor threads, LongSupplier nanoTime, Predicate<byte[]> isPrefetchable) {
+    this.isPrefetchable = isPrefetchable;
     this.threads = threads;
     this.nanoTime = nanoTime;
   }
@@ -90,7 +100,7 @@ public final class ReadPool {
 
   /** Reads a record on the calling thread. */
   byte @Nullable [] read(KvEngine engine, byte[] key) {
-    if (isNeeded()) {
+    if (isNeeded() || !isPrefetchable.test(key)) {
       return engine.get(key); // a prefetched record is fast, whatever the disk
     }
     long startedNanos = nanoTime.getAsLong();

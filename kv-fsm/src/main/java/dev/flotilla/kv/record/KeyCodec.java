@@ -297,6 +297,11 @@ public final class KeyCodec {
     return RecordKeys.area(key);
   }
 
+  /** Returns whether the bytes are the key of a {@link RecordKind#PART}. */
+  public static boolean isPart(byte[] key) {
+    return key.length > PREFIX_BYTES && typeOf(key) == RecordKind.PART.type;
+  }
+
   static int typeOf(byte[] key) {
     return key[2] & 0xFF;
   }

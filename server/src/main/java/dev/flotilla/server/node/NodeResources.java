@@ -1,5 +1,6 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.LargeValues;
 import dev.flotilla.kv.engine.ReadPool;
 import dev.flotilla.kv.engine.RocksDbLibrary;
@@ -105,7 +106,7 @@ public record NodeResources(
     return new NodeResources(
         new Network(size.eventLoops(nodes.size()), size.networkBufferBytes()),
         engines,
-        new ReadPool(readers, System::nanoTime),
+        new ReadPool(readers, System::nanoTime, KvStateMachine.PREFETCHABLE_KEYS),
         readers,
         flushes(size.flushThreads(), replicas + MAX_ADDED_REPLICAS),
         reclaims(engines, nodes.getFirst().id()),

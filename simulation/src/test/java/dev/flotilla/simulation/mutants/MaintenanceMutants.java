@@ -191,6 +191,8 @@ final class MaintenanceMutants {
             .edit("WriteBackEngine", "hitsSinceMiss++;", ""),
         of("prefetch-hits-ignored", Focus.MOSTLY_FAST_READS, "cached keys keep the pool in use")
             .edit("WriteBackEngine", "reads.recordCacheHits(all.size() - missing.size());", ""),
+        of("pages-start-pool", Focus.MOSTLY_FAST_READS, "reads that it cannot help start the pool")
+            .edit("ReadPool", "!isPrefetchable.test(key)", "false"),
         of("pool-used-when-idle", Focus.MOSTLY_FAST_READS, "harmless slow reads start the pool")
             .edit("ReadPool", "return excess > TOLERATED_BURST_NANOS;", "return true;"),
         of("slow-read-time-kept", Focus.MOSTLY_FAST_READS, "slow reads add up across idle time")
