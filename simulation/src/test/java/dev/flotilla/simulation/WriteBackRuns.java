@@ -48,7 +48,9 @@ public final class WriteBackRuns {
   private WriteBackRuns(long seed) {
     Host host = new BystanderCluster(seed, _ -> Costs.USUAL).world.host(1);
     store = new InMemoryEngine(host.disk(), "store");
-    ReadPool reads = new ReadPool(otherThreads::add, () -> nowNanos += readNanos, KvStateMachine.PREFETCHABLE_KEYS);
+    ReadPool reads =
+        new ReadPool(
+            otherThreads::add, () -> nowNanos += readNanos, KvStateMachine.PREFETCHABLE_KEYS);
     cache =
         new WriteBackEngine(
             store, otherThreads::add, reads, CACHE_BYTES, KvStateMachine.SCANNED_PREFIX);
