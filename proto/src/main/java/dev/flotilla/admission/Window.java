@@ -26,6 +26,8 @@ final class Window {
   final Demand.Kind kind;
   final WaitingLine line = new WaitingLine();
 
+  private final long targetQueueNanos;
+
   private int limit;
   private boolean wasFull;
 
@@ -48,7 +50,11 @@ final class Window {
     this.kind = first.kind();
     // Short pipelines over several groups share commits, so each of their keys costs less.
     boolean sharesCommits = kind == Demand.Kind.WRITE && first.groups().cardinality() > 1;
+    // A wide commit has entries in many groups, so a smaller one would cost almost as much.
+    boolean isWide = sharesCommits && Demand.isWide(first.groups().cardinality());
     this.limit = sharesCommits ? 4 * FIRST_UNITS : FIRST_UNITS;
+    this.targetQueueNanos =
+        kind == Demand.Kind.BULK || isWide ? BULK_TARGET_NANOS : SMALL_TARGET_NANOS;
     this.generationStartNanos = nowNanos;
     this.intervalStartNanos = nowNanos;
   }
@@ -104,9 +110,7 @@ final class Window {
   }
 
   void recordLatency(long latencyNanos, long wanRttNanos, long nowNanos) {
-    long targetNanos =
-        (kind == Demand.Kind.BULK ? BULK_TARGET_NANOS : SMALL_TARGET_NANOS)
-            + unloadedNanos(wanRttNanos);
+    long targetNanos = targetQueueNanos + unloadedNanos(wanRttNanos);
     generationHasAnswer = true;
     baseNanos = Math.min(baseNanos, latencyNanos);
     // The cap keeps a few stuck requests from deciding the mean.

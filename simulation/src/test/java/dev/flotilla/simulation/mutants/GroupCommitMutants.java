@@ -129,6 +129,8 @@ final class GroupCommitMutants {
                 Focus.BATCHING_RULES,
                 "a batch reads a group that it does not need")
             .edit("ReadSet", "skippedKeys.forEach(this::request);", ""),
+        of("expire-makes-a-string", Focus.BATCHING_RULES, "EXPIRE changes an unread key's type")
+            .edit("DatabaseView", "item == null || item.type() != KeyType.STRING", "item == null"),
         of("forget-not-postponed", Focus.BATCHING_RULES, "Forgets take many rounds")
             .edit("ForgetQueue", "5 * DELAY_NANOS", "DELAY_NANOS"),
         of("forget-postponed-forever", Focus.BATCHING_RULES, "decisions pile up under load")
@@ -169,6 +171,10 @@ final class GroupCommitMutants {
             .edit("CommitSizing", "AWAIT_TURN = 64", "AWAIT_TURN = 1"),
         lockWait("one-lock-is-contention", "one locked key holds up a lane")
             .edit("LaneBatch", "else if (!wait.key.equals(key))", "else"),
+        of("wide-windows-multiply", Focus.BATCHING_RULES, "more groups admit more work at once")
+            .edit("AdmissionQueue", "Demand.isWide(groups.cardinality())", "false"),
+        of("wide-window-shrinks", Focus.BATCHING_RULES, "commits over many groups become small")
+            .edit("Window", "|| isWide ?", "?"),
         of("workers-count-as-bulk", Focus.BATCHING_RULES, "a queue's batches are cut short")
             .edit("Lane", "!isSmallRequest(job)", "true"),
         // This mutant also proves that the runs have enough writes in flight to make a group commit

@@ -6,6 +6,7 @@ import static dev.flotilla.simulation.redis.PausableCluster.multi;
 import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -32,7 +33,10 @@ public final class BatchingRuns {
           BatchingRuns::anExpiryTimeThatWasReadIsExact,
           BatchingRuns::steadyCommitsAreForgottenTwiceASecond,
           BatchingRuns::smallRequestsOnOneKeyAreNoBulkWork,
-          BatchingRuns::aBatchThatWaitedDoesNotDelayTheNextStall);
+          BatchingRuns::aBatchThatWaitedDoesNotDelayTheNextStall,
+          BatchingRuns::widePipelinesShareOneWindow,
+          BatchingRuns::widePipelinesMayQueueAsLongAsBulkWork,
+          BatchingRuns::expireKeepsTheTypeOfAKeyThatWasNotRead);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
@@ -174,6 +178,41 @@ public final class BatchingRuns {
     }
   }
 
+  private void widePipelinesShareOneWindow() {
+    int[] writes = {0};
+    cluster.onCommand =
+        (step, _) ->
+            writes[0] +=
+                step.getPrepare().getPart().getOpsCount()
+                    + step.getCommit().getPart().getOpsCount();
+    cluster.latencyMillis = 20;
+    sendWidePipelines(4 * FULL_COMMIT);
+    cluster.pass(35);
+    require(writes[0] <= FULL_COMMIT * PIPELINE_LENGTH, writes[0] + " writes are in flight");
+    var _ = cluster.awaitCommits();
+  }
+
+  private void widePipelinesMayQueueAsLongAsBulkWork() {
+    // The window learns how fast a commit is without load.
+    sendWidePipelines(1);
+    var _ = cluster.awaitCommits();
+    cluster.latencyMillis = 40;
+    long startNanos = cluster.now();
+    sendWidePipelines(8 * FULL_COMMIT);
+    var _ = cluster.awaitCommits();
+    long millis = (cluster.now() - startNanos) / MILLI;
+    require(millis < 650, "wide pipelines took " + millis + " ms");
+  }
+
+  /** Sends pipelines without common keys, few of which need the same groups. */
+  private void sendWidePipelines(int count) {
+    Random random = new Random(1);
+    for (int i = 0; i < count; i++) {
+      Stream<String> keys = random.ints(PIPELINE_LENGTH, 1, GROUPS + 1).mapToObj(cluster::keyIn);
+      cluster.send(keys.map(key -> "SET " + key + " 0").toList(), _ -> {});
+    }
+  }
+
   private void setAndExpireNeedNoRead() {
     cluster.latencyMillis = 20;
     long startNanos = cluster.now();
@@ -198,6 +237,11 @@ public final class BatchingRuns {
             "PEXPIRETIME " + hotKey,
             "EXEC");
     require(reply.endsWith(call("PEXPIRETIME " + hotKey) + "]"), "the expiry time has changed");
+  }
+
+  private void expireKeepsTheTypeOfAKeyThatWasNotRead() {
+    var _ = call("MULTI", "SET k v", "DEL k", "HSET k f v", "EXPIRE k 60", "EXEC");
+    require(call("TYPE k").equals("hash"), "EXPIRE has changed the key's type");
   }
 
   private void steadyCommitsAreForgottenTwiceASecond() {
