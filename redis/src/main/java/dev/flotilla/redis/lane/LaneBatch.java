@@ -255,7 +255,9 @@ final class LaneBatch extends JobBatch {
       return null;
     }
     awaitedGroup = context.groupOf(key);
-    stall();
+    if (blocked == null || blockedForGroup != awaitedGroup) {
+      stall();
+    }
     return key;
   }
 

@@ -1,11 +1,14 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.admission.Demand;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.job.Job;
 import java.util.BitSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,17 +25,19 @@ final class SilenceCheck {
   /** The groups that the batch has waited for. One that is only slow must not starve it. */
   private final BitSet awaitedGroups = new BitSet(0);
 
+  /** One key in each group that {@link #listedJobs} need. */
+  private List<ByteString> sampleKeys = List.of();
+
+  private List<Job> listedJobs = List.of();
+
   SilenceCheck(BatchContext context) {
     this.context = context;
   }
 
   /** Makes sure that a silent group will be noticed, if it could hold up other jobs. */
   void monitorGroups(List<Job> jobs) {
-    if (!isBulk(jobs) && sharesKeys(jobs)) {
-      List<ByteString> keys = keysOf(jobs).stream().distinct().toList();
-      if (keys.stream().mapToInt(context::groupOf).distinct().count() > 1) {
-        keys.forEach(context.recordCache::monitor);
-      }
+    if (sharesKeys(jobs) && !isBulk(jobs) && sampleKeys(jobs).size() > 1) {
+      sampleKeys.forEach(context.recordCache::monitor);
     }
   }
 
@@ -46,7 +51,7 @@ final class SilenceCheck {
         || jobs.stream().anyMatch(Job::mayBlock)) {
       return null;
     }
-    List<ByteString> keys = keysOf(jobs);
+    List<ByteString> keys = sampleKeys(jobs);
     List<ByteString> silent = keys.stream().filter(context.recordCache::isSilent).toList();
     return silent.size() < keys.size()
         ? silent.stream()
@@ -72,12 +77,21 @@ final class SilenceCheck {
     return false;
   }
 
-  private static boolean isBulk(List<Job> jobs) {
-    return jobs.size() >= MIN_BULK_JOBS
-        && jobs.stream().allMatch(job -> job.source.assignment.jobs > 1);
+  private boolean isBulk(List<Job> jobs) {
+    // Not all jobs need be pipelined: the last one of a pipeline may be left from another batch.
+    long pipelined = jobs.stream().filter(job -> job.source.assignment.jobs > 1).count();
+    return 2 * pipelined > jobs.size()
+        && (jobs.size() >= MIN_BULK_JOBS || Demand.isWide(sampleKeys(jobs).size()));
   }
 
-  private static List<ByteString> keysOf(List<Job> jobs) {
-    return jobs.stream().flatMap(job -> job.keys.stream()).toList();
+  @SuppressWarnings("ReferenceEquality") // A batch replaces its list when its jobs change.
+  private List<ByteString> sampleKeys(List<Job> jobs) {
+    if (jobs != listedJobs) {
+      Map<Integer, ByteString> byGroup = new LinkedHashMap<>();
+      jobs.forEach(job -> job.keys.forEach(key -> byGroup.putIfAbsent(context.groupOf(key), key)));
+      sampleKeys = List.copyOf(byGroup.values());
+      listedJobs = jobs;
+    }
+    return sampleKeys;
   }
 }

@@ -28,6 +28,10 @@ final class SilentGroupMutants {
             .edit("SilenceCheck", "silent.size() < keys.size()", "true"),
         scripted("bulk-batch-stalled", "a slow group cuts up long pipelines")
             .edit("SilenceCheck", "MIN_BULK_JOBS = 64", "MIN_BULK_JOBS = 1_000"),
+        scripted("wide-batch-stalled", "a slow group cuts up pipelines over many groups")
+            .edit("SilenceCheck", "Demand.isWide(sampleKeys(jobs).size())", "false"),
+        scripted("mixed-batch-stalled", "one single command lets a slow group cut up pipelines")
+            .edit("SilenceCheck", "2 * pipelined > jobs.size()", "pipelined == jobs.size()"),
         scripted("lone-batch-interrupted", "a slow group aborts commits that hold up nobody")
             .edit("LaneBatch", "SilenceCheck.sharesKeys(jobs)", "true"),
         scripted("blocked-client-overtaken", "a later blocking command gets the element")

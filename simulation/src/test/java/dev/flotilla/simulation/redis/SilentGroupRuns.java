@@ -25,10 +25,12 @@ public final class SilentGroupRuns {
           SilentGroupRuns::aBatchThatHoldsUpNobodyIsNotInterrupted,
           SilentGroupRuns::anInterruptedReadDoesNotAbortTheCommit,
           SilentGroupRuns::aBlockedClientKeepsItsTurn,
-          SilentGroupRuns::aGroupThatIsAlwaysSlowIsNotSilent);
+          SilentGroupRuns::aGroupThatIsAlwaysSlowIsNotSilent,
+          SilentGroupRuns::aWidePipelineDoesNotWait,
+          SilentGroupRuns::aSingleCommandDoesNotMakeLongPipelinesWait);
 
   private final PausableCluster cluster =
-      new PausableCluster(PausableCluster.ONE_LOOP_SEED, /* groups= */ 3);
+      new PausableCluster(PausableCluster.ONE_LOOP_SEED, /* groups= */ 5);
 
   private SilentGroupRuns() {
     // Two MULTIs with a common key start the roll calls, which then get no response.
@@ -73,10 +75,30 @@ public final class SilentGroupRuns {
 
   private void aLongPipelineDoesNotWait() {
     cluster.pass(NOTICE_MILLIS);
-    cluster.send(
-        IntStream.range(0, 64).mapToObj(i -> "SET " + cluster.keyIn(1 + i % 3) + " 0").toList(),
-        _ -> {});
+    sendPipeline(cluster.keyIn(1), /* length= */ 64, /* groups= */ 3);
     expectCommitAfterReads(0);
+  }
+
+  private void aWidePipelineDoesNotWait() {
+    cluster.pass(NOTICE_MILLIS);
+    sendPipeline(cluster.keyIn(1), /* length= */ 8, /* groups= */ 5);
+    expectCommitAfterReads(0);
+  }
+
+  private void aSingleCommandDoesNotMakeLongPipelinesWait() {
+    cluster.pass(NOTICE_MILLIS);
+    String sharedKey = cluster.keyIn(1);
+    sendPipeline(sharedKey, /* length= */ 64, /* groups= */ 3);
+    send(sharedKey);
+    expectCommitAfterReads(0);
+  }
+
+  private void sendPipeline(String firstKey, int length, int groups) {
+    cluster.send(
+        IntStream.range(0, length)
+            .mapToObj(i -> "SET " + (i == 0 ? firstKey : cluster.keyIn(1 + i % groups)) + " 0")
+            .toList(),
+        _ -> {});
   }
 
   private void aBatchThatHoldsUpNobodyIsNotInterrupted() {

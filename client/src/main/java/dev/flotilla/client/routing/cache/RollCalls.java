@@ -101,6 +101,7 @@ public final class RollCalls {
   private boolean roundsScheduled;
   private boolean checkScheduled;
   private boolean warmingScheduled;
+  private boolean silenceReportScheduled;
 
   /**
    * Creates an empty cache.
@@ -426,8 +427,17 @@ public final class RollCalls {
 
   void recordSilence(int group) {
     silentGroups.set(group);
-    // After a pause of this process, the delay leaves time to read the waiting responses.
-    loop.timer().after(CHECK_NANOS, silenceListener);
+    // After a pause of this process, the delay leaves time to read the waiting responses. A node's
+    // groups fall silent together, and share one call.
+    if (!silenceReportScheduled) {
+      silenceReportScheduled = true;
+      loop.timer().after(CHECK_NANOS, this::reportSilence);
+    }
+  }
+
+  private void reportSilence() {
+    silenceReportScheduled = false;
+    silenceListener.run();
   }
 
   void recordAnswer(int group) {
