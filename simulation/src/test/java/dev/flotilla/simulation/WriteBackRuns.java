@@ -45,6 +45,19 @@ public final class WriteBackRuns {
     }
   }
 
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Batch(List<byte[]> keys, byte[] value) implements KvEngine.KvWrites {
+    @Override
+    public boolean isEmpty() {
+      return false;
+    }
+
+    @Override
+    public void replay(BiConsumer<byte[], byte[]> sink) {
+      keys.forEach(key -> sink.accept(key, value));
+    }
+  }
+
   private WriteBackRuns(long seed) {
     Host host = new BystanderCluster(seed, _ -> Costs.USUAL).world.host(1);
     store = new InMemoryEngine(host.disk(), "store");
@@ -60,6 +73,25 @@ public final class WriteBackRuns {
   public static void replay(long seed) {
     new WriteBackRuns(seed).requireStoredWithin(/* maxWrites= */ 300_000, /* reads= */ false);
     new WriteBackRuns(seed).requireStoredWithin(/* maxWrites= */ 2_500, /* reads= */ true);
+    int updates = new WriteBackRuns(seed).batchedWritesUntilStored(/* value= */ COUNTER);
+    int deletes = new WriteBackRuns(seed).batchedWritesUntilStored(KvEngine.ABSENT);
+    require(
+        updates > 10_000 && updates < 20_000 && deletes < 2_500,
+        "a write-back follows %d updates or %d deletes".formatted(updates, deletes));
+  }
+
+  private int batchedWritesUntilStored(byte[] value) {
+    int writes = 0;
+    while (otherThreads.isEmpty()) {
+      List<byte[]> keys =
+          IntStream.range(writes, writes + 32).mapToObj(WriteBackRuns::bytesOf).toList();
+      keys.forEach(key -> {
+        var _ = cache.get(key);
+      });
+      cache.write(new Batch(keys, value));
+      writes += keys.size();
+    }
+    return writes;
   }
 
   private void requireStoredWithin(int maxWrites, boolean reads) {

@@ -50,6 +50,13 @@ public final class WriteBackEngine implements KvEngine {
   static final int MAX_UNWRITTEN_MISSES = 2_048;
 
   /**
+   * The bound for such writes if they share few batches, which are cheaper to execute again. Small
+   * write-backs would cost a busy group a twentieth of its CPU time. Deletes keep the lower bound,
+   * because a restart during a mass expiry must be quick.
+   */
+  static final int MAX_BATCHED_MISSES = 8 * MAX_UNWRITTEN_MISSES;
+
+  /**
    * The total memory divided by the limit for short-lived records. Before a scan or a batch, these
    * move to the active segment even if it is full, so they must fit into the spare capacity.
    */
@@ -81,6 +88,9 @@ public final class WriteBackEngine implements KvEngine {
 
   /** The number of reads from the engine in that time. */
   private long misses;
+
+  /** The number of batches and of buffered deletes in that time. */
+  private long batchesAndDeletes;
 
   private long hitsSinceMiss;
 
@@ -233,8 +243,12 @@ public final class WriteBackEngine implements KvEngine {
   public boolean hasDeferredWrite() {
     return freedBytes >= FREED_BYTES_THRESHOLD
         || unwrittenRecords >= MAX_UNWRITTEN_RECORDS
-        || Math.min(unwrittenRecords, misses) >= MAX_UNWRITTEN_MISSES
+        || Math.min(unwrittenRecords, misses) >= maxMisses()
         || flushCallback != null;
+  }
+
+  private int maxMisses() {
+    return batchesAndDeletes < MAX_UNWRITTEN_MISSES / 2 ? MAX_BATCHED_MISSES : MAX_UNWRITTEN_MISSES;
   }
 
   /** Starts a write-back that is due, unless it would have to wait for the previous one. */
@@ -308,11 +322,13 @@ public final class WriteBackEngine implements KvEngine {
       }
     });
     newBytes += writes.newBytes();
+    batchesAndDeletes++;
     startDeferredWrite();
   }
 
   private void buffer(byte[] key, byte[] value) {
     unwrittenRecords++;
+    batchesAndDeletes += KvEngine.isAbsent(value) ? 1 : 0;
     sparseRanges.onWrite(key, value);
     if (!isFrequentlyScanned(key)) {
       cache.put(key, value);
@@ -399,6 +415,7 @@ public final class WriteBackEngine implements KvEngine {
     newBytes = 0;
     unwrittenRecords = 0;
     misses = 0;
+    batchesAndDeletes = 0;
     tree = newTree();
     frozenTree = newTree();
     treeBytes = 0;
@@ -443,6 +460,7 @@ public final class WriteBackEngine implements KvEngine {
     backgroundWrite = started;
     unwrittenRecords = 0;
     misses = 0;
+    batchesAndDeletes = 0;
     newBytes = 0;
     freedBytes = 0;
     flushCallback = null;

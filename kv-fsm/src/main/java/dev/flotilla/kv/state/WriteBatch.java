@@ -221,7 +221,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
     changedKeys.clear();
     changedValues.clear();
     // A new map is cheaper, because the cost of clear() depends on the largest batch so far.
-    staged = new LinkedHashMap<>();
+    staged = LinkedHashMap.newLinkedHashMap(staged.size());
   }
 
   private NavigableMap<byte[], byte[]> areaOf(byte[] key) {

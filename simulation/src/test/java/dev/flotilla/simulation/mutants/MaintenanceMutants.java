@@ -185,6 +185,12 @@ final class MaintenanceMutants {
             .edit("WriteBackEngine", "unwrittenRecords >= MAX_UNWRITTEN_RECORDS", "false"),
         of("misses-replayed", Focus.REPLAYED_WRITES, "reads from the disk count as no work")
             .edit("WriteBackEngine", "misses++;", ""),
+        of("busy-group-writes-back-often", Focus.REPLAYED_WRITES, "write-backs are small")
+            .edit("WriteBackEngine", "= 8 * MAX_UNWRITTEN_MISSES", "= MAX_UNWRITTEN_MISSES"),
+        of("single-writes-replayed", Focus.REPLAYED_WRITES, "a restart repeats many small entries")
+            .edit("WriteBackEngine", "batchesAndDeletes++;", ""),
+        of("deletes-replayed", Focus.REPLAYED_WRITES, "a restart repeats much of an expiry")
+            .edit("WriteBackEngine", "batchesAndDeletes += KvEngine.isAbsent(value) ? 1 : 0;", ""),
         of("pool-never-bypassed", Focus.HAND_OFFS, "fast reads change threads")
             .edit("ReadPool", "return readsLeft > 0;", "return true;"),
         of("cache-hits-ignored", Focus.MOSTLY_FAST_READS, "a rare slow read starts the pool")
