@@ -5,7 +5,7 @@ import dev.flotilla.slot.KeyHash;
 import java.util.concurrent.TimeUnit;
 
 /** Detects keys that are written in quick succession. A hash collision makes it forget a key. */
-final class RecentKeys {
+public final class RecentKeys {
   private static final int CAPACITY = 1 << 12;
 
   private final long maxGapNanos;
@@ -13,12 +13,12 @@ final class RecentKeys {
   private final long[] lastNanos = new long[CAPACITY];
   private final byte[] repeats = new byte[CAPACITY];
 
-  RecentKeys(long maxGapMillis) {
+  public RecentKeys(long maxGapMillis) {
     this.maxGapNanos = TimeUnit.MILLISECONDS.toNanos(maxGapMillis);
   }
 
   /** Records a write, and returns how many came before it without a longer gap. */
-  int recordWrite(ByteString key, long nowNanos) {
+  public int recordWrite(ByteString key, long nowNanos) {
     long hash = KeyHash.of(key);
     int index = (int) (hash & (CAPACITY - 1));
     boolean isRepeat = hashes[index] == hash && nowNanos - lastNanos[index] < maxGapNanos;

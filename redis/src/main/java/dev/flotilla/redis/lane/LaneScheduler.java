@@ -9,6 +9,7 @@ import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.batch.BatchDeadline;
 import dev.flotilla.redis.batch.BatchProcessor;
 import dev.flotilla.redis.batch.Committer;
+import dev.flotilla.redis.batch.RecentKeys;
 import dev.flotilla.redis.batch.RetryCause;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.runtime.LoopFutures;
@@ -37,6 +38,7 @@ public final class LaneScheduler {
 
   private final LargeJobQueue largeJobs;
 
+  private final RecentKeys sharedKeys = new RecentKeys(/* maxGapMillis= */ 250);
   private final List<LaneBatch> started = new ArrayList<>();
   private List<Lane> ready = new ArrayList<>();
 
@@ -140,7 +142,7 @@ public final class LaneScheduler {
   }
 
   private void start(LaneBatch batch) {
-    batch.silence.monitorGroups(batch.jobs());
+    batch.silence.monitorGroups(batch.jobs(), sharedKeys);
     newProcessor(batch).start();
   }
 

@@ -1,9 +1,10 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.admission.Demand;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.redis.batch.BatchContext;
+import dev.flotilla.redis.batch.RecentKeys;
+import dev.flotilla.redis.job.Assignment;
 import dev.flotilla.redis.job.Job;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
@@ -20,6 +21,9 @@ final class SilenceCheck {
   /** So many pipelined jobs are bulk work, which a stall would cut into many small batches. */
   private static final int MIN_BULK_JOBS = 64;
 
+  private static final int BULK_JOBS_PER_SINGLE_JOB = 8;
+  private static final int MIN_HOT_REPEATS = 2;
+
   private final BatchContext context;
 
   /** The groups that the batch has waited for. One that is only slow must not starve it. */
@@ -35,10 +39,28 @@ final class SilenceCheck {
   }
 
   /** Makes sure that a silent group will be noticed, if it could hold up other jobs. */
-  void monitorGroups(List<Job> jobs) {
-    if (sharesKeys(jobs) && !isBulk(jobs) && sampleKeys(jobs).size() > 1) {
+  void monitorGroups(List<Job> jobs, RecentKeys sharedKeys) {
+    if (!isBulk(jobs) && hasHotKey(jobs, sharedKeys) && sampleKeys(jobs).size() > 1) {
       sampleKeys.forEach(context.recordCache::monitor);
     }
+  }
+
+  /** Pipelines often share some key by chance, which is not worth constant roll calls. */
+  private boolean hasHotKey(List<Job> jobs, RecentKeys sharedKeys) {
+    for (Job job : jobs) {
+      for (Assignment key : job.assignments) {
+        if (key.jobs > 1
+            && (!isPipelined(job)
+                || sharedKeys.recordWrite(key.key, context.nanoTime()) >= MIN_HOT_REPEATS)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private static boolean isPipelined(Job job) {
+    return job.source.assignment.jobs > 1;
   }
 
   /**
@@ -77,11 +99,11 @@ final class SilenceCheck {
     return false;
   }
 
-  private boolean isBulk(List<Job> jobs) {
-    // Not all jobs need be pipelined: the last one of a pipeline may be left from another batch.
-    long pipelined = jobs.stream().filter(job -> job.source.assignment.jobs > 1).count();
-    return 2 * pipelined > jobs.size()
-        && (jobs.size() >= MIN_BULK_JOBS || Demand.isWide(sampleKeys(jobs).size()));
+  private static boolean isBulk(List<Job> jobs) {
+    // The last job of a pipeline looks like a single command if the others were in another batch.
+    return jobs.size() >= MIN_BULK_JOBS
+        && jobs.stream().filter(job -> !isPipelined(job)).count()
+            <= jobs.size() / BULK_JOBS_PER_SINGLE_JOB;
   }
 
   @SuppressWarnings("ReferenceEquality") // A batch replaces its list when its jobs change.

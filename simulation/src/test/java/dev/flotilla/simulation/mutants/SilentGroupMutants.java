@@ -11,7 +11,7 @@ final class SilentGroupMutants {
         hotKey("silence-unnoticed", "a lane waits for a silent group")
             .edit("RollCalls", "silentGroups.set(group);", ""),
         hotKey("hot-lane-unmonitored", "blind writes never notice a silent group")
-            .edit("LaneScheduler", "batch.silence.monitorGroups(batch.jobs());", ""),
+            .edit("LaneScheduler", "batch.silence.monitorGroups(batch.jobs(), sharedKeys);", ""),
         hotKey("prepares-not-interrupted", "a whole batch awaits a silent group's Prepare")
             .edit("TxnDeadline", "retryPolicy.onAwaitingPrepares(() -> all.complete(null));", ""),
         hotKey("reads-not-interrupted", "a whole batch awaits a silent group's records")
@@ -28,10 +28,14 @@ final class SilentGroupMutants {
             .edit("SilenceCheck", "silent.size() < keys.size()", "true"),
         scripted("bulk-batch-stalled", "a slow group cuts up long pipelines")
             .edit("SilenceCheck", "MIN_BULK_JOBS = 64", "MIN_BULK_JOBS = 1_000"),
-        scripted("wide-batch-stalled", "a slow group cuts up pipelines over many groups")
-            .edit("SilenceCheck", "Demand.isWide(sampleKeys(jobs).size())", "false"),
         scripted("mixed-batch-stalled", "one single command lets a slow group cut up pipelines")
-            .edit("SilenceCheck", "2 * pipelined > jobs.size()", "pipelined == jobs.size()"),
+            .edit("SilenceCheck", "SINGLE_JOB = 8", "SINGLE_JOB = 1_000"),
+        scripted("chance-key-monitored", "pipelines keep roll calls running")
+            .edit("SilenceCheck", "MIN_HOT_REPEATS = 2", "MIN_HOT_REPEATS = 0"),
+        scripted("hot-pipelines-unmonitored", "pipelines never notice a silent group")
+            .edit("SilenceCheck", "MIN_HOT_REPEATS = 2", "MIN_HOT_REPEATS = 200"),
+        scripted("first-shared-key-unmonitored", "two commands on one key notice no silent group")
+            .edit("SilenceCheck", "&& (!isPipelined(job)", "&& (false"),
         scripted("lone-batch-interrupted", "a slow group aborts commits that hold up nobody")
             .edit("LaneBatch", "SilenceCheck.sharesKeys(jobs)", "true"),
         scripted("blocked-client-overtaken", "a later blocking command gets the element")

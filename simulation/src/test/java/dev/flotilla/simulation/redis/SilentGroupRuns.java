@@ -26,11 +26,12 @@ public final class SilentGroupRuns {
           SilentGroupRuns::anInterruptedReadDoesNotAbortTheCommit,
           SilentGroupRuns::aBlockedClientKeepsItsTurn,
           SilentGroupRuns::aGroupThatIsAlwaysSlowIsNotSilent,
-          SilentGroupRuns::aWidePipelineDoesNotWait,
-          SilentGroupRuns::aSingleCommandDoesNotMakeLongPipelinesWait);
+          SilentGroupRuns::pipelinesThatShareAKeyByChanceStartNoRollCalls,
+          SilentGroupRuns::aSingleCommandDoesNotMakeLongPipelinesWait,
+          SilentGroupRuns::pipelinesWithAHotKeyStartRollCalls);
 
   private final PausableCluster cluster =
-      new PausableCluster(PausableCluster.ONE_LOOP_SEED, /* groups= */ 5);
+      new PausableCluster(PausableCluster.ONE_LOOP_SEED, /* groups= */ 3);
 
   private SilentGroupRuns() {
     // Two MULTIs with a common key start the roll calls, which then get no response.
@@ -75,28 +76,44 @@ public final class SilentGroupRuns {
 
   private void aLongPipelineDoesNotWait() {
     cluster.pass(NOTICE_MILLIS);
-    sendPipeline(cluster.keyIn(1), /* length= */ 64, /* groups= */ 3);
+    sendPipeline(cluster.keyIn(1), /* length= */ 64);
     expectCommitAfterReads(0);
   }
 
-  private void aWidePipelineDoesNotWait() {
-    cluster.pass(NOTICE_MILLIS);
-    sendPipeline(cluster.keyIn(1), /* length= */ 8, /* groups= */ 5);
+  private void pipelinesThatShareAKeyByChanceStartNoRollCalls() {
+    shareKeyAfterRollCallsHaveEnded(/* pipelines= */ 2);
     expectCommitAfterReads(0);
+  }
+
+  private void pipelinesWithAHotKeyStartRollCalls() {
+    shareKeyAfterRollCallsHaveEnded(/* pipelines= */ 3);
+    expectCommitAfterReads(1);
+  }
+
+  /** The last command reads before it commits only if roll calls have found the silent group. */
+  private void shareKeyAfterRollCallsHaveEnded(int pipelines) {
+    cluster.resume();
+    cluster.pass(2_000);
+    cluster.pausedGroup = SILENT_GROUP;
+    String sharedKey = cluster.keyIn(1);
+    IntStream.range(0, pipelines).forEach(_ -> sendPipeline(sharedKey, /* length= */ 3));
+    var _ = cluster.awaitCommits();
+    cluster.pass(NOTICE_MILLIS);
+    send(cluster.keyIn(1), cluster.keyIn(SILENT_GROUP));
   }
 
   private void aSingleCommandDoesNotMakeLongPipelinesWait() {
     cluster.pass(NOTICE_MILLIS);
     String sharedKey = cluster.keyIn(1);
-    sendPipeline(sharedKey, /* length= */ 64, /* groups= */ 3);
+    sendPipeline(sharedKey, /* length= */ 64);
     send(sharedKey);
     expectCommitAfterReads(0);
   }
 
-  private void sendPipeline(String firstKey, int length, int groups) {
+  private void sendPipeline(String firstKey, int length) {
     cluster.send(
         IntStream.range(0, length)
-            .mapToObj(i -> "SET " + (i == 0 ? firstKey : cluster.keyIn(1 + i % groups)) + " 0")
+            .mapToObj(i -> "SET " + (i == 0 ? firstKey : cluster.keyIn(1 + i % 3)) + " 0")
             .toList(),
         _ -> {});
   }
