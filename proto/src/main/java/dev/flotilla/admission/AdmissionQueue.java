@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Starts a balancer's requests as their groups have room for them. Each group and {@linkplain Kind
  * kind} of work has its own {@link Window} and {@link WaitingLine}, so a dead group or a bulk load
- * keeps nobody else waiting. So do the first few dozen narrow sets of groups. Thread-safe.
+ * keeps nobody else waiting. So do the first few dozen sets of groups. Thread-safe.
  *
  * <p>The queue has no size limit of its own, because each port limits its connections or requests.
  */
@@ -153,10 +153,6 @@ public final class AdmissionQueue {
   }
 
   private int numberOf(BitSet groups) {
-    if (Demand.isWide(groups.cardinality())) {
-      // Wide requests load the same groups, so more windows would only multiply the limit.
-      return MAX_GROUP_SETS + SHARED_WINDOWS;
-    }
     if (setNumbers.size() < MAX_GROUP_SETS) {
       setNumbers.putIfAbsent(groups, setNumbers.size());
     }

@@ -12,7 +12,6 @@ public record Demand(BitSet groups, Kind kind, int units) {
   /** The most keys of a request that is not bulk work. */
   public static final int MAX_SMALL_KEYS = 16;
 
-  private static final int MAX_NARROW_GROUPS = 4;
   private static final int MAX_SMALL_BYTES = 8 << 10;
   private static final int UNIT_BYTES = 384;
 
@@ -39,11 +38,6 @@ public record Demand(BitSet groups, Kind kind, int units) {
 
   public static boolean isBulk(int keys, long bytes, int commands) {
     return keys > MAX_SMALL_KEYS || bytes > MAX_SMALL_BYTES * (long) commands;
-  }
-
-  /** Returns whether a request is <i>wide</i>: it needs so many groups that few need the same. */
-  public static boolean isWide(int groups) {
-    return groups > MAX_NARROW_GROUPS;
   }
 
   public static int unitsOf(int keys, long bytes) {

@@ -17,6 +17,7 @@ final class Window {
   static final int MAX_UNITS = 16_384;
   static final long INTERVAL_NANOS = 100_000_000L;
 
+  private static final int MAX_FEW_GROUPS = 6;
   private static final int PROBE_UNITS = 16;
   private static final long SMALL_TARGET_NANOS = 50_000_000L;
   private static final long BULK_TARGET_NANOS = 250_000_000L;
@@ -25,8 +26,6 @@ final class Window {
 
   final Demand.Kind kind;
   final WaitingLine line = new WaitingLine();
-
-  private final long targetQueueNanos;
 
   private int limit;
   private boolean wasFull;
@@ -49,12 +48,10 @@ final class Window {
   Window(Demand first, long nowNanos) {
     this.kind = first.kind();
     // Short pipelines over several groups share commits, so each of their keys costs less.
-    boolean sharesCommits = kind == Demand.Kind.WRITE && first.groups().cardinality() > 1;
-    // A wide commit has entries in many groups, so a smaller one would cost almost as much.
-    boolean isWide = sharesCommits && Demand.isWide(first.groups().cardinality());
-    this.limit = sharesCommits ? 4 * FIRST_UNITS : FIRST_UNITS;
-    this.targetQueueNanos =
-        kind == Demand.Kind.BULK || isWide ? BULK_TARGET_NANOS : SMALL_TARGET_NANOS;
+    // Those over many groups spread over a dozen windows, which must not admit too much together.
+    int groups = first.groups().cardinality();
+    boolean isLarge = kind == Demand.Kind.WRITE && groups > 1 && groups <= MAX_FEW_GROUPS;
+    this.limit = isLarge ? 4 * FIRST_UNITS : FIRST_UNITS;
     this.generationStartNanos = nowNanos;
     this.intervalStartNanos = nowNanos;
   }
@@ -110,7 +107,9 @@ final class Window {
   }
 
   void recordLatency(long latencyNanos, long wanRttNanos, long nowNanos) {
-    long targetNanos = targetQueueNanos + unloadedNanos(wanRttNanos);
+    long targetNanos =
+        (kind == Demand.Kind.BULK ? BULK_TARGET_NANOS : SMALL_TARGET_NANOS)
+            + unloadedNanos(wanRttNanos);
     generationHasAnswer = true;
     baseNanos = Math.min(baseNanos, latencyNanos);
     // The cap keeps a few stuck requests from deciding the mean.

@@ -171,10 +171,8 @@ final class GroupCommitMutants {
             .edit("CommitSizing", "AWAIT_TURN = 64", "AWAIT_TURN = 1"),
         lockWait("one-lock-is-contention", "one locked key holds up a lane")
             .edit("LaneBatch", "else if (!wait.key.equals(key))", "else"),
-        of("wide-windows-multiply", Focus.BATCHING_RULES, "more groups admit more work at once")
-            .edit("AdmissionQueue", "Demand.isWide(groups.cardinality())", "false"),
-        of("wide-window-shrinks", Focus.BATCHING_RULES, "commits over many groups become small")
-            .edit("Window", "|| isWide ?", "?"),
+        of("many-groups-admit-more", Focus.BATCHING_RULES, "pipelines start at once and time out")
+            .edit("Window", "MAX_FEW_GROUPS = 6", "MAX_FEW_GROUPS = 1_000"),
         of("workers-count-as-bulk", Focus.BATCHING_RULES, "a queue's batches are cut short")
             .edit("Lane", "!isSmallRequest(job)", "true"),
         // This mutant also proves that the runs have enough writes in flight to make a group commit

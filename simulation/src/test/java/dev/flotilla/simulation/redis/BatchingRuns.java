@@ -34,9 +34,8 @@ public final class BatchingRuns {
           BatchingRuns::steadyCommitsAreForgottenTwiceASecond,
           BatchingRuns::smallRequestsOnOneKeyAreNoBulkWork,
           BatchingRuns::aBatchThatWaitedDoesNotDelayTheNextStall,
-          BatchingRuns::widePipelinesShareOneWindow,
-          BatchingRuns::widePipelinesMayQueueAsLongAsBulkWork,
-          BatchingRuns::expireKeepsTheTypeOfAKeyThatWasNotRead);
+          BatchingRuns::expireKeepsTheTypeOfAKeyThatWasNotRead,
+          BatchingRuns::pipelinesOverManyGroupsDoNotAllStartAtOnce);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
@@ -178,7 +177,7 @@ public final class BatchingRuns {
     }
   }
 
-  private void widePipelinesShareOneWindow() {
+  private void pipelinesOverManyGroupsDoNotAllStartAtOnce() {
     int[] writes = {0};
     cluster.onCommand =
         (step, _) ->
@@ -186,31 +185,14 @@ public final class BatchingRuns {
                 step.getPrepare().getPart().getOpsCount()
                     + step.getCommit().getPart().getOpsCount();
     cluster.latencyMillis = 20;
-    sendWidePipelines(4 * FULL_COMMIT);
-    cluster.pass(35);
-    require(writes[0] <= FULL_COMMIT * PIPELINE_LENGTH, writes[0] + " writes are in flight");
-    var _ = cluster.awaitCommits();
-  }
-
-  private void widePipelinesMayQueueAsLongAsBulkWork() {
-    // The window learns how fast a commit is without load.
-    sendWidePipelines(1);
-    var _ = cluster.awaitCommits();
-    cluster.latencyMillis = 40;
-    long startNanos = cluster.now();
-    sendWidePipelines(8 * FULL_COMMIT);
-    var _ = cluster.awaitCommits();
-    long millis = (cluster.now() - startNanos) / MILLI;
-    require(millis < 650, "wide pipelines took " + millis + " ms");
-  }
-
-  /** Sends pipelines without common keys, few of which need the same groups. */
-  private void sendWidePipelines(int count) {
     Random random = new Random(1);
-    for (int i = 0; i < count; i++) {
+    for (int i = 0; i < 8 * FULL_COMMIT; i++) {
       Stream<String> keys = random.ints(PIPELINE_LENGTH, 1, GROUPS + 1).mapToObj(cluster::keyIn);
       cluster.send(keys.map(key -> "SET " + key + " 0").toList(), _ -> {});
     }
+    cluster.pass(35);
+    require(writes[0] > 1_000 && writes[0] < 5_000, writes[0] + " writes are in flight");
+    var _ = cluster.awaitCommits();
   }
 
   private void setAndExpireNeedNoRead() {
