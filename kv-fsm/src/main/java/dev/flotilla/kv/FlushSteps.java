@@ -175,11 +175,8 @@ final class FlushSteps {
 
   private boolean isOld(KeyLock lock) {
     int slot = lock.lock().getSlot();
-    Map<byte[], LockTable.Locks> all = state.locks().locks();
-    LockTable.Locks held =
-        all.getOrDefault(
-            KeyCodec.locks(slot, lock.attempt()),
-            all.get(KeyCodec.intentHeader(slot, lock.attempt())));
+    LockTable.Locks held = state.locks().find(KeyCodec.locks(slot, lock.attempt()));
+    held = held != null ? held : state.locks().find(KeyCodec.intentHeader(slot, lock.attempt()));
     return held != null && state.clockMillis() - held.preparedAtMillis() >= OLD_LOCK_MILLIS;
   }
 

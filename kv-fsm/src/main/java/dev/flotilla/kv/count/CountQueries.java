@@ -139,6 +139,6 @@ public final class CountQueries {
 
   private long preparedAtMillis(KeyLock lock) {
     byte[] recordKey = KeyCodec.locks(lock.lock().getSlot(), lock.attempt());
-    return Objects.requireNonNull(records.locks().locks().get(recordKey)).preparedAtMillis();
+    return Objects.requireNonNull(records.locks().find(recordKey)).preparedAtMillis();
   }
 }

@@ -1,6 +1,7 @@
 package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.kv.engine.HashedKey;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.kv.v1.Attempt;
@@ -12,6 +13,7 @@ import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -35,11 +37,7 @@ public final class LockTable {
       Comparator.comparing(KeyLock::key, RangeOrder.BYTES)
           .thenComparingLong(lock -> lock.lock().getNumber());
 
-  private static final Comparator<Locks> BY_AGE =
-      (one, other) ->
-          one.preparedAtMillis != other.preparedAtMillis
-              ? Long.compare(one.preparedAtMillis, other.preparedAtMillis)
-              : compareKeys(one.recordKey, other.recordKey);
+  private static final Comparator<Locks> BY_AGE = Comparator.comparingLong(Locks::preparedAtMillis);
 
   /**
    * The in-memory metadata of one {@link LockRecord}, {@link IntentHeader} or {@link FlushLock}.
@@ -54,6 +52,9 @@ public final class LockTable {
   }
 
   private final BitSet lockedSlots = new BitSet();
+
+  /** The number of a locked slot's {@link Locks} beyond the first, if there are any. */
+  private final Map<Integer, Integer> furtherLocks = new HashMap<>();
 
   /**
    * The locks on each key, oldest first. A key can have several, because a slot migration may
@@ -71,9 +72,14 @@ public final class LockTable {
   private int orderedUpdatesLeft;
 
   private int lockedKeys;
-  private final NavigableSet<Locks> byAge = new TreeSet<>(BY_AGE);
-  private final NavigableSet<Locks> headersByAge = new TreeSet<>(BY_AGE);
-  private final NavigableMap<byte[], Locks> locks = new TreeMap<>(LockTable::compareKeys);
+
+  // By record key and oldest first, except that a migrating slot brings its old locks to the end.
+  private final Map<HashedKey, Locks> ordinary = new LinkedHashMap<>();
+  private final Map<HashedKey, Locks> headers = new LinkedHashMap<>();
+
+  /** The result of {@link #locks}, or null after a change. */
+  private @Nullable NavigableMap<byte[], Locks> sorted;
+
   private final NavigableMap<byte[], DecisionRecord> decisions =
       new TreeMap<>(Arrays::compareUnsigned);
   private final ReplicatedState state;
@@ -103,9 +109,10 @@ public final class LockTable {
     keys.clear();
     ordered = null;
     lockedKeys = 0;
-    byAge.clear();
-    headersByAge.clear();
-    locks.clear();
+    furtherLocks.clear();
+    ordinary.clear();
+    headers.clear();
+    sorted = null;
     decisions.clear();
     keyBytes = 0;
     List<byte[]> recordKeys = new ArrayList<>();
@@ -120,81 +127,73 @@ public final class LockTable {
       RecordKind kind = RecordKind.of(key);
       kind.updateLockTable(key, null, kind.parse(stored), this);
     }
+    for (Map<HashedKey, Locks> table : List.of(ordinary, headers)) {
+      List<Locks> all = table.values().stream().sorted(BY_AGE).toList();
+      table.clear();
+      all.forEach(each -> table.put(new HashedKey(each.recordKey), each));
+    }
   }
 
   void replaceLocks(byte[] recordKey, @Nullable LockRecord before, @Nullable LockRecord after) {
-    int slot = KeyCodec.slotOf(recordKey);
-
     if (before != null) {
-      Locks old = Objects.requireNonNull(locks.remove(recordKey));
-      byAge.remove(old);
+      Locks old = Objects.requireNonNull(unlist(recordKey));
       for (LockRecord.Entry entry : before.entries()) {
         remove(entry.key(), old.lock);
         keyBytes -= entry.key().size();
       }
     }
     if (after != null) {
-      SlotLock lock = SlotLock.newBuilder().setSlot(slot).setNumber(after.number()).build();
+      SlotLock lock = list(recordKey, after.number(), after.preparedAtMillis());
       Attempt attempt = KeyCodec.attemptOf(recordKey);
-      Locks added = new Locks(recordKey, lock, after.preparedAtMillis());
-      locks.put(recordKey, added);
-      byAge.add(added);
       for (LockRecord.Entry entry : after.entries()) {
         add(new KeyLock(entry.key(), attempt, lock, entry.writes(), entry.expiresAtMillis()));
         keyBytes += entry.key().size();
       }
-      lockedSlots.set(slot);
-    } else {
-      updateLockedSlot(slot);
     }
   }
 
   void replaceHeader(byte[] recordKey, @Nullable IntentHeader after) {
     intents.replaceHeader(recordKey, after);
-    unlist(recordKey);
-    if (after != null) {
-      list(recordKey, after.lockNumber(), after.createdAtMillis());
+    if (after == null) {
+      var _ = unlist(recordKey);
+    } else {
+      var _ = list(recordKey, after.lockNumber(), after.createdAtMillis());
     }
   }
 
   void replaceFlushLock(byte[] recordKey, @Nullable FlushLock after) {
     flushes.replaceLock(recordKey, after);
-    unlist(recordKey);
+    var _ = unlist(recordKey);
     if (after != null) {
-      list(recordKey, after.number(), after.preparedAtMillis());
+      var _ = list(recordKey, after.number(), after.preparedAtMillis());
     }
   }
 
-  private void unlist(byte[] recordKey) {
-    Locks old = locks.remove(recordKey);
+  private @Nullable Locks unlist(byte[] recordKey) {
+    Locks old = tableOf(recordKey).remove(new HashedKey(recordKey));
     if (old != null) {
-      (old.isIntentHeader() ? headersByAge : byAge).remove(old);
+      int slot = old.lock.getSlot();
+      lockedSlots.set(slot, furtherLocks.containsKey(slot));
+      furtherLocks.computeIfPresent(slot, (_, count) -> count == 1 ? null : count - 1);
+      sorted = null;
     }
-    updateLockedSlot(KeyCodec.slotOf(recordKey));
+    return old;
   }
 
-  private void list(byte[] recordKey, long number, long sinceMillis) {
+  private SlotLock list(byte[] recordKey, long number, long sinceMillis) {
     int slot = KeyCodec.slotOf(recordKey);
     SlotLock lock = SlotLock.newBuilder().setSlot(slot).setNumber(number).build();
     Locks added = new Locks(recordKey, lock, sinceMillis);
-    locks.put(recordKey, added);
-    (added.isIntentHeader() ? headersByAge : byAge).add(added);
+    if (tableOf(recordKey).put(new HashedKey(recordKey), added) == null && lockedSlots.get(slot)) {
+      furtherLocks.merge(slot, 1, Integer::sum);
+    }
     lockedSlots.set(slot);
+    sorted = null;
+    return lock;
   }
 
-  /** Orders keys as unsigned bytes. Most differ in their slot, which is cheaper to compare. */
-  private static int compareKeys(byte[] one, byte[] other) {
-    int bySlot =
-        Math.min(one.length, other.length) < KeyCodec.PREFIX_BYTES
-            ? 0
-            : KeyCodec.slotOf(one) - KeyCodec.slotOf(other);
-    return bySlot != 0 ? bySlot : Arrays.compareUnsigned(one, other);
-  }
-
-  private void updateLockedSlot(int slot) {
-    // The key of a slot's revision counter sorts before the slot's other records.
-    byte[] first = locks.ceilingKey(KeyCodec.slotRevisionKey(slot));
-    lockedSlots.set(slot, first != null && KeyCodec.slotOf(first) == slot);
+  private Map<HashedKey, Locks> tableOf(byte[] recordKey) {
+    return RecordKind.of(recordKey) == RecordKind.INTENT_HEADER ? headers : ordinary;
   }
 
   private void add(KeyLock lock) {
@@ -272,9 +271,21 @@ public final class LockTable {
         key, Attempt.getDefaultInstance(), SlotLock.getDefaultInstance(), /* writes= */ false, 0);
   }
 
-  /** Returns the lock records and headers by record key. The caller must not modify the map. */
+  public @Nullable Locks find(byte[] recordKey) {
+    return lockedSlots.get(KeyCodec.slotOf(recordKey))
+        ? tableOf(recordKey).get(new HashedKey(recordKey))
+        : null;
+  }
+
+  /** Returns a sorted copy of the lock records and headers, which the caller must not modify. */
   public NavigableMap<byte[], Locks> locks() {
-    return locks;
+    if (sorted == null) {
+      NavigableMap<byte[], Locks> all = new TreeMap<>(Arrays::compareUnsigned);
+      Stream.concat(ordinary.values().stream(), headers.values().stream())
+          .forEach(each -> all.put(each.recordKey, each));
+      sorted = all;
+    }
+    return sorted;
   }
 
   /** Returns the commit decisions by record key. The caller must not modify the map. */
@@ -297,17 +308,17 @@ public final class LockTable {
 
   /** Returns when the oldest lock in the given slots was taken, or 0 if there is none. */
   public long oldestMillis(IntPredicate slots) {
-    long ordinary = oldestOrdinaryMillis(slots);
-    long large = oldestMillis(headersByAge, slots);
-    return ordinary == 0 || large == 0 ? ordinary + large : Math.min(ordinary, large);
+    long small = oldestOrdinaryMillis(slots);
+    long large = oldestMillis(headers.values(), slots);
+    return small == 0 || large == 0 ? small + large : Math.min(small, large);
   }
 
   /** Like {@link #oldestMillis(IntPredicate)}, without large transactions. */
   public long oldestOrdinaryMillis(IntPredicate slots) {
-    return oldestMillis(byAge, slots);
+    return oldestMillis(ordinary.values(), slots);
   }
 
-  private static long oldestMillis(NavigableSet<Locks> oldestFirst, IntPredicate slots) {
+  private static long oldestMillis(Collection<Locks> oldestFirst, IntPredicate slots) {
     for (Locks held : oldestFirst) {
       if (slots.test(held.lock.getSlot())) {
         return held.preparedAtMillis;

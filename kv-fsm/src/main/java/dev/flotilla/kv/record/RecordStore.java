@@ -95,7 +95,7 @@ public final class RecordStore {
 
   /** Returns an attempt's locks and pending writes in a slot, or null if there are none. */
   public @Nullable LockRecord lockRecord(byte[] key) {
-    return locks.locks().containsKey(key)
+    return locks.find(key) != null
         ? LockRecord.parse(Objects.requireNonNull(state.get(key)))
         : null;
   }

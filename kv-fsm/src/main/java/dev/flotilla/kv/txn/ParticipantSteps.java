@@ -65,7 +65,7 @@ public final class ParticipantSteps {
   private CommandResult lock(
       Attempt attempt, Map<Integer, List<LockRecord.Entry>> bySlot, CommandResult evaluated) {
     for (int slot : bySlot.keySet()) {
-      if (records.locks().locks().containsKey(KeyCodec.locks(slot, attempt))) {
+      if (records.locks().find(KeyCodec.locks(slot, attempt)) != null) {
         return StepChecks.invalid("this attempt has locked other keys of the slot " + slot);
       }
     }
