@@ -51,8 +51,8 @@ public final class WriteBackEngine implements KvEngine {
 
   /**
    * The bound for such writes if they share few batches, which are cheaper to execute again. Small
-   * write-backs would cost a busy group a twentieth of its CPU time. Deletes keep the lower bound,
-   * because a restart during a mass expiry must be quick.
+   * write-backs absorb few overwrites, and so cost a busy group more CPU time. Deletes keep the
+   * lower bound, because a restart during a mass expiry must be quick.
    */
   static final int MAX_BATCHED_MISSES = 8 * MAX_UNWRITTEN_MISSES;
 

@@ -306,7 +306,10 @@ public final class LockTable {
     return keyBytes;
   }
 
-  /** Returns when the oldest lock in the given slots was taken, or 0 if there is none. */
+  /**
+   * Returns when the oldest lock in the given slots was taken, or 0 if there is none. A lock that
+   * has migrated here counts only once the locks that it found here have ended.
+   */
   public long oldestMillis(IntPredicate slots) {
     long small = oldestOrdinaryMillis(slots);
     long large = oldestMillis(headers.values(), slots);
