@@ -48,7 +48,7 @@ final class Window {
   Window(Demand first, long nowNanos) {
     this.kind = first.kind();
     // Short pipelines over several groups share commits, so each of their keys costs less.
-    // Those over many groups spread over a dozen windows, which must not admit too much together.
+    // Pipelines over many groups use a dozen windows, which must not admit too much together.
     int groups = first.groups().cardinality();
     boolean isLarge = kind == Demand.Kind.WRITE && groups > 1 && groups <= MAX_FEW_GROUPS;
     this.limit = isLarge ? 4 * FIRST_UNITS : FIRST_UNITS;
