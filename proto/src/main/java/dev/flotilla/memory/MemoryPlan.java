@@ -80,6 +80,14 @@ public record MemoryPlan(long heapBytes, boolean sharesHeap) {
     };
   }
 
+  /**
+   * Returns how much of a caller's share its requests to one destination, such as a group, may
+   * hold. The rest is for its other requests while that destination is silent.
+   */
+  public long destinationLimit(Account account) {
+    return callerLimit(account) / 4 * 3;
+  }
+
   /** Returns the size below which a cache does not shrink. */
   public long minimum(Account cache) {
     return limit(cache) / 8;

@@ -7,11 +7,13 @@ import static dev.flotilla.memory.Account.Kind.TRANSIENT;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -30,10 +32,23 @@ public final class MemoryPool {
       Comparator.comparing((Map.Entry<Reservation, Evictable> it) -> !it.getValue().isLastResort())
           .thenComparingLong(it -> it.getKey().bytes());
 
-  /** One caller's part of an account; see {@link MemoryPlan#callerLimit}. */
-  private record Share(Account account, String caller) {}
+  /** An account, one caller's part of it, or that caller's part for one destination. */
+  private record Share(Account account, @Nullable String caller, @Nullable String destination) {}
 
-  private record Waiter(Reservation reservation, long bytes, CompletableFuture<Boolean> granted) {}
+  private static final class Waiter {
+    final Reservation reservation;
+    final long bytes;
+    final CompletableFuture<Boolean> granted = new CompletableFuture<>();
+    long arrival;
+
+    /** The part of the account that reservations hold which arrived after this waiter. */
+    long overtakenBytes;
+
+    Waiter(Reservation reservation, long bytes) {
+      this.reservation = reservation;
+      this.bytes = bytes;
+    }
+  }
 
   /** A connection that the pool closes when it holds the most of an overfull account. */
   public interface Evictable {
@@ -57,6 +72,10 @@ public final class MemoryPool {
   private final Set<Waiter> waiters = new LinkedHashSet<>();
   private final Map<Reservation, Evictable> evictable = new LinkedHashMap<>();
   private long lastingBytes;
+  private long arrivals;
+
+  /** The shares that take no new holders, because a waiter needs what later arrivals hold. */
+  private final Set<Share> draining = new HashSet<>();
 
   /** The heap of all accounts but the caches. */
   private volatile long workBytes;
@@ -96,9 +115,9 @@ public final class MemoryPool {
   /** Returns the caller that holds the most of an account, with its bytes. */
   public synchronized Optional<Map.Entry<String, Long>> largestCaller(Account account) {
     return shares.entrySet().stream()
-        .filter(share -> share.getKey().account == account)
+        .filter(share -> share.getKey().account == account && share.getKey().destination == null)
         .max(Map.Entry.comparingByValue())
-        .map(share -> Map.entry(share.getKey().caller, share.getValue()));
+        .map(share -> Map.entry(Objects.requireNonNull(share.getKey().caller), share.getValue()));
   }
 
   /** Opens an empty reservation that counts against no caller's share. */
@@ -107,22 +126,38 @@ public final class MemoryPool {
   }
 
   public Reservation open(Account account, @Nullable String caller) {
-    return new Reservation(account, caller == null ? null : new Share(account, caller));
+    return new Reservation(account, caller == null ? null : new Share(account, caller, null), null);
+  }
+
+  /** Opens a reservation that also counts against the {@link MemoryPlan#destinationLimit}. */
+  public Reservation open(Account account, String caller, String destination) {
+    return new Reservation(
+        account, new Share(account, caller, null), new Share(account, caller, destination));
   }
 
   /** The bytes that one holder has in one account. Once closed, it gets no more. */
   public final class Reservation implements AutoCloseable {
     private final Account account;
     private final @Nullable Share share;
+    private final @Nullable Share destination;
 
     // Written under the pool's lock.
     private volatile long bytes;
     private boolean closed;
     private @Nullable Evictable holder;
+    private long arrival;
+    private boolean mayOvertake;
 
-    private Reservation(Account account, @Nullable Share share) {
+    private Reservation(Account account, @Nullable Share share, @Nullable Share destination) {
       this.account = account;
       this.share = share;
+      this.destination = destination;
+    }
+
+    /** Lets this reservation pass all waiters, who may need other memory that its owner holds. */
+    public Reservation overtaking() {
+      mayOvertake = true;
+      return this;
     }
 
     public Reservation evictWith(Evictable connection) {
@@ -140,17 +175,44 @@ public final class MemoryPool {
      */
     public long available() {
       synchronized (MemoryPool.this) {
-        long room = freeBytes(account);
-        if (share != null) {
-          room = Math.min(room, plan.callerLimit(account) - shares.getOrDefault(share, 0L));
-        }
-        if (account.kind == LASTING) {
-          room = Math.min(room, plan.poolBytes() - plan.limit(Account.REQUESTS) - lastingBytes);
-        }
-        long pool = account.kind == TRANSIENT ? plan.transientBytes() : plan.poolBytes();
-        pool += account.kind == LASTING ? plan.toleranceBytes() : 0;
-        return closed ? -1 : account.kind == DIRECT ? room : Math.min(room, pool - workBytes);
+        return closed ? -1 : mustYield() ? Math.min(0, room()) : room();
       }
+    }
+
+    /** A reservation that holds memory never yields, because it may need more to finish. */
+    private boolean mustYield() {
+      return bytes == 0
+          && !mayOvertake
+          && !draining.isEmpty()
+          && (draining.contains(destination)
+              || draining.contains(share)
+              || draining.contains(new Share(account, null, null)));
+    }
+
+    private long room() {
+      long room = Math.min(freeBytes(account), Math.min(roomIn(share), roomIn(destination)));
+      if (account.kind == LASTING) {
+        room = Math.min(room, plan.poolBytes() - plan.limit(Account.REQUESTS) - lastingBytes);
+      }
+      long pool = account.kind == TRANSIENT ? plan.transientBytes() : plan.poolBytes();
+      pool += account.kind == LASTING ? plan.toleranceBytes() : 0;
+      return account.kind == DIRECT ? room : Math.min(room, pool - workBytes);
+    }
+
+    private long roomIn(@Nullable Share part) {
+      if (part == null) {
+        return Long.MAX_VALUE;
+      }
+      long limit =
+          part.destination == null ? plan.callerLimit(account) : plan.destinationLimit(account);
+      return limit - shares.getOrDefault(part, 0L);
+    }
+
+    private Share narrowestShareWithout(long needed) {
+      if (destination != null && roomIn(destination) < needed) {
+        return destination;
+      }
+      return share != null && roomIn(share) < needed ? share : new Share(account, null, null);
     }
 
     /** Grows without waiting, and returns whether there was room. */
@@ -175,15 +237,24 @@ public final class MemoryPool {
 
     /**
      * Grows as soon as there is room. Waiters are served in order, skipping those that do not fit.
-     * The future says whether it grew. Complete it with false to stop waiting.
+     * Once a waiter lacks only what later arrivals hold, no new holder passes it. The future says
+     * whether it grew. Complete it with false to stop waiting.
      */
     public CompletableFuture<Boolean> add(long more) {
       if (tryAdd(more)) {
         return CompletableFuture.completedFuture(true);
       }
-      Waiter waiter = new Waiter(this, more, new CompletableFuture<>());
-      update(() -> waiters.add(waiter));
-      var unused = waiter.granted.thenRun(() -> forget(waiter));
+      Waiter waiter = new Waiter(this, more);
+      update(() -> {
+        waiter.arrival = ++arrivals;
+        waiters.add(waiter);
+      });
+      var unused =
+          waiter.granted.thenAccept(isGranted -> {
+            if (!isGranted) {
+              update(() -> waiters.remove(waiter));
+            }
+          });
       return waiter.granted;
     }
 
@@ -195,6 +266,7 @@ public final class MemoryPool {
         if (closed || (more >= 0 && available() - more < headroom)) {
           return false;
         }
+        arrival = bytes == 0 ? ++arrivals : arrival;
         updateTotals(more);
         // Connections' buffers change all the time, and by too little to check the waiters.
         if (more < 0 && account != Account.CONNECTIONS && account.kind != DIRECT) {
@@ -212,13 +284,26 @@ public final class MemoryPool {
       used.addAndGet(account.ordinal(), more);
       workBytes = workBytes + (account.kind == DIRECT ? 0 : more);
       lastingBytes += account.kind == LASTING ? more : 0;
-      if (share != null && shares.merge(share, more, Long::sum) == 0) {
-        shares.remove(share);
+      addTo(share, more);
+      addTo(destination, more);
+      if (account.kind == TRANSIENT) {
+        for (Waiter earlier : waiters) {
+          if (earlier.arrival >= arrival) {
+            break;
+          }
+          earlier.overtakenBytes += earlier.reservation.account == account ? more : 0;
+        }
       }
       if (holder != null && bytes == 0) {
         evictable.remove(this);
       } else if (holder != null) {
         evictable.put(this, holder);
+      }
+    }
+
+    private void addTo(@Nullable Share part, long more) {
+      if (part != null && shares.merge(part, more, Long::sum) == 0) {
+        shares.remove(part);
       }
     }
 
@@ -231,10 +316,6 @@ public final class MemoryPool {
     public void close() {
       update(this::end);
     }
-  }
-
-  private synchronized void forget(Waiter waiter) {
-    waiters.remove(waiter);
   }
 
   private void update(Runnable change) {
@@ -253,20 +334,30 @@ public final class MemoryPool {
   }
 
   private void grantWaiters(List<Runnable> effects) {
+    draining.clear();
     for (Iterator<Waiter> all = waiters.iterator(); all.hasNext(); ) {
       Waiter next = all.next();
       Reservation reservation = next.reservation;
       if (reservation.closed) {
         all.remove();
         effects.add(() -> next.granted.complete(false));
-      } else if (reservation.available() >= next.bytes) {
+        continue;
+      }
+      if (reservation.mustYield()) {
+        continue;
+      }
+      long missing = next.bytes - reservation.room();
+      if (missing <= 0) {
         all.remove();
+        reservation.arrival = reservation.bytes == 0 ? next.arrival : reservation.arrival;
         reservation.updateTotals(next.bytes);
         effects.add(() -> {
           if (!next.granted.complete(true)) {
             reservation.adjust(-next.bytes); // the waiter has just given up
           }
         });
+      } else if (missing <= next.overtakenBytes) {
+        draining.add(reservation.narrowestShareWithout(next.bytes));
       }
     }
   }

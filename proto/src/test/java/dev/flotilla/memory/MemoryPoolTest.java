@@ -64,6 +64,43 @@ final class MemoryPoolTest {
   }
 
   @Test
+  void smallReservationsDoNotStarveALargeWaiter() {
+    List<Reservation> running = new ArrayList<>();
+    startWhileThereIsRoom(running);
+    CompletableFuture<Boolean> large = greedy.add(share / 2);
+
+    for (int left = 2 * running.size(); left > 0; left--) {
+      running.removeFirst().close();
+      startWhileThereIsRoom(running);
+      assertThat(modest.available()).isEqualTo(share);
+    }
+
+    assertThat(large).isCompletedWithValue(true);
+  }
+
+  private void startWhileThereIsRoom(List<Reservation> running) {
+    for (Reservation next; (next = pool.open(REQUESTS, "greedy")).tryAdd(MIB); ) {
+      running.add(next);
+    }
+  }
+
+  @Test
+  void anOvertakenWaiterStopsNewHoldersOnlyWhileItWaits() {
+    greedy.resize(MIB);
+    CompletableFuture<Boolean> large = pool.open(REQUESTS, "greedy").add(share);
+    Reservation overtaker = pool.open(REQUESTS, "greedy");
+    assertThat(overtaker.tryAdd(MIB)).isTrue();
+    greedy.close();
+
+    CompletableFuture<Boolean> next = pool.open(REQUESTS, "greedy").add(MIB);
+
+    assertThat(next).isNotDone();
+    assertThat(overtaker.tryAdd(MIB)).isTrue();
+    large.complete(false);
+    assertThat(next).isCompletedWithValue(true);
+  }
+
+  @Test
   void aReaderThatStoppedWaitingOrHasGoneTakesNothing() {
     greedy.resize(share);
     pool.open(REQUESTS, "greedy").add(MIB).complete(false);
