@@ -2,7 +2,6 @@ package dev.flotilla.control.cluster;
 
 import static dev.flotilla.control.load.NearlyFullLimits.HTTP_CONNECTIONS;
 import static dev.flotilla.control.load.NearlyFullLimits.MEMORY;
-import static dev.flotilla.control.load.NearlyFullLimits.OPERATIONS;
 import static dev.flotilla.control.load.NearlyFullLimits.QUEUE;
 import static dev.flotilla.control.load.NearlyFullLimits.RATIO;
 import static dev.flotilla.control.load.NearlyFullLimits.REDIS_CONNECTIONS;
@@ -65,7 +64,6 @@ final class NearlyFullFindings {
     }
     String unit =
         switch (name) {
-          case OPERATIONS -> "operations in flight";
           case WAITING -> "watches and waiting calls";
           case HTTP_CONNECTIONS -> "HTTP connections";
           case REDIS_CONNECTIONS -> "Redis connections";
@@ -77,7 +75,6 @@ final class NearlyFullFindings {
   private static String remedy(NearlyFullLimit limit) {
     String orProxy = limit.getIsShare() ? "list a proxy in balancer.proxies, or " : "or ";
     return switch (limit.getLimit()) {
-      case OPERATIONS -> "send fewer at once, or " + SPREAD;
       case QUEUE ->
           "send less, or "
               + (limit.getGroups().isEmpty() ? SPREAD : "add nodes and groups; see flotilla top");

@@ -11,7 +11,6 @@ public final class NearlyFullLimits {
   /** The used fraction from which a limit is nearly full. */
   public static final double RATIO = 0.8;
 
-  public static final String OPERATIONS = "operations";
   public static final String QUEUE = "queue";
   public static final String WAITING = "waiting";
   public static final String HTTP_CONNECTIONS = "http_connections";

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * flight. An admitted request gets a {@link Permit}. Thread-safe.
  */
 public final class AdmissionControl {
-  /** Requests and values up to this size reserve no memory. Only their number is limited. */
+  /** Requests and values up to this size never wait for memory. */
   public static final int SMALL_BYTES = KvRequest.SMALL_RESPONSE_BYTES;
 
   private static final long SWEEP_NANOS = 1_000_000_000L;
@@ -105,10 +105,6 @@ public final class AdmissionControl {
         .description("Memory of large requests and responses in flight, and of watches.")
         .register(registry);
     this.limitMonitor = new LimitMonitor(registry);
-    limitMonitor.add(
-        NearlyFullLimits.OPERATIONS,
-        LimitMonitor.Kind.IN_FLIGHT,
-        () -> requests.use(RequestKind.OPERATION, callers()));
     limitMonitor.add(
         NearlyFullLimits.WAITING,
         LimitMonitor.Kind.HELD,
@@ -227,7 +223,20 @@ public final class AdmissionControl {
   /** Admits one request, or returns null if too many of its kind are in flight. */
   public @Nullable Permit tryAdmit(Caller caller, RequestKind kind) {
     Permit permit = newUncountedPermit(caller);
-    return permit.countAs(kind) ? permit : null;
+    if (kind == RequestKind.OPERATION ? permit.countOperation() : permit.countAs(kind)) {
+      return permit;
+    }
+    permit.close();
+    return null;
+  }
+
+  /**
+   * Resizes what a waiting request holds in {@link Account#CONNECTIONS}, or returns false. Half of
+   * that account stays free, because the pool closes connections when it is full.
+   */
+  public boolean tryHoldWaiting(MemoryPool.Reservation held, long bytes) {
+    return memory.freeBytes(Account.CONNECTIONS) > memory.plan().limit(Account.CONNECTIONS) / 2
+        && held.tryResize(bytes, 0);
   }
 
   /** Returns a permit that does not count as in flight until {@link Permit#countAs} is called. */

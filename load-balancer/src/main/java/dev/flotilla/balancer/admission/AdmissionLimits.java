@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param usesClusterValueLimit whether the cluster-wide limit on value sizes applies in addition to
  *     {@code maxValueBytes}
  * @param maxRedisValueBytes the limit of the Redis port, which can store a value in several records
- * @param maxOperations the maximum number of operations in flight
+ * @param maxOperations the operations in flight beyond which they are {@link RequestKind#CHARGED}
  * @param memory the division of the memory
  * @param maxTimeout the maximum timeout of an operation, which is also the default
  */

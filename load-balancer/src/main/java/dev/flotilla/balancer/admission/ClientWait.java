@@ -9,6 +9,9 @@ public final class ClientWait {
   /** The time that the latest operation has spent in the admission queue. */
   volatile long queuedNanos;
 
+  /** The time that the body has waited for memory, before any operation began. */
+  volatile long memoryNanos;
+
   /** Records that the client has closed its connection, or has cancelled its call. */
   public synchronized void onClientLeft(Presence how) {
     presence = presence == Presence.WAITING ? how : presence;
@@ -16,6 +19,10 @@ public final class ClientWait {
 
   Presence presence() {
     return presence;
+  }
+
+  public long memoryNanos() {
+    return memoryNanos;
   }
 
   public long queuedNanos() {

@@ -42,6 +42,12 @@ public final class Permit implements AutoCloseable {
 
   private static final int UNTHROTTLED_BYTES = 1 << 20;
 
+  /** The estimated heap of an operation that waits, without its request and response. */
+  private static final int OPERATION_BYTES = 4 << 10;
+
+  /** The operations that a batch may run together although other batches have used up the count. */
+  private static final int MAX_CHARGED_CHILDREN = 64;
+
   final AdmissionControl admission;
   private ClientWait clientWait = new ClientWait();
   private final Caller caller;
@@ -50,13 +56,15 @@ public final class Permit implements AutoCloseable {
   // Opened at their first use, because most requests are small.
   private volatile @Nullable Reservation bodyMemory;
   private @Nullable Reservation watchMemory;
+  private volatile @Nullable Reservation chargedMemory;
 
   private boolean closed;
 
   /** The kind that this permit counts as, or null if it is not counted, as in a batch. */
   private @Nullable RequestKind countedKind;
 
-  private long receivedBytes;
+  volatile boolean hasLargeBody;
+  private int chargedChildren;
   private long bulkBytes;
   private volatile @Nullable Object context;
   private volatile boolean wasLastRefused;
@@ -85,6 +93,30 @@ public final class Permit implements AutoCloseable {
     return true;
   }
 
+  /**
+   * Counts this permit as an operation, which is {@link RequestKind#CHARGED} if many are in flight.
+   * Returns false if there is no memory for it.
+   */
+  public boolean countOperation() {
+    return countAs(RequestKind.OPERATION) || countAsCharged();
+  }
+
+  private boolean countAsCharged() {
+    chargedMemory = open(Account.CONNECTIONS);
+    return tryCharge(OPERATION_BYTES) && countAs(RequestKind.CHARGED);
+  }
+
+  /**
+   * Reserves the first {@code SMALL_BYTES} of a request or response, if this operation is {@link
+   * RequestKind#CHARGED}. Returns false if there is no memory for them.
+   */
+  public boolean tryCharge(int bytes) {
+    Reservation charged = chargedMemory;
+    return charged == null
+        || admission.tryHoldWaiting(
+            charged, charged.bytes() + Math.min(bytes, AdmissionControl.SMALL_BYTES));
+  }
+
   public ClientWait clientWait() {
     return clientWait;
   }
@@ -101,6 +133,7 @@ public final class Permit implements AutoCloseable {
   public Permit sequentialChild() {
     Permit child = admission.newUncountedPermit(caller);
     child.context = context;
+    child.hasLargeBody = hasLargeBody;
     child.clientWait = clientWait;
     return child;
   }
@@ -108,22 +141,28 @@ public final class Permit implements AutoCloseable {
   /** Returns a permit for another concurrent operation, or null if too many are in flight. */
   public @Nullable Permit tryConcurrentChild() {
     Permit child = sequentialChild();
-    return child.countAs(RequestKind.BATCHED) ? child : null;
+    if (child.countAs(RequestKind.BATCHED)) {
+      return child;
+    }
+    child.holdings.onClose(() -> addChargedChildren(-1));
+    if (addChargedChildren(1) <= MAX_CHARGED_CHILDREN
+        && child.countAsCharged()
+        && child.tryCharge(AdmissionControl.SMALL_BYTES)) {
+      return child;
+    }
+    child.close();
+    return null;
+  }
+
+  private synchronized int addChargedChildren(int count) {
+    chargedChildren += count;
+    return chargedChildren;
   }
 
   // ---- memory ----
 
-  /**
-   * Counts bytes of the request as they arrive, and returns false if there is no memory for them.
-   * Its first {@code SMALL_BYTES} reserve no memory.
-   */
-  public boolean tryReserveReceived(int bytes) {
-    receivedBytes += bytes;
-    if (receivedBytes <= AdmissionControl.SMALL_BYTES) {
-      return true;
-    }
-    long missing = COPIES * (receivedBytes - AdmissionControl.SMALL_BYTES) - bodyMemory().bytes();
-    return missing <= 0 || bodyMemory().tryAdd(missing);
+  public boolean hasLargeBody() {
+    return hasLargeBody;
   }
 
   /** Returns the reservation for requests and responses, for a connection with many in flight. */
@@ -141,7 +180,8 @@ public final class Permit implements AutoCloseable {
 
   /** Opens a reservation that counts against the caller's share, and closes with this permit. */
   public Reservation open(Account account) {
-    return holdings.add(admission.memory.open(account, caller.shareName()));
+    Reservation opened = admission.memory.open(account, caller.shareName());
+    return holdings.add(hasLargeBody ? opened.overtaking() : opened);
   }
 
   /** Returns the memory reservation for this call's watches. */
@@ -155,6 +195,10 @@ public final class Permit implements AutoCloseable {
   /** Returns what this request holds, which is released when the permit closes. */
   public Holdings holdings() {
     return holdings;
+  }
+
+  public AdmissionControl admission() {
+    return admission;
   }
 
   public MemoryPool pool() {

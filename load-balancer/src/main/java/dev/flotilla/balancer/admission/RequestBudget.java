@@ -17,7 +17,7 @@ final class RequestBudget {
   private static final int OPERATIONS = 0;
   private static final int QUERIES = 1;
   private static final int WAITING = 2;
-  private static final int REDIS = 3;
+  private static final int UNLIMITED = 3;
 
   private static final int MAX_CALLER_QUERIES = 64;
   private static final int PROBE_RESERVE = 16;
@@ -44,7 +44,7 @@ final class RequestBudget {
   private static Limit limit(RequestKind kind, int maxOperations) {
     return switch (kind) {
       case OPERATION -> Limit.shared(OPERATIONS, maxOperations);
-      case REDIS_COMMANDS -> new Limit(REDIS, Integer.MAX_VALUE, Integer.MAX_VALUE);
+      case CHARGED, REDIS_COMMANDS -> new Limit(UNLIMITED, Integer.MAX_VALUE, Integer.MAX_VALUE);
       case BATCHED -> Limit.shared(OPERATIONS, maxOperations / 2);
       case QUERY -> new Limit(QUERIES, Integer.MAX_VALUE, MAX_CALLER_QUERIES);
       case PROBE -> new Limit(QUERIES, Integer.MAX_VALUE, MAX_CALLER_QUERIES + PROBE_RESERVE);
@@ -85,7 +85,7 @@ final class RequestBudget {
   }
 
   int operations() {
-    return used.get(OPERATIONS) + used.get(REDIS);
+    return used.get(OPERATIONS) + used.get(UNLIMITED);
   }
 
   int waiting() {

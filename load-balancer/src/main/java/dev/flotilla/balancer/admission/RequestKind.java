@@ -4,6 +4,11 @@ package dev.flotilla.balancer.admission;
 public enum RequestKind {
   /** A request that reads or changes data. */
   OPERATION,
+  /**
+   * An operation beyond the limit on {@link #OPERATION} or {@link #BATCHED}. It reserves its memory
+   * in the pool, whose lock the others avoid.
+   */
+  CHARGED,
   /** A Redis connection's unanswered commands. Only the number of connections limits these. */
   REDIS_COMMANDS,
   /**

@@ -262,7 +262,7 @@ public final class TrackedOperation implements OperationRecord {
 
   @Override
   public long nanos() {
-    return endNanos - startNanos;
+    return endNanos - startNanos + permit.clientWait().memoryNanos;
   }
 
   @Override

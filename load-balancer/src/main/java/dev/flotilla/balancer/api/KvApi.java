@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.api;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.calls.CallHeaders;
 import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.http.HttpProblem;
@@ -17,6 +18,7 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.operation.Conditions;
+import dev.flotilla.slot.Slots;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.OptionalLong;
@@ -41,11 +43,16 @@ final class KvApi {
 
   List<Route> routes() {
     return List.of(
-        Route.data("PUT", PATH, calls.admission().limits().maxValueBytes(), this::put),
+        Route.data("PUT", PATH, calls.admission().limits().maxValueBytes(), this::put)
+            .withDestination(this::group),
         Route.data("POST", PATH, 0, this::update),
         Route.data("DELETE", PATH, 0, this::delete),
         Route.data("GET", PATH, 0, (WebRequest request) -> read(request, /* head= */ false)),
         Route.data("HEAD", PATH, 0, (WebRequest request) -> read(request, /* head= */ true)));
+  }
+
+  private String group(WebRequest request) {
+    return "group " + calls.service().slots().groupOf(Slots.of(ByteString.copyFrom(key(request))));
   }
 
   /** Returns the key from the path, percent-decoded to bytes. */

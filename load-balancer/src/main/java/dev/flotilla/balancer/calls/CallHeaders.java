@@ -2,11 +2,9 @@ package dev.flotilla.balancer.calls;
 
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.http.HttpProblem;
-import dev.flotilla.balancer.http.RequestValues;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,8 +19,6 @@ public final class CallHeaders {
   /** The caller has the responses to all lower sequence numbers, and will not retry them. */
   static final String ACKED_BELOW = "X-Acked-Below";
 
-  static final String TIMEOUT = "X-Timeout";
-
   private static final int MAX_CLIENT_ID_CHARS = 256;
 
   private CallHeaders() {}
@@ -31,17 +27,11 @@ public final class CallHeaders {
   public static CallOptions parse(WebRequest request) {
     String clientId = request.header(CLIENT_ID);
     String seq = request.header(REQUEST_SEQ);
-    String timeout = request.header(TIMEOUT);
-    if (clientId == null && seq == null && timeout == null) {
+    long timeoutNanos = request.timeoutNanos();
+    if (clientId == null && seq == null && timeoutNanos == 0) {
       return CallOptions.DEFAULT;
     }
-    return new CallOptions(timeoutNanos(timeout), identity(request, clientId, seq));
-  }
-
-  private static long timeoutNanos(@Nullable String timeout) {
-    return timeout == null
-        ? 0
-        : TimeUnit.MILLISECONDS.toNanos(RequestValues.timeoutMillis(TIMEOUT, timeout));
+    return new CallOptions(timeoutNanos, identity(request, clientId, seq));
   }
 
   private static @Nullable CallerIdentity identity(

@@ -7,6 +7,7 @@ import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.Caller;
+import dev.flotilla.balancer.admission.LargeBody;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.balancer.http.CertificateCheck;
@@ -17,6 +18,7 @@ import dev.flotilla.proto.etcd.v3.LeaseGrpc;
 import dev.flotilla.proto.etcd.v3.LockGrpc;
 import dev.flotilla.proto.etcd.v3.WatchGrpc;
 import dev.flotilla.proto.health.v1.HealthGrpc;
+import dev.flotilla.proto.mvcc.v1.PutRequest;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -33,6 +35,7 @@ import java.net.SocketAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +53,15 @@ public final class AdmissionInterceptor implements ServerInterceptor {
 
   /** Whether the call came through the JSON gateway, so that the response is sent as JSON. */
   public static final Context.Key<Boolean> IN_JSON = Context.keyWithDefault("json", false);
+
+  /**
+   * Receives the permit of a call that may send one large request. The transport binds it while it
+   * opens a stream, because grpc-java does not say which stream a call belongs to.
+   */
+  public static final ScopedValue<Consumer<Permit>> ON_ADMITTED = ScopedValue.newInstance();
+
+  /** The {@linkplain dev.flotilla.memory.MemoryPlan#destinationLimit destination} of all calls. */
+  public static final String DESTINATION = "etcd";
 
   public static final Status TOO_MANY_REQUESTS =
       Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests");
@@ -105,6 +117,12 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     }
     try {
       permit.setContext(TraceParent.of(headers.get(TRACE_PARENT), headers.get(TRACE_STATE)));
+      MethodDescriptor<Q, A> method = call.getMethodDescriptor();
+      if (ON_ADMITTED.isBound()
+          && method.getType().clientSendsOneMessage()
+          && MethodPrivileges.of(method) != Privilege.ANYONE) {
+        ON_ADMITTED.get().accept(permit);
+      }
       Context context = context(Context.current(), permit, headers.get(HAS_LEADER));
       return new AdmittedCallListener<>(
           Contexts.interceptCall(context, call, headers, next), call, permit);
@@ -179,6 +197,16 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     return EtcdErrors.permissionDenied();
   }
 
+  /** Reserves what a received request and its small response still need, or returns false. */
+  static boolean tryReserve(Permit permit, MessageLite request) {
+    int bytes = request.getSerializedSize();
+    boolean returnsNoValue = request instanceof PutRequest put && !put.getPrevKv();
+    return permit.tryCharge(returnsNoValue ? bytes : AdmissionControl.SMALL_BYTES)
+        && (bytes <= AdmissionControl.SMALL_BYTES
+            || permit.hasLargeBody()
+            || new LargeBody(permit, DESTINATION, bytes).tryReserve(bytes));
+  }
+
   public void release(Permit permit) {
     permit.clientWait().onClientLeft(Presence.GAVE_UP); // gRPC cannot send and close
     permit.close();
@@ -229,9 +257,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
 
     @Override
     public void onMessage(Q message) {
-      if (oneRequest
-          && message instanceof MessageLite sized
-          && !permit.tryReserveReceived(sized.getSerializedSize())) {
+      if (oneRequest && message instanceof MessageLite sized && !tryReserve(permit, sized)) {
         refused = true;
         call.close(TOO_MANY_REQUESTS, new Metadata());
       }

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.TrackedOperation;
@@ -22,9 +23,6 @@ record EtcdCall(
     @Nullable Deadline deadline,
     boolean needsLeader,
     @Nullable TrackedOperation operation) {
-
-  /** The maximum time to wait for memory for a response. */
-  private static final long MEMORY_WAIT_NANOS = 5_000_000_000L;
 
   EtcdCall(Permit permit, @Nullable Deadline deadline, boolean needsLeader) {
     this(permit, deadline, needsLeader, null);
@@ -59,7 +57,7 @@ record EtcdCall(
   /** Reserves memory for part of the response. The future fails if none is available in time. */
   CompletableFuture<@Nullable Void> reserve(int bytes) {
     return permit
-        .reserve(bytes, Math.min(remainingNanos(), MEMORY_WAIT_NANOS))
+        .reserve(bytes, Math.min(remainingNanos(), AdmissionQueue.MAX_WAIT_NANOS))
         .thenApply(reserved -> {
           if (!reserved) {
             throw EtcdErrors.tooManyRequests();

@@ -92,7 +92,10 @@ public final class FastPathCall {
       try {
         Q request = parser.parseFrom(message);
         return hasSmallResponse.test(request)
-            ? new FastPathCall(call -> handler.handle(request, call))
+            ? new FastPathCall(call ->
+                AdmissionInterceptor.tryReserve(call.permit(), request)
+                    ? handler.handle(request, call)
+                    : CompletableFuture.<MessageLite>failedFuture(EtcdErrors.tooManyRequests()))
             : null;
       } catch (InvalidProtocolBufferException e) {
         return null;

@@ -75,7 +75,7 @@ public final class ExchangeApi {
     if (body.calls.size() == 1 && body.calls.getFirst().hasWatch()) {
       return watches.open(request, body.calls.getFirst().getWatch());
     }
-    long arrivedNanos = System.nanoTime();
+    long arrivedNanos = System.nanoTime() - request.permit().clientWait().memoryNanos();
     return stream(out -> run(request.permit(), body.calls, arrivedNanos, out));
   }
 

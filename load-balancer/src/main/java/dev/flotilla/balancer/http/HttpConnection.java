@@ -274,7 +274,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
     try {
       RequestSyntax.checkDecoded(part.decoderResult());
-      CompletableFuture<?> reserved = incoming.awaitMemory(part.content().readableBytes());
+      CompletableFuture<?> reserved =
+          incoming.awaitMemory(part.content().readableBytes(), channel.eventLoop());
       if (reserved != null) {
         state = State.HANDLING;
         HttpContent copy = memory.copyWaiting(part);

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.http;
 
 import dev.flotilla.balancer.access.Privilege;
+import java.util.function.Function;
 
 /** The requirements that admission control checks for an HTTP request before its body is read. */
 public interface RequestPolicy {
@@ -16,4 +17,12 @@ public interface RequestPolicy {
 
   /** Returns the maximum body size, above which the status is 413. With 0, a body is ignored. */
   int maxBodyBytes();
+
+  /**
+   * Returns a function that names a request's {@linkplain
+   * dev.flotilla.memory.MemoryPlan#destinationLimit destination}, as far as its head shows it.
+   */
+  default Function<WebRequest, String> destination() {
+    return WebRequest::path;
+  }
 }

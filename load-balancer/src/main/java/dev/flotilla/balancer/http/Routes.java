@@ -130,8 +130,20 @@ public final class Routes {
       boolean admitted,
       Privilege level,
       Handler handler,
-      Function<HttpProblem, WebResponse> errors)
+      Function<HttpProblem, WebResponse> errors,
+      Function<WebRequest, String> destination)
       implements RequestPolicy {
+
+    public Route(
+        String method,
+        String path,
+        int maxBodyBytes,
+        boolean admitted,
+        Privilege level,
+        Handler handler,
+        Function<HttpProblem, WebResponse> errors) {
+      this(method, path, maxBodyBytes, admitted, level, handler, errors, _ -> path);
+    }
 
     /** A route that reads or changes data. */
     public static Route data(String method, String path, int maxBodyBytes, Handler.Async handler) {
@@ -165,11 +177,15 @@ public final class Routes {
     }
 
     public Route withPrivilege(Privilege needed) {
-      return new Route(method, path, maxBodyBytes, admitted, needed, handler, errors);
+      return new Route(method, path, maxBodyBytes, admitted, needed, handler, errors, destination);
     }
 
     public Route withErrors(Function<HttpProblem, WebResponse> format) {
-      return new Route(method, path, maxBodyBytes, admitted, level, handler, format);
+      return new Route(method, path, maxBodyBytes, admitted, level, handler, format, destination);
+    }
+
+    public Route withDestination(Function<WebRequest, String> name) {
+      return new Route(method, path, maxBodyBytes, admitted, level, handler, errors, name);
     }
   }
 }

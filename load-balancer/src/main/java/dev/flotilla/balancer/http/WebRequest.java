@@ -1,14 +1,13 @@
 package dev.flotilla.balancer.http;
 
-import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.admission.Presence;
 import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.Caller;
+import dev.flotilla.balancer.admission.LargeBody;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.client.routing.TraceParent;
-import dev.flotilla.memory.Account;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
@@ -16,8 +15,10 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.util.AsciiString;
+import io.netty.util.concurrent.EventExecutor;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,7 @@ public final class WebRequest {
   /** The name of the cookie that holds the dashboard's authentication token. */
   public static final String TOKEN_COOKIE = "flotilla-token";
 
+  private static final String TIMEOUT = "X-Timeout";
   private static final AsciiString TRACE_PARENT = AsciiString.cached(TraceParent.PARENT_HEADER);
 
   private static final CompletableFuture<Boolean> NO_WAIT = CompletableFuture.completedFuture(true);
@@ -42,6 +44,7 @@ public final class WebRequest {
   private final Permit permit;
   private byte[] body = {};
   private int received;
+  private @Nullable LargeBody largeBody;
   private boolean hasAwaitedMemory;
   private CompletableFuture<Boolean> memoryWait = NO_WAIT;
   private boolean isComplete;
@@ -77,6 +80,23 @@ public final class WebRequest {
   public @Nullable String header(String name) {
     HttpHeaders headers = head.headers();
     return headers.contains(name) ? String.join(", ", headers.getAll(name)) : null;
+  }
+
+  /**
+   * Returns what the wait for memory has left of {@code X-Timeout}, or 0 without that header.
+   *
+   * @throws HttpProblem with status 400 if the header is invalid
+   */
+  public long timeoutNanos() {
+    String timeout = header(TIMEOUT);
+    if (timeout == null) {
+      return 0;
+    }
+    long nanos = TimeUnit.MILLISECONDS.toNanos(RequestValues.timeoutMillis(TIMEOUT, timeout));
+    long maxNanos = permit.admission().limits().maxTimeout().toNanos();
+    return hasAwaitedMemory
+        ? Math.max(1, Math.min(nanos, maxNanos) - permit.clientWait().memoryNanos())
+        : nanos;
   }
 
   /** Whether the request has {@code If-Match} or {@code If-None-Match}. */
@@ -138,7 +158,7 @@ public final class WebRequest {
    */
   void admit() {
     if (policy.admitted()) {
-      countAs(RequestKind.OPERATION);
+      requireAdmitted(permit.countOperation() && permit.tryCharge(expectedBytes()));
     }
     if (maxBodyBytes == 0) {
       return;
@@ -159,26 +179,34 @@ public final class WebRequest {
     return HttpProblem.tooLarge("the body has more than " + maxBodyBytes + " bytes");
   }
 
+  /** Returns the length of the body, or its limit if it is chunked. */
+  private int expectedBytes() {
+    return contentLength == 0 && HttpUtil.isTransferEncodingChunked(head)
+        ? maxBodyBytes
+        : contentLength;
+  }
+
   /**
-   * Returns null if the next chunk may be {@linkplain #add added} now. Once half of its caller's
-   * memory is in use, a large body waits in its socket until there is room for all the rest. Partly
-   * received bodies thus never fill the memory, in which case they would wait for each other.
+   * Returns null if the next chunk may be {@linkplain #add added} now. While memory is short, a
+   * large body waits in its socket until there is room for all the rest.
    */
-  @Nullable CompletableFuture<?> awaitMemory(int chunkBytes) {
-    if (hasAwaitedMemory
-        || received + chunkBytes <= AdmissionControl.SMALL_BYTES
-        || permit.bodyMemory().available()
-            > permit.pool().plan().callerLimit(Account.REQUESTS) / 2) {
+  @Nullable CompletableFuture<?> awaitMemory(int chunkBytes, EventExecutor loop) {
+    int needed = received + chunkBytes;
+    if (hasAwaitedMemory || needed <= AdmissionControl.SMALL_BYTES || needed > maxBodyBytes) {
+      return null;
+    }
+    if (largeBody == null) {
+      largeBody = new LargeBody(permit, policy.destination().apply(this), expectedBytes());
+    }
+    if (largeBody.tryReservePart(needed)) {
       return null;
     }
     hasAwaitedMemory = true;
-    int rest = contentLength - Math.max(received, AdmissionControl.SMALL_BYTES);
-    if (rest <= 0 || permit.tryReserve(rest) || head.headers().contains("X-Timeout")) {
-      return null;
-    }
     waitingSinceNanos = connection.now();
-    memoryWait = permit.reserve(rest, AdmissionQueue.MAX_WAIT_NANOS);
-    return memoryWait;
+    int bytes =
+        contentLength > 0 ? contentLength : Math.min(maxBodyBytes, LargeBody.MAX_ORDINARY_BYTES);
+    memoryWait = largeBody.reserve(Math.max(needed, bytes), timeoutNanos(), loop);
+    return memoryWait.isDone() ? null : memoryWait;
   }
 
   /**
@@ -195,10 +223,10 @@ public final class WebRequest {
     if (count > maxBodyBytes - received) {
       throw tooLarge();
     }
-    if (!permit.tryReserveReceived(count)) {
+    int needed = received + count;
+    if (largeBody != null && !(memoryWait.getNow(false) && largeBody.tryReserve(needed))) {
       throw HttpProblem.overloaded("the requests in flight use all memory for requests");
     }
-    int needed = received + count;
     if (needed > body.length) {
       body = Arrays.copyOf(body, Math.max(needed, Math.min(2 * needed, contentLength)));
     }
@@ -216,13 +244,18 @@ public final class WebRequest {
     isComplete = true;
     waitingSinceNanos = connection.now();
     if (!policy.admitted()) {
-      countAs(policy.level() == Privilege.ANYONE ? RequestKind.PROBE : RequestKind.QUERY);
+      requireAdmitted(
+          permit.countAs(
+              policy.level() == Privilege.ANYONE ? RequestKind.PROBE : RequestKind.QUERY));
+    }
+    if (largeBody != null) {
+      largeBody.trimTo(received);
     }
     body = received == body.length ? body : Arrays.copyOf(body, received);
   }
 
-  private void countAs(RequestKind kind) {
-    if (!permit.countAs(kind)) {
+  private static void requireAdmitted(boolean isAdmitted) {
+    if (!isAdmitted) {
       throw HttpProblem.overloaded("too many requests are in flight");
     }
   }

@@ -92,6 +92,7 @@ final class PermitTest {
 
   @Test
   void eachRequestKindHasAnIndependentLimit() {
+    TestGates.fillConnectionMemory(gate);
     Caller caller = gate.connect("somebody");
     assertThat(
             Stream.of(
@@ -105,6 +106,23 @@ final class PermitTest {
                         .takeWhile(Objects::nonNull)
                         .count()))
         .containsExactly(1_024L, 1_024L, 10_000L, 64L, 16L);
+  }
+
+  @Test
+  void stuckBatchesDoNotMakeAnotherOneSequential() {
+    Permit stuck = gate.tryAdmit(gate.connect("somebody"));
+    assertThat(children(stuck)).hasSizeBetween(1_023, 1_100);
+    Permit other = gate.tryAdmit(gate.connect("somebody"));
+
+    List<Permit> running = children(other);
+
+    assertThat(running).hasSize(64);
+    running.getFirst().close();
+    assertThat(children(other)).hasSize(1);
+  }
+
+  private static List<Permit> children(Permit batch) {
+    return Stream.generate(batch::tryConcurrentChild).takeWhile(Objects::nonNull).toList();
   }
 
   @Test

@@ -4,6 +4,7 @@ import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.memory.Account;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
@@ -36,6 +37,13 @@ public final class TestGates {
     AuditTrail audit = new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, registry);
     return new AdmissionControl(
         service, limits, queue(), new AccessControl(access, null), audit, registry);
+  }
+
+  /** Leaves no memory for operations beyond those that are only counted. */
+  public static void fillConnectionMemory(AdmissionControl gate) {
+    gate.memory()
+        .open(Account.CONNECTIONS)
+        .resize(gate.memory().plan().limit(Account.CONNECTIONS) / 2);
   }
 
   public static Permit permit() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.AdmissionLimits;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -172,6 +173,7 @@ final class BatchApiTest {
         new AdmissionLimits(
             4_096, 1 << 20, 800, MemoryPlan.forHeap(256 << 20), Duration.ofSeconds(5));
     try (TestApi api = new TestApi(KV, limits)) {
+      TestGates.fillConnectionMemory(api.gate);
       api.call("POST", "/v1/kv:batch", operations(250), "Content-Type", "application/json");
     }
     assertThat(KV.startedTogether).containsExactly(100, 100, 50);
@@ -257,6 +259,7 @@ final class BatchApiTest {
         new AdmissionLimits(
             4_096, 1 << 20, 4, MemoryPlan.forHeap(256 << 20), Duration.ofSeconds(5));
     try (TestApi narrow = new TestApi(KV, limits)) {
+      TestGates.fillConnectionMemory(narrow.gate);
       String results =
           narrow
               .call("POST", "/v1/kv:batch", operations(200), "Content-Type", "application/json")

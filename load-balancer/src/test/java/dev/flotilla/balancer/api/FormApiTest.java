@@ -3,6 +3,7 @@ package dev.flotilla.balancer.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.admission.AdmissionLimits;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
@@ -250,11 +251,12 @@ final class FormApiTest {
   }
 
   @Test
-  void moreRequestsThanAllowedAreRefusedAtOnce() throws Exception {
+  void moreRequestsThanFitInMemoryAreRefusedAtOnce() throws Exception {
     FakeKv slow = new FakeKv(1);
     AdmissionLimits one =
         new AdmissionLimits(4_096, 1 << 20, 1, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5));
     try (TestApi narrow = new TestApi(slow, one)) {
+      TestGates.fillConnectionMemory(narrow.gate);
       CompletableFuture<KvAnswer> held = slow.hold();
       CompletableFuture<HttpResponse<String>> first =
           CompletableFuture.supplyAsync(() -> narrow.form("k", "SET|k|v"));

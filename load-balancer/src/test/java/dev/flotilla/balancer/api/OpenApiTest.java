@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.admission.AdmissionLimits;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.balancer.etcd.LocalKeyspace;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -243,6 +244,7 @@ final class OpenApiTest {
     AdmissionLimits one =
         new AdmissionLimits(64, 64, 1, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5));
     try (TestApi api = new TestApi(slow, one)) {
+      TestGates.fillConnectionMemory(api.gate);
       CompletableFuture<KvAnswer> held = slow.hold();
       CompletableFuture<?> first =
           CompletableFuture.runAsync(() -> api.call("GET", "/v1/kv/k", ""));

@@ -8,6 +8,7 @@ import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Command;
@@ -15,6 +16,7 @@ import dev.flotilla.proto.kv.v1.Put;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -50,6 +52,21 @@ final class QueuedRequestsTest {
 
     assertThat(List.of(single.get(), batch.getFirst().get(), batch.getLast().get()))
         .containsOnly(WRITTEN);
+  }
+
+  @Test
+  void theWaitIsRecordedAsQueueTime() throws Exception {
+    List<Long> queued = new CopyOnWriteArrayList<>();
+    gate.recorder()
+        .addListener(
+            done -> queued.add(done.timeSpent().nanos().getOrDefault(LatencyPhase.QUEUED, 0L)));
+    CompletableFuture<KvAnswer> answer = permit.execute(put("a"), CallOptions.DEFAULT);
+    long waitedNanos = gate.queue().backlog().longestWaitNanos();
+
+    held.complete(WRITTEN);
+    answer.get();
+
+    assertThat(queued).hasSize(2).contains(0L).anyMatch(nanos -> nanos > waitedNanos);
   }
 
   @Test

@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 final class AdmissionInterceptorTest {
@@ -37,6 +38,11 @@ final class AdmissionInterceptorTest {
 
   private final AdmissionInterceptor admission = new AdmissionInterceptor(gate);
   private final List<Object> received = new ArrayList<>();
+
+  @BeforeEach
+  void leaveNoMemoryForMoreOperations() {
+    TestGates.fillConnectionMemory(gate);
+  }
 
   @Test
   void aCallerWithTooManyCallsIsRefusedUntilOneEnds() {

@@ -14,6 +14,7 @@ import dev.flotilla.testing.RespSocket;
 import io.grpc.Status;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
+import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.codec.http2.Http2Headers;
@@ -49,14 +50,21 @@ final class Grpc {
   private final DataInputStream in;
   private final DefaultHttp2HeadersDecoder headers = new DefaultHttp2HeadersDecoder();
   private ByteString data = ByteString.EMPTY;
+  private String unsent = "";
 
-  /** The value must fit the server's initial window of 1 MiB. */
-  static String put(String key, String value) {
+  /** A call up to its first DATA frame, and the rest, for which the server must open its window. */
+  record Upload(String start, String rest) {}
+
+  static Upload put(String key, String value) {
     PutRequest.Builder put =
         PutRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(key))
             .setValue(ByteString.copyFromUtf8(value));
-    return call("KV/Put", put.build(), 1, END_STREAM);
+    String all = call("KV/Put", put.build(), 1, END_STREAM);
+    int headBytes = call("KV/Put", put.build(), 0, END_STREAM).length();
+    int split =
+        Math.min(all.length(), headBytes + Http2CodecUtil.FRAME_HEADER_LENGTH + FRAME_BYTES);
+    return new Upload(all.substring(0, split), all.substring(split));
   }
 
   static String range(String prefix) {
@@ -119,6 +127,11 @@ final class Grpc {
     in = new DataInputStream(new BufferedInputStream(connection.socket().getInputStream()));
   }
 
+  ByteString finish(Upload started) throws IOException {
+    unsent = started.rest;
+    return nextMessage();
+  }
+
   ByteString nextMessage() throws IOException {
     while (data.size() < MESSAGE_PREFIX_BYTES) {
       readFrame();
@@ -145,6 +158,12 @@ final class Grpc {
       case Http2FrameTypes.DATA -> data = data.concat(ByteString.copyFrom(payload));
       case Http2FrameTypes.HEADERS -> checkStatus(payload);
       case Http2FrameTypes.RST_STREAM -> throw new Refused("RST_STREAM");
+      case Http2FrameTypes.WINDOW_UPDATE -> {
+        if (stream == STREAM && !unsent.isEmpty()) {
+          connection.write(unsent);
+          unsent = "";
+        }
+      }
       case Http2FrameTypes.PING -> {
         if (!isAck) {
           connection.write(frame(Http2FrameTypes.PING, ACK, 0, new String(payload, ISO_8859_1)));

@@ -36,6 +36,7 @@ final class MixedLoad {
   private static final String JOB = letters("job", 100_000);
 
   private static final String ETCD_VALUE = letters("etcd", 300_000);
+  private static final Grpc.Upload ETCD_PUT = Grpc.put("watched", ETCD_VALUE);
 
   /** The values under "range/few/" fit the 16 MiB that a range in JSON may always have. */
   private static final int FEW_ETCD_KEYS = 20;
@@ -149,8 +150,8 @@ final class MixedLoad {
         "etcd gRPC put",
         1,
         Port.ETCD,
-        Grpc.put("watched", ETCD_VALUE),
-        socket -> new Grpc(socket).nextMessage());
+        ETCD_PUT.start(),
+        socket -> new Grpc(socket).finish(ETCD_PUT));
     clients.start(
         "etcd gRPC range",
         1,

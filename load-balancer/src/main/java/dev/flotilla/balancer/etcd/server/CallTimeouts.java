@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.etcd.server;
 
 import dev.flotilla.balancer.etcd.FastPathCall;
+import io.grpc.Status;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
@@ -79,7 +80,12 @@ final class CallTimeouts {
     }
     stream.setProperty(
         timerKey,
-        context.executor().schedule(() -> onTimeout(context, stream), nanos, TimeUnit.NANOSECONDS));
+        context
+            .executor()
+            .schedule(
+                () -> fail(context, stream, FastPathCall.DEADLINE_EXCEEDED),
+                nanos,
+                TimeUnit.NANOSECONDS));
   }
 
   void onStreamClosed(Http2Stream stream) {
@@ -90,10 +96,10 @@ final class CallTimeouts {
   }
 
   /**
-   * Fails a call that has timed out. If flow control is holding back data, the trailers could not
-   * overtake it, so the stream is left for grpc-java to reset.
+   * Fails a call that grpc-java handles. If flow control is holding back data, the trailers could
+   * not overtake it, so the stream is left for grpc-java to reset.
    */
-  private void onTimeout(ChannelHandlerContext context, Http2Stream stream) {
+  void fail(ChannelHandlerContext context, Http2Stream stream, Status status) {
     if (!stream.state().localSideOpen()
         || stream.isResetSent()
         || grpc.encoder().flowController().hasFlowControlled(stream)) {
@@ -106,7 +112,7 @@ final class CallTimeouts {
       return;
     }
     boolean clientStillSends = stream.state() == Http2Stream.State.OPEN;
-    frames.fail(context, stream, FastPathCall.DEADLINE_EXCEEDED);
+    frames.fail(context, stream, status);
     if (clientStillSends) {
       var _ =
           grpc.resetStream(context, stream.id(), Http2Error.NO_ERROR.code(), context.newPromise());

@@ -35,7 +35,7 @@ public final class EtcdServer implements AutoCloseable {
    * The maximum number of concurrent streams per connection. Clients multiplex all watches,
    * renewals and lock calls on one connection. A client that reaches this limit gets no error: its
    * next call, possibly an unlock, blocks forever. The value is therefore so high that admission
-   * control's per-client limit, which does return an error, is reached first.
+   * control's per-client limit on such calls, which does return an error, is reached first.
    */
   private static final int MAX_CONNECTION_CALLS = 20_000;
 
@@ -97,6 +97,7 @@ public final class EtcdServer implements AutoCloseable {
             .serverBuilder(new InetSocketAddress(options.host(), options.port()))
             .protocolNegotiator(ProtocolDetector.negotiator(http, fastPath, tls))
             .handshakeTimeout(FIRST_BYTES_SECONDS, TimeUnit.SECONDS)
+            .flowControlWindow(LargeRequests.STREAM_WINDOW_BYTES)
             .maxInboundMessageSize(MAX_MESSAGE_BYTES)
             // No compression, as in etcd: a megabyte of gzip keeps an event loop busy for seconds.
             .decompressorRegistry(

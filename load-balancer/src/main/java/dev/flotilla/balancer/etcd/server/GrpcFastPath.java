@@ -29,8 +29,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A fast path that serves the small unary etcd calls of one connection directly from their HTTP/2
  * frames, bypassing grpc-java. A call qualifies only if its headers and its whole request arrive in
- * one socket read. All other frames go to grpc-java, which also remains responsible for the
- * connection's limits, flow control and shutdown. Runs on the connection's event loop.
+ * one socket read. All other frames go through {@link LargeRequests} to grpc-java, which also
+ * remains responsible for the connection's limits, flow control and shutdown. Runs on the
+ * connection's event loop.
  */
 final class GrpcFastPath extends Http2FrameListenerDecorator {
   /** The most calls in one socket read whose headers have arrived but whose request has not. */
@@ -59,16 +60,18 @@ final class GrpcFastPath extends Http2FrameListenerDecorator {
       Http2ConnectionHandler grpc,
       Channel channel,
       FastPathHeaders.Reader headerReader,
-      AdmissionInterceptor admission) {
-    super(grpc.decoder().frameListener());
+      AdmissionInterceptor admission,
+      GrpcFrames frames,
+      CallTimeouts timeouts) {
+    super(new LargeRequests(grpc, timeouts));
     this.grpc = grpc;
     this.connection = grpc.connection();
     this.channel = channel;
     this.address = AdmissionInterceptor.address(channel.remoteAddress());
     this.headerReader = headerReader;
     this.admission = admission;
-    this.frames = new GrpcFrames(grpc.encoder(), channel);
-    this.timeouts = new CallTimeouts(grpc, listener, frames);
+    this.frames = frames;
+    this.timeouts = timeouts;
     this.permitKey = connection.newKey();
   }
 
@@ -78,7 +81,9 @@ final class GrpcFastPath extends Http2FrameListenerDecorator {
       Channel channel,
       FastPathHeaders.Reader headerReader,
       AdmissionInterceptor admission) {
-    GrpcFastPath calls = new GrpcFastPath(grpc, channel, headerReader, admission);
+    GrpcFrames frames = new GrpcFrames(grpc.encoder(), channel);
+    CallTimeouts timeouts = new CallTimeouts(grpc, grpc.decoder().frameListener(), frames);
+    GrpcFastPath calls = new GrpcFastPath(grpc, channel, headerReader, admission, frames, timeouts);
     grpc.decoder().frameListener(calls);
     grpc.connection()
         .addListener(
@@ -116,7 +121,6 @@ final class GrpcFastPath extends Http2FrameListenerDecorator {
     FastPathHeaders parsed =
         endOfStream || pendingCalls.size() == MAX_PENDING_CALLS ? null : headerReader.read(headers);
     if (parsed == null) {
-      timeouts.start(context, stream, headers);
       super.onHeadersRead(
           context, id, headers, dependency, weight, exclusive, padding, endOfStream);
     } else {
@@ -166,7 +170,6 @@ final class GrpcFastPath extends Http2FrameListenerDecorator {
 
   private void forwardToGrpc(PendingCall call) throws Http2Exception {
     if (call.stream.state() != Http2Stream.State.CLOSED && !call.stream.isResetSent()) {
-      timeouts.start(call.context, call.stream, call.headers);
       short weight = Http2CodecUtil.DEFAULT_PRIORITY_WEIGHT;
       super.onHeadersRead(call.context, call.stream.id(), call.headers, 0, weight, false, 0, false);
     }

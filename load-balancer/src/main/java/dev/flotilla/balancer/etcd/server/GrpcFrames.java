@@ -32,7 +32,7 @@ final class GrpcFrames {
   static final AsciiString CONTENT_TYPE = AsciiString.cached("application/grpc");
 
   /** The size of gRPC's message prefix, which holds a compression flag and the length. */
-  private static final int PREFIX_BYTES = 5;
+  static final int PREFIX_BYTES = 5;
 
   private static final AsciiString STATUS = AsciiString.cached("grpc-status");
   private static final AsciiString MESSAGE = AsciiString.cached("grpc-message");

@@ -51,6 +51,7 @@ final class JsonGateway {
           routes.add(
               Route.data("POST", prefix + path.getKey(), MAX_BODY_BYTES, handler)
                   .withPrivilege(MethodPrivileges.of(path.getValue()))
+                  .withDestination(_ -> AdmissionInterceptor.DESTINATION)
                   .withErrors(JsonErrors::of));
         }
       }

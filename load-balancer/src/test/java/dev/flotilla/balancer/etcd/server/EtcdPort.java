@@ -3,6 +3,7 @@ package dev.flotilla.balancer.etcd.server;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.balancer.admission.AuditTrail;
 import dev.flotilla.balancer.admission.NoGroups;
 import dev.flotilla.balancer.admission.TestGates;
@@ -30,9 +31,9 @@ public final class EtcdPort implements AutoCloseable {
   public final LocalKeyspace keyspace = new LocalKeyspace();
   final FakeHostCluster host = new FakeHostCluster();
   final SimpleMeterRegistry registry = new SimpleMeterRegistry();
-  private final Network network = new Network(1);
+  private final Network network = new Network(1, /* maxBufferBytes= */ 16 << 20);
   private final ThreadTimer timer = new ThreadTimer("test-timer");
-  private final AdmissionControl gate;
+  final AdmissionControl gate;
   private final EtcdServices services;
   private final EtcdServer server;
 
@@ -48,10 +49,14 @@ public final class EtcdPort implements AutoCloseable {
   }
 
   EtcdPort(AccessControl access, BindableService... replacements) {
+    this(access, TestGates.LIMITS, replacements);
+  }
+
+  EtcdPort(AccessControl access, AdmissionLimits limits, BindableService... replacements) {
     this.gate =
         new AdmissionControl(
             new NoGroups(),
-            TestGates.LIMITS,
+            limits,
             TestGates.queue(),
             access,
             new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, registry),

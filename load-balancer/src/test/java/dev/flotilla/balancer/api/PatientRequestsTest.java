@@ -1,0 +1,139 @@
+package dev.flotilla.balancer.api;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.TestGates;
+import dev.flotilla.balancer.calls.KvCalls;
+import dev.flotilla.balancer.http.Routes;
+import dev.flotilla.balancer.http.TestConnection;
+import dev.flotilla.client.routing.LatencyPhase;
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.MemoryPool.Reservation;
+import dev.flotilla.slot.Slots;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Requests of HTTP wait while the memory for requests is in use, or their group is silent. */
+final class PatientRequestsTest {
+  private static final int LARGE_BYTES = 100_000;
+
+  private final FakeKv kv = new FakeKv(2);
+  private final AdmissionControl gate =
+      TestGates.open(kv, TestApi.LIMITS, new SimpleMeterRegistry());
+  private final Routes routes = new Routes(new KvApi(new KvCalls(kv, gate)).routes());
+  private final List<TestConnection> clients = new ArrayList<>();
+
+  @AfterEach
+  void close() {
+    clients.forEach(TestConnection::close);
+  }
+
+  @Test
+  void aChunkedBodyWaitsForMemoryAndThenKeepsOnlyWhatItNeeds() {
+    Reservation others = fillMemory();
+    kv.hold();
+    TestConnection client =
+        send(
+            1,
+            "Transfer-Encoding: chunked\r\n\r\n"
+                + Integer.toHexString(LARGE_BYTES)
+                + "\r\n"
+                + "x".repeat(LARGE_BYTES)
+                + "\r\n0\r\n\r\n");
+    assertThat(client.received()).isEmpty();
+
+    others.close();
+
+    assertThat(kv.seen).hasSize(1);
+    assertThat(gate.memoryBytes()).isBetween((long) LARGE_BYTES, 2L * LARGE_BYTES);
+  }
+
+  @Test
+  void theWaitForMemoryIsPartOfTheTimeout() {
+    Reservation others = fillMemory();
+    TestConnection client = put(1, "X-Timeout: 5s\r\n", LARGE_BYTES);
+    client.pass(2);
+
+    others.close();
+
+    assertThat(client.received()).startsWith("HTTP/1.1 20");
+    assertThat(kv.lastOptions.timeoutNanos()).isEqualTo(TimeUnit.SECONDS.toNanos(3));
+  }
+
+  @Test
+  void aRequestWhoseTimeoutEndsBeforeItHasMemoryIsRefused() {
+    fillMemory();
+    TestConnection client = put(1, "X-Timeout: 2s\r\n", LARGE_BYTES);
+    client.pass(1);
+    assertThat(client.received()).isEmpty();
+
+    client.pass(1);
+
+    assertThat(client.received()).startsWith("HTTP/1.1 429").contains("not_applied");
+  }
+
+  @Test
+  void theWaitForMemoryIsRecordedAsQueueTime() {
+    List<Long> queued = new ArrayList<>();
+    gate.recorder()
+        .addListener(done -> queued.add(done.timeSpent().nanos().get(LatencyPhase.QUEUED)));
+    Reservation others = fillMemory();
+    put(1, "", LARGE_BYTES).pass(2);
+
+    others.close();
+
+    assertThat(queued).containsExactly(TimeUnit.SECONDS.toNanos(2));
+  }
+
+  @Test
+  void manyRequestsToASilentGroupStopNoneToAnother() {
+    requireOtherGroupServedBeside(2_100, 1);
+  }
+
+  @Test
+  void largeRequestsToASilentGroupStopNoneToAnother() {
+    requireOtherGroupServedBeside(20, 1 << 20);
+  }
+
+  private void requireOtherGroupServedBeside(int stuckRequests, int valueBytes) {
+    kv.hold();
+    for (int i = 0; i < stuckRequests; i++) {
+      put(1, "", valueBytes);
+    }
+    kv.reset();
+
+    assertThat(put(2, "", valueBytes).received()).startsWith("HTTP/1.1 20");
+  }
+
+  private Reservation fillMemory() {
+    Reservation all = gate.memory().open(Account.REQUESTS);
+    all.resize(all.available());
+    return all;
+  }
+
+  private TestConnection put(int group, String headers, int bytes) {
+    return send(group, headers + "Content-Length: " + bytes + "\r\n\r\n" + "x".repeat(bytes));
+  }
+
+  private TestConnection send(int group, String rest) {
+    String key =
+        IntStream.range(0, 100)
+            .mapToObj(i -> "k" + i)
+            .filter(each -> kv.slots().groupOf(Slots.of(ByteString.copyFromUtf8(each))) == group)
+            .findFirst()
+            .orElseThrow();
+    clients.add(new TestConnection(routes, gate));
+    clients
+        .getLast()
+        .send(("PUT /v1/kv/" + key + " HTTP/1.1\r\nHost: x\r\n" + rest).getBytes(US_ASCII));
+    return clients.getLast();
+  }
+}
