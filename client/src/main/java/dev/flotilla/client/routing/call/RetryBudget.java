@@ -23,8 +23,10 @@ final class RetryBudget {
   private static final double EARNED_PER_REQUEST = 0.2;
   private static final long FIRST_BACKOFF_MILLIS = 2;
   private static final long MAX_BACKOFF_MILLIS = 50;
+  private static final long OVERLOAD_PAUSE_NANOS = 500_000_000L;
 
   private final Retry retry;
+  private final RandomGenerator random;
   private final RouterEnvironment.Ticker ticker;
   private final double maxTokens;
 
@@ -33,7 +35,7 @@ final class RetryBudget {
   private long lastNanos;
 
   RetryBudget(RouterOptions options, RouterEnvironment environment) {
-    RandomGenerator random = environment.random();
+    random = environment.random();
     RetryConfig config =
         RetryConfig.<RetryReason>custom()
             .maxAttempts(options.maxAttempts())
@@ -63,6 +65,14 @@ final class RetryBudget {
     }
     tokens -= 1;
     return true;
+  }
+
+  /**
+   * Returns the pause before a retry to an overloaded group that costs no token. The pause is long,
+   * so that the limit on requests in flight bounds the rate of such retries.
+   */
+  long overloadPauseNanos() {
+    return random.nextLong(OVERLOAD_PAUSE_NANOS / 2, OVERLOAD_PAUSE_NANOS);
   }
 
   /** Returns a counter of attempts, which yields the back-off in ms or {@link #NONE_LEFT}. */

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A request waits in one of two ways. After a <i>fault</i> it backs off, and has a limited
  * number of attempts. For a <i>handover</i> (a slot migration, the release of a locked key, or a
- * leadership transfer) it waits until the deadline, and uses up no attempts.
+ * leadership transfer) it waits until the deadline, and uses up no attempts. Overload starts as a
+ * fault, and is waited for like a handover once the attempts or the budget are used up.
  */
 final class RetryState {
   /** The state of a request whose first attempt has not ended. */
@@ -84,11 +85,14 @@ final class RetryState {
   }
 
   RetryState forHandover(RetryReason next) {
-    return new RetryState(next, "", faults);
+    return new RetryState(next, next == reason ? detail : "", faults);
   }
 
   RetryState afterFault(RetryReason next, String nextDetail, RetryBudget retries) {
-    return new RetryState(next, nextDetail, faults == null ? retries.begin() : faults);
+    // An overload may have used up the attempts that a failover needs.
+    boolean endsOverload = reason == RetryReason.OVERLOADED && next != reason;
+    return new RetryState(
+        next, nextDetail, faults == null || endsOverload ? retries.begin() : faults);
   }
 
   /** Returns the state for a new group, where the attempt count starts over. */
@@ -102,14 +106,19 @@ final class RetryState {
   }
 
   /**
-   * Resumes the request after a pause for a handover, or times it out if the deadline is near. The
-   * pause grows with the wait: a short handover adds little, and a stuck one causes little load.
+   * Resumes the request after a pause for a handover, or times it out if the deadline is near.
+   * Except in an overload, the pause grows with the wait: a short handover adds little, and a stuck
+   * one causes little load.
    */
-  static void pause(
+  void pause(
       Router router, GroupRoute group, long startNanos, long deadlineNanos, Runnable resume) {
     long pauseNanos =
-        Math.clamp(
-            (router.now() - startNanos) / 8, MIN_HANDOVER_PAUSE_NANOS, MAX_HANDOVER_PAUSE_NANOS);
+        reason == RetryReason.OVERLOADED
+            ? group.retries.overloadPauseNanos()
+            : Math.clamp(
+                (router.now() - startNanos) / 8,
+                MIN_HANDOVER_PAUSE_NANOS,
+                MAX_HANDOVER_PAUSE_NANOS);
     // An attempt just before the deadline would time out, turning a definite failure into an
     // unknown outcome.
     if (deadlineNanos - router.now() > 2 * pauseNanos + 2 * group.wanRtt.nanos(router.now())) {
@@ -150,6 +159,10 @@ final class RetryState {
    */
   RetryReason reasonAtDeadline() {
     return reason == null ? RetryReason.REDIRECTED : reason;
+  }
+
+  String messageAtDeadline() {
+    return reason == RetryReason.OVERLOADED ? messageToGiveUp() : reasonAtDeadline().message();
   }
 
   /** Returns the reason to report when no attempts or no retry budget are left. */

@@ -337,7 +337,7 @@ final class RouteCall<A extends GroupAnswer> {
 
   // ---- retrying ----
 
-  /** Retries until a lock, slot migration or leader transfer ends, or until the deadline. */
+  /** Retries until a lock, slot migration, leader transfer or overload ends, or the deadline. */
   private void awaitHandover(int sent, RetryReason reason) {
     int next;
     boolean waits;
@@ -357,7 +357,7 @@ final class RouteCall<A extends GroupAnswer> {
     if (hasMoved()) {
       proceed(next, false);
     } else {
-      RetryState.pause(router, group, startNanos, deadlineNanos, () -> proceed(next, false));
+      retryState.pause(router, group, startNanos, deadlineNanos, () -> proceed(next, false));
     }
   }
 
@@ -499,8 +499,8 @@ final class RouteCall<A extends GroupAnswer> {
       wait = retryState;
     }
     RetryReason last = wait.reasonToGiveUp();
-    if (last == RetryReason.REDIRECTED) {
-      awaitHandover(atStep, last); // a leader rejects writes during a leadership transfer
+    if (last == RetryReason.REDIRECTED || last == RetryReason.OVERLOADED) {
+      awaitHandover(atStep, last); // a leadership transfer or load must not fail a patient caller
       return;
     }
     if (last == RetryReason.NODE_LOST) {
@@ -523,7 +523,7 @@ final class RouteCall<A extends GroupAnswer> {
       finish(FailureCode.TIMEOUT, "the group gave no answer in time");
     } else {
       retryPolicy.onWait(last.phase(), group.id, startNanos, router.now());
-      finish(last.code(), last.message());
+      finish(last.code(), retryState.messageAtDeadline());
     }
   }
 

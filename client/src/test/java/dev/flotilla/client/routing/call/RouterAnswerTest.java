@@ -173,20 +173,23 @@ final class RouterAnswerTest extends RouterScene {
   // ---- retries ----
 
   @Test
-  void anOverloadedNodeIsAskedAgainAfterGrowingPausesAndOnlySoOften() {
+  void anOverloadedNodeIsAskedAgainAfterGrowingPausesAndThenRarely() {
     warmUp(1, 3);
     for (int i = 0; i < 100; i++) {
       nodes.script(1, FakeNodes.refused(ErrorCode.ERROR_CODE_OVERLOADED, null));
     }
     CompletableFuture<KvAnswer> answer = put("k");
-    time.pass(Duration.ofSeconds(3));
+    time.pass(Duration.ofSeconds(6));
     assertThat(failed(answer).code()).isEqualTo(FailureCode.OVERLOADED);
     assertThat(failed(answer).outcome()).isEqualTo(OutcomeCode.NOT_APPLIED);
-    assertThat(nodes.asked).hasSize(RouterOptions.defaults().maxAttempts());
     assertThat(nodes.asked.stream().map(Asked::command).distinct()).hasSize(1);
     List<Long> at = nodes.asked.stream().map(Asked::atMillis).toList();
     assertThat(at.get(1) - at.get(0)).isBetween(1L, 4L);
-    assertThat(at.getLast() - at.get(at.size() - 2)).isBetween(25L, 52L);
+    int quick = RouterOptions.defaults().maxAttempts();
+    assertThat(at.get(quick - 1) - at.get(quick - 2)).isBetween(25L, 52L);
+    for (int i = quick; i < at.size(); i++) {
+      assertThat(at.get(i) - at.get(i - 1)).isBetween(250L, 502L);
+    }
     assertThat(router.groups().getFirst().leader()).isEqualTo(new Leader(1, 3));
   }
 
@@ -199,7 +202,7 @@ final class RouterAnswerTest extends RouterScene {
     }
     List<CompletableFuture<KvAnswer>> answers = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
-      answers.add(put("k" + i));
+      answers.add(put("k" + i, new CallOptions(500_000_000L, null))); // too short for a slow retry
     }
     time.pass(Duration.ofSeconds(2));
     assertThat(answers).allMatch(answer -> failed(answer).code() == FailureCode.OVERLOADED);
