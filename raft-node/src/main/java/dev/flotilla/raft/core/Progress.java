@@ -18,6 +18,8 @@ final class Progress {
   /** A time that is earlier than any clock value, and can be subtracted without overflow. */
   static final long NEVER = Long.MIN_VALUE / 2;
 
+  private static final int MAX_LOST_PROBES = 3;
+
   final int node;
 
   /** The follower's incarnation, or 0 while it is unknown. */
@@ -51,6 +53,11 @@ final class Progress {
   boolean paused;
 
   long pausedRound;
+
+  /** The appends sent since the state became PROBE. */
+  int probes;
+
+  long lastProbeNanos;
 
   long lastContactNanos;
 
@@ -124,6 +131,11 @@ final class Progress {
         caughtUp);
   }
 
+  /** Returns whether the follower answers only heartbeats, as with a full disk or backlog. */
+  boolean ignoresAppends() {
+    return state == State.PROBE && probes >= MAX_LOST_PROBES;
+  }
+
   void pause(long round) {
     paused = true;
     pausedRound = round;
@@ -131,6 +143,7 @@ final class Progress {
 
   void toProbe(long next) {
     state = State.PROBE;
+    probes = 0;
     nextIndex = Math.max(next, matchIndex + 1);
     paused = false;
     snapshotDelivered = false;

@@ -109,6 +109,10 @@ final class Replication {
    * window applies if they wait for this follower anyway.
    */
   private long availableBytes(Progress progress) {
+    if (progress.ignoresAppends()) {
+      // Reads start many rounds, so the probes are limited to one entry per heartbeat interval.
+      return replica.nowNanos - progress.lastProbeNanos < replica.options.heartbeatNanos() ? 0 : 1;
+    }
     Inflights inflights = progress.inflights;
     if (inflights.isCrossDataCentre()
         || replica.log.isCached(progress.nextIndex)
@@ -145,6 +149,8 @@ final class Replication {
             replica.commitment.index(),
             entries));
     if (progress.state == Progress.State.PROBE) {
+      progress.probes++;
+      progress.lastProbeNanos = replica.nowNanos;
       progress.pause(rounds.current());
       return;
     }

@@ -5,21 +5,22 @@ import java.util.Arrays;
 
 /**
  * Maps the index of each of a group's entries to its location in the write-ahead log ({@link
- * LogPointer}) and its payload size, using twelve bytes per entry in two arrays. Dropping a prefix
+ * LogPointer}) and its payload size, using sixteen bytes per entry in two arrays. Dropping a prefix
  * moves the head; its space is reused when the arrays are full.
  *
- * <p>Invariants: entries {@code firstIndex .. firstIndex + size - 1} are present; {@code
- * payloadBytes} is the sum of their payload sizes.
+ * <p>Invariants: entries {@code firstIndex .. firstIndex + size - 1} are present. An entry's offset
+ * is a running total of the payload sizes before it, and {@code endOffset} is that of the next
+ * entry.
  */
 final class EntryIndex {
   private static final int INITIAL_CAPACITY = 16;
 
   private long[] locations = new long[INITIAL_CAPACITY];
-  private int[] lengths = new int[INITIAL_CAPACITY];
+  private long[] offsets = new long[INITIAL_CAPACITY];
   private int head;
   private int size;
   private long firstIndex;
-  private long payloadBytes;
+  private long endOffset;
 
   EntryIndex(long firstIndex) {
     this.firstIndex = firstIndex;
@@ -38,7 +39,11 @@ final class EntryIndex {
   }
 
   int payloadLength(long index) {
-    return lengths[position(index)];
+    return (int) (offset(index + 1) - offsets[position(index)]);
+  }
+
+  private long offset(long index) {
+    return index == lastIndex() + 1 ? endOffset : offsets[position(index)];
   }
 
   long firstLocation() {
@@ -46,7 +51,12 @@ final class EntryIndex {
   }
 
   long sizeBytes() {
-    return payloadBytes + (long) size * Entry.OVERHEAD_BYTES;
+    return bytesAfter(firstIndex - 1);
+  }
+
+  long bytesAfter(long index) {
+    long after = Math.clamp(index, firstIndex - 1, lastIndex());
+    return endOffset - offset(after + 1) + (lastIndex() - after) * Entry.OVERHEAD_BYTES;
   }
 
   void append(long location, int payloadLength) {
@@ -54,22 +64,21 @@ final class EntryIndex {
       ensureCapacity();
     }
     locations[head + size] = location;
-    lengths[head + size] = payloadLength;
-    payloadBytes += payloadLength;
+    offsets[head + size] = endOffset;
+    endOffset += payloadLength;
     size++;
   }
 
   void truncateFrom(long index) {
     while (size > 0 && lastIndex() >= index) {
       size--;
-      payloadBytes -= lengths[head + size];
+      endOffset = offsets[head + size];
     }
   }
 
   /** Drops all entries up to and including the index, which must not exceed the last index. */
   void dropThrough(long index) {
     while (firstIndex <= index) {
-      payloadBytes -= lengths[head];
       head++;
       size--;
       firstIndex++;
@@ -79,11 +88,10 @@ final class EntryIndex {
   /** Drops everything; the next entry will have this index. */
   void restartAt(long index) {
     locations = new long[INITIAL_CAPACITY];
-    lengths = new int[INITIAL_CAPACITY];
+    offsets = new long[INITIAL_CAPACITY];
     head = 0;
     size = 0;
     firstIndex = index;
-    payloadBytes = 0;
   }
 
   private int position(long index) {
@@ -97,7 +105,7 @@ final class EntryIndex {
   private void ensureCapacity() {
     int capacity = size < locations.length / 2 ? locations.length : locations.length * 2;
     locations = Arrays.copyOfRange(locations, head, head + capacity);
-    lengths = Arrays.copyOfRange(lengths, head, head + capacity);
+    offsets = Arrays.copyOfRange(offsets, head, head + capacity);
     head = 0;
   }
 }

@@ -44,6 +44,11 @@ public final class GroupLog implements LogReader {
     return state.entries().sizeBytes();
   }
 
+  /** Returns the size of the entries above {@code index}, which need not be in the log. */
+  public long bytesAfter(long index) {
+    return state.entries().bytesAfter(index);
+  }
+
   /**
    * Returns whether retaining the entry at {@code index} prevents the shared log from shrinking by
    * {@code bytes}. The shared log shrinks only by deleting its oldest segment files.

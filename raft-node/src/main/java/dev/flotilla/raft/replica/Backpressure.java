@@ -1,5 +1,6 @@
 package dev.flotilla.raft.replica;
 
+import dev.flotilla.raft.core.Message.AppendEntries;
 import dev.flotilla.raft.request.ClientCall;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,10 +16,16 @@ import java.util.function.Supplier;
  * applied. A lagging leader holds commands until it has caught up, because they could not be
  * answered earlier anyway. If most voters lag, it only delays them, because a follower that has
  * just returned may lag for minutes, and the group must stay available.
+ *
+ * <p>A delay does not slow an open loop, and a minority causes none. So each follower also bounds
+ * its own backlog, by {@linkplain #ignores ignoring appends}.
  */
 final class Backpressure {
   static final long LAG_NANOS = 100_000_000L;
   private static final long POLL_NANOS = 5_000_000L;
+
+  /** A follower's unapplied entries may take the limit of the node's log divided by this. */
+  private static final int BACKLOG_DIVISOR = 4;
 
   private final ReplicaContext context;
   private final int group;
@@ -55,6 +62,19 @@ final class Backpressure {
 
   private boolean lags() {
     return awaitedIndex != 0 && (wasLate || context.nowNanos - awaitedSinceNanos >= LAG_NANOS);
+  }
+
+  /**
+   * Returns whether a follower ignores an append because its backlog is full. To a leader of any
+   * release the append is lost, so it sends the entries again, or a snapshot. The backlog shrinks
+   * without further messages, because only a replica with committed entries to apply can lag.
+   *
+   * <p>Entries up to the first of the leader's term are accepted, because a new leader serves no
+   * reads until that one is committed.
+   */
+  boolean ignores(AppendEntries append, long unappliedBytes) {
+    long limit = context.options.limits().maxWalBytes() / BACKLOG_DIVISOR;
+    return unappliedBytes > limit && lags() && append.prevTerm() == append.term();
   }
 
   private boolean mostVotersLag() {

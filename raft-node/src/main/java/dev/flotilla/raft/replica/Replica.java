@@ -251,6 +251,11 @@ public final class Replica implements Effects {
     if (context.disk.ignores(message, context.nowNanos)) {
       return;
     }
+    if (message instanceof Message.AppendEntries append
+        && requests.backpressure.ignores(
+            append, groupLog.bytesAfter(applyQueue.applied().index()))) {
+      return;
+    }
     step(new Input.Receive(message, incarnation));
     // Adopt the sender's time before replying. The leader reports a key as expired only once a
     // quorum has that time, so the key stays expired under the next leader. Ignore unknown nodes: a
