@@ -84,6 +84,15 @@ public final class BystanderCluster {
 
   /** Creates a cluster that also has these MVCC groups. A metadata group brings a control plane. */
   BystanderCluster(long seed, IntFunction<Costs> costsByNode, int level, List<Integer> mvccGroups) {
+    this(seed, costsByNode, level, mvccGroups, NodeOptions.Limits.DEFAULT);
+  }
+
+  BystanderCluster(
+      long seed,
+      IntFunction<Costs> costsByNode,
+      int level,
+      List<Integer> mvccGroups,
+      NodeOptions.Limits limits) {
     costs = costsByNode;
     SortedMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
     IDS.forEach(group -> groups.put(group, new TreeSet<>(IDS)));
@@ -93,7 +102,7 @@ public final class BystanderCluster {
             new Topology(IDS.size(), groups, 1),
             RaftOptions.DEFAULT,
             new WalOptions(2 << 20),
-            NodeOptions.Limits.DEFAULT,
+            limits,
             SnapshotExchange.Options.DEFAULT,
             /* driftPerMillion= */ 0,
             /* maxWakeDelayNanos= */ 50_000,

@@ -43,8 +43,14 @@ final class OverloadSimulationTest {
         Named.of("the sizes of commits", _ -> BatchingRuns.checkEachRule()),
         Named.of("waits for locks", _ -> LockWaitRuns.checkEachRule()),
         Named.of("shared commits", _ -> SharingRuns.checkEachRule()),
+        Named.of("the admission queue", _ -> AdmissionRuns.checkEachRule()),
         Named.of("a slow leader", BackpressureRuns::slowLeader),
-        Named.of("slow followers", BackpressureRuns::slowFollowers));
+        Named.of("slow followers", BackpressureRuns::slowFollowers),
+        Named.of("a write beside lagging followers", BackpressureRuns::boundedHold),
+        Named.of("a held command's deadline", BackpressureRuns::expiryWhileHeld),
+        Named.of("one slow follower", FollowerBacklogRuns::oneSlowFollower),
+        Named.of("slow followers in an open loop", FollowerBacklogRuns::slowMajority),
+        Named.of("a failover beside a full backlog", FollowerBacklogRuns::failover));
   }
 
   @ParameterizedTest

@@ -3,11 +3,13 @@ package dev.flotilla.simulation.mutants;
 import static dev.flotilla.simulation.mutants.Sketch.Recurrence.every;
 
 import dev.flotilla.simulation.AdminWorkRuns;
+import dev.flotilla.simulation.AdmissionRuns;
 import dev.flotilla.simulation.BackpressureRuns;
 import dev.flotilla.simulation.CachedRuns;
 import dev.flotilla.simulation.CatchUpRuns;
 import dev.flotilla.simulation.ContendedRuns;
 import dev.flotilla.simulation.EvictionRuns;
+import dev.flotilla.simulation.FollowerBacklogRuns;
 import dev.flotilla.simulation.LargeRuns;
 import dev.flotilla.simulation.MaintenanceRuns;
 import dev.flotilla.simulation.MvccCleanupRuns;
@@ -455,9 +457,15 @@ enum Focus {
   BATCHING_RULES(new Bounds(BatchingRuns::checkOneRule)),
   LOCK_WAIT_RULES(new Bounds(LockWaitRuns::checkOneRule)),
   SHARING_RULES(new Bounds(SharingRuns::checkOneRule)),
+  ADMISSION_RULES(new Bounds(_ -> AdmissionRuns.checkEachRule())),
   SHARED_QUEUE(new Bounds(SharedQueueRuns::setFromAllLoops)),
   SLOW_LEADER(new Bounds(BackpressureRuns::slowLeader)),
-  SLOW_FOLLOWERS(new Bounds(BackpressureRuns::slowFollowers));
+  SLOW_FOLLOWERS(new Bounds(BackpressureRuns::slowFollowers)),
+  BOUNDED_HOLD(new Bounds(BackpressureRuns::boundedHold)),
+  EXPIRY_WHILE_HELD(new Bounds(BackpressureRuns::expiryWhileHeld)),
+  ONE_SLOW_FOLLOWER(new Bounds(FollowerBacklogRuns::oneSlowFollower)),
+  SLOW_MAJORITY(new Bounds(FollowerBacklogRuns::slowMajority)),
+  BACKLOG_FAILOVER(new Bounds(FollowerBacklogRuns::failover));
 
   private interface Runs {
     SeedRun.Outcome run(long seed);

@@ -35,6 +35,82 @@ final class OverloadMutants {
         of("lagging-leader-proposes", Focus.SLOW_LEADER, "commands commit after their deadline")
             .edit("Backpressure", "!lags() && !mostVotersLag()", "!mostVotersLag()"),
         of("lagging-followers-ignored", Focus.SLOW_FOLLOWERS, "the followers' backlog grows")
-            .edit("Backpressure", "context.peers.setLagging(group, lags());", ""));
+            .edit("Backpressure", "context.peers.setLagging(group, lags());", ""),
+        of("hold-without-bound", Focus.BOUNDED_HOLD, "lagging followers stop all writes")
+            .edit("Backpressure", "context.nowNanos - heldSinceNanos < LAG_NANOS", "true"),
+        of("held-past-deadline", Focus.EXPIRY_WHILE_HELD, "expired commands fill the mailbox")
+            .edit("Backpressure", "&& !call.isExpired(context.nowNanos)", ""),
+        of("backlog-without-bound", Focus.SLOW_MAJORITY, "an open loop outruns the followers")
+            .edit("Backpressure", "unappliedBytes > limit", "false"),
+        of("backlog-blocks-new-leader", Focus.BACKLOG_FAILOVER, "reads fail after an election")
+            .edit("Backpressure", "&& append.prevTerm() == append.term()", ""),
+        of("one-follower-delays-all", Focus.ONE_SLOW_FOLLOWER, "a minority slows the clients")
+            .edit("Backpressure", "2 * lagging >= all.size()", "lagging > 0"),
+        of("ignored-appends-repeat", Focus.ONE_SLOW_FOLLOWER, "each read resends a full append")
+            .edit("Replication", "progress.ignoresAppends()", "false"),
+        of("refused-command-runs", Focus.TRIPLED_LOAD, "a refused command takes effect")
+            .edit(
+                "LaneScheduler",
+                "boolean isDown = refusal == Refusal.NO_PROGRESS;",
+                "boolean isDown = refusal == Refusal.NO_PROGRESS; var _ = context.router.execute(new dev.flotilla.client.routing.request.KvRequest.Write(dev.flotilla.proto.kv.v1.Command.newBuilder().setPut(dev.flotilla.proto.kv.v1.Put.newBuilder().setKey(ticket.jobs.getFirst().keys.getFirst()))), dev.flotilla.client.routing.CallOptions.DEFAULT);"),
+        of("refused-request-starts", Focus.ADMISSION_RULES, "a request starts after its refusal")
+            .edit(
+                "AdmissionQueue",
+                "Refusal.OVERLOADED); return true;",
+                "Refusal.OVERLOADED); return false;"),
+        of("groups-share-a-window", Focus.ADMISSION_RULES, "a dead group delays the others")
+            .edit("AdmissionQueue", ": groups.length();", ": 0;"),
+        of("group-sets-share-a-window", Focus.ADMISSION_RULES, "a dead group delays all pipelines")
+            .edit("AdmissionQueue", "-1 - numberOf(groups)", "-1"),
+        of("kinds-share-a-window", Focus.ADMISSION_RULES, "reads wait behind writes")
+            .edit("AdmissionQueue", "+ demand.kind().ordinal()", ""),
+        of(
+                "hopeless-request-starts",
+                Focus.ADMISSION_RULES,
+                "work starts too late for its deadline")
+            .edit("AdmissionQueue", "? window.usualNanos() : 0", "? 0 : 0"),
+        of("wait-without-bound", Focus.ADMISSION_RULES, "a request waits for over a minute")
+            .edit("AdmissionQueue", "&& now - ticket.queuedNanos < MAX_WAIT_NANOS", ""),
+        of("dead-counts-as-overloaded", Focus.ADMISSION_RULES, "a dead group is blamed on load")
+            .edit("AdmissionQueue", "isDown ?", "false ?"),
+        of("overloaded-counts-as-dead", Focus.ADMISSION_RULES, "load is blamed on a dead group")
+            .edit("AdmissionQueue", "isDown ?", "true ?"),
+        of("blocker-keeps-waiting", Focus.ADMISSION_RULES, "a silent group blocks a shared lane")
+            .edit("AdmissionQueue", "ticket.holdsUpOthers()", "false"),
+        of("blocker-never-waits", Focus.ADMISSION_RULES, "shared lanes bypass the window")
+            .edit("AdmissionQueue", "&& silentNanos(ticket, now) >= Window.INTERVAL_NANOS", ""),
+        of("abandoned-not-paced", Focus.ADMISSION_RULES, "departed clients fill the window")
+            .edit("AdmissionQueue", "i < ABANDONED_PER_SWEEP", "i < 1_000"),
+        of("abandoned-start-on-arrival", Focus.ADMISSION_RULES, "departed clients bypass the line")
+            .edit("AdmissionQueue", "ticket.presence() != Presence.GAVE_UP &&", ""),
+        of("distance-counts-as-load", Focus.ADMISSION_RULES, "a distant group gets a small window")
+            .edit("Window", "Math.max(baseNanos, wanRttNanos)", "baseNanos"),
+        of("slow-disk-counts-as-load", Focus.ADMISSION_RULES, "a slow disk gets a small window")
+            .edit("Window", "Math.max(baseNanos, wanRttNanos)", "wanRttNanos"),
+        of("window-never-grows", Focus.ADMISSION_RULES, "a fast group stays underused")
+            .edit(
+                "Window", "Math.round(limit * factor)", "Math.round(limit * Math.min(1, factor))"),
+        of("unused-window-grows", Focus.ADMISSION_RULES, "the next burst meets no limit")
+            .edit("Window", "if (wasFull) {", "if (true) {"),
+        of("window-never-probes", Focus.ADMISSION_RULES, "stuck requests close a window for good")
+            .edit("Window", "probeUnits += PROBE_UNITS;", ""),
+        of("stuck-requests-never-age", Focus.ADMISSION_RULES, "waits for locks keep others out")
+            .edit("Window", "previousUnits = currentUnits;", "previousUnits += currentUnits;"),
+        of("least-latency-never-ages", Focus.ADMISSION_RULES, "a slower disk looks busy for good")
+            .edit("Window", "baseNanos + baseNanos / 512 + 1", "baseNanos"),
+        of("closed-get-no-turn", Focus.ADMISSION_RULES, "a program that closes starves")
+            .edit("WaitingLine", "turns % TURNS_PER_CLOSED != 0", "true"),
+        of("closed-get-every-turn", Focus.ADMISSION_RULES, "closed connections go before open ones")
+            .edit("WaitingLine", "turns % TURNS_PER_CLOSED != 0", "false"),
+        of("deadlines-keep-oldest-first", Focus.ADMISSION_RULES, "requests start as they expire")
+            .edit("WaitingLine", "&& hasDeadlines(line)", "&& false"),
+        of("abandoned-without-limit", Focus.ADMISSION_RULES, "departed clients fill the memory")
+            .edit("WaitingLine", "abandoned.size() > MAX_ABANDONED", "false"),
+        of("abandoned-never-expire", Focus.ADMISSION_RULES, "an old write overwrites newer ones")
+            .edit("WaitingLine", ">= ABANDONED_NANOS", ">= Long.MAX_VALUE"),
+        of("bytes-cost-nothing", Focus.ADMISSION_RULES, "large values fill the heaps")
+            .edit("Demand", "bytes / UNIT_BYTES", "0"),
+        of("large-values-are-small", Focus.ADMISSION_RULES, "small writes wait behind large ones")
+            .edit("Demand", "|| bytes > MAX_SMALL_BYTES * (long) commands", ""));
   }
 }

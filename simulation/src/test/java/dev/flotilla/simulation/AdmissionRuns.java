@@ -1,0 +1,301 @@
+package dev.flotilla.simulation;
+
+import static dev.flotilla.simulation.BystanderCluster.MILLI;
+
+import dev.flotilla.admission.AdmissionQueue;
+import dev.flotilla.admission.Demand;
+import dev.flotilla.admission.Presence;
+import dev.flotilla.admission.QueuedTicket;
+import dev.flotilla.admission.QueuedTicket.Refusal;
+import dev.flotilla.admission.Ticket;
+import dev.flotilla.simulation.world.Violation;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** A scripted run for each rule of the {@link AdmissionQueue}. The scripts play the groups. */
+public final class AdmissionRuns {
+  private static final List<Consumer<AdmissionRuns>> SCRIPTS =
+      List.of(
+          AdmissionRuns::eachGroupAndKindHasItsOwnWindow,
+          AdmissionRuns::bytesCountAgainstTheWindow,
+          AdmissionRuns::aDeadlineThatCannotBeMetIsRefusedEarly,
+          AdmissionRuns::aBusyGroupKeepsARequestWaitingForAMinute,
+          AdmissionRuns::aSilentGroupIsNotBlamedOnLoad,
+          AdmissionRuns::aRequestThatHoldsUpOthersStartsOnceItsGroupIsSilent,
+          AdmissionRuns::abandonedRequestsStartSlowly,
+          AdmissionRuns::fewAbandonedRequestsAreKeptAndOnlyBriefly,
+          AdmissionRuns::closedConnectionsGetAFewTurns,
+          AdmissionRuns::theNewestGoFirstWhileDeadlinesPass,
+          AdmissionRuns::onlyAFullWindowGrows,
+          AdmissionRuns::distanceIsNotLoad,
+          AdmissionRuns::aLastingLatencyStopsCountingAsLoad,
+          AdmissionRuns::aWindowWithoutAnswersAdmitsAFewProbes,
+          AdmissionRuns::stuckRequestsStopCountingWhileOthersAreAnswered);
+
+  private static final long TIMEOUT_MILLIS = 3_000;
+  private static final Demand WRITE = writeTo(1);
+  private static final Demand LARGE_WRITE = Demand.ofKey(1, /* writes= */ true, 20_000);
+
+  private record Timer(long dueNanos, Runnable task) {}
+
+  private long now;
+  private long wanRttNanos;
+  private final Deque<Timer> timers = new ArrayDeque<>();
+  private final AdmissionQueue queue =
+      new AdmissionQueue(
+          () -> now, (nanos, task) -> timers.add(new Timer(now + nanos, task)), () -> wanRttNanos);
+  private final Deque<Ticket> running = new ArrayDeque<>();
+  private final List<Request> started = new ArrayList<>();
+
+  private final class Request extends QueuedTicket {
+    Presence presence = Presence.WAITING;
+    boolean holdsUpOthers;
+    @Nullable Refusal refusal;
+
+    Request(long timeoutMillis, boolean hasDeadline) {
+      super(WRITE, "app", timeoutMillis * MILLI, hasDeadline);
+    }
+
+    Request submit() {
+      if (queue.startOrQueue(this)) {
+        start(0);
+      }
+      return this;
+    }
+
+    @Override
+    protected Presence presence() {
+      return presence;
+    }
+
+    @Override
+    protected boolean holdsUpOthers() {
+      return holdsUpOthers;
+    }
+
+    @Override
+    protected void start(long spentNanos) {
+      started.add(this);
+      running.add(this);
+    }
+
+    @Override
+    protected void refuse(Refusal reason) {
+      refusal = reason;
+    }
+  }
+
+  private AdmissionRuns() {}
+
+  /** Throws a {@link Violation} if a rule is broken. */
+  public static void checkEachRule() {
+    SCRIPTS.forEach(script -> script.accept(new AdmissionRuns()));
+  }
+
+  private void eachGroupAndKindHasItsOwnWindow() {
+    fill(LARGE_WRITE);
+    require(fill(WRITE) > 0, "a small write waits for large ones");
+    require(fill(Demand.ofKey(1, /* writes= */ false, 100)) > 0, "a read waits for writes");
+    require(fill(writeTo(2)) > 0, "a write waits for another group");
+    fill(writeTo(1, 2));
+    require(fill(writeTo(2, 3)) > 0, "a write waits for another set of groups");
+  }
+
+  private void bytesCountAgainstTheWindow() {
+    require(fill(LARGE_WRITE) < fill(WRITE) / 10, "large values cost as little as small ones");
+  }
+
+  private void aDeadlineThatCannotBeMetIsRefusedEarly() {
+    saturate(/* rounds= */ 4, /* latencyMillis= */ 90);
+    fill(WRITE);
+    Request hasty = new Request(/* timeoutMillis= */ 100, /* hasDeadline= */ true).submit();
+    answerAllAfter(20);
+    require(hasty.refusal == Refusal.OVERLOADED, "a hopeless request got " + hasty.refusal);
+    require(started.isEmpty(), "a refused request has started");
+  }
+
+  private void aBusyGroupKeepsARequestWaitingForAMinute() {
+    fillBeyondProbes();
+    Request request = submit(1, Presence.WAITING).getFirst();
+    while (now < 60_000 * MILLI) {
+      require(request.refusal == null, "a patient request was refused early");
+      queue.finish(queue.tryStart(LARGE_WRITE), /* isAnswered= */ true);
+      pass(100);
+    }
+    require(request.refusal == Refusal.OVERLOADED, "a minute's wait ended in " + request.refusal);
+  }
+
+  private void aSilentGroupIsNotBlamedOnLoad() {
+    fillBeyondProbes();
+    Request request = submit(1, Presence.WAITING).getFirst();
+    pass(TIMEOUT_MILLIS);
+    require(request.refusal == Refusal.NO_PROGRESS, "a silent group caused " + request.refusal);
+  }
+
+  private void aRequestThatHoldsUpOthersStartsOnceItsGroupIsSilent() {
+    fillBeyondProbes();
+    submit(1, Presence.WAITING).getFirst().holdsUpOthers = true;
+    pass(50);
+    require(started.isEmpty(), "a request has bypassed the window");
+    pass(100);
+    require(!started.isEmpty(), "a request for a silent group holds up others");
+  }
+
+  private void abandonedRequestsStartSlowly() {
+    submit(100, Presence.GAVE_UP);
+    pass(100);
+    require(
+        !started.isEmpty() && started.size() <= 20,
+        started.size() + " abandoned requests have started");
+  }
+
+  private void fewAbandonedRequestsAreKeptAndOnlyBriefly() {
+    fillBeyondProbes();
+    submit(1_000, Presence.GAVE_UP);
+    pass(50);
+    require(queue.backlog().requests() < 500, "too many abandoned requests are kept");
+    pass(1_000);
+    require(queue.backlog().requests() == 0, "abandoned requests are kept for too long");
+  }
+
+  private void closedConnectionsGetAFewTurns() {
+    fill(WRITE);
+    List<Request> closed = submit(100, Presence.SENT_AND_CLOSED);
+    submit(100, Presence.WAITING);
+    answer(32);
+    long turns = started.stream().filter(closed::contains).count();
+    require(turns > 0 && turns < 16, "closed connections got " + turns + " of 32 turns");
+  }
+
+  private void theNewestGoFirstWhileDeadlinesPass() {
+    fill(WRITE);
+    new Request(/* timeoutMillis= */ 10, /* hasDeadline= */ true).submit();
+    submit(10, Presence.WAITING);
+    Request newest = new Request(TIMEOUT_MILLIS, /* hasDeadline= */ true).submit();
+    pass(50);
+    answer(2);
+    require(started.contains(newest), "the oldest go first although deadlines pass");
+  }
+
+  private void onlyAFullWindowGrows() {
+    int first = saturate(/* rounds= */ 1, /* latencyMillis= */ 1);
+    for (int i = 0; i < 100; i++) {
+      submit(1, Presence.WAITING);
+      answerAllAfter(10);
+    }
+    require(
+        saturate(/* rounds= */ 1, /* latencyMillis= */ 10) < 2 * first,
+        "an unused window has grown");
+    require(
+        saturate(/* rounds= */ 50, /* latencyMillis= */ 10) > 2 * first,
+        "a fast group's window has not grown");
+  }
+
+  /** The first answer comes from a leader nearby, which then moves to another site. */
+  private void distanceIsNotLoad() {
+    wanRttNanos = 60 * MILLI;
+    int first = saturate(/* rounds= */ 1, /* latencyMillis= */ 1);
+    require(
+        saturate(/* rounds= */ 10, /* latencyMillis= */ 120) >= first,
+        "distance has shrunk the window");
+  }
+
+  private void aLastingLatencyStopsCountingAsLoad() {
+    int first = saturate(/* rounds= */ 1, /* latencyMillis= */ 40);
+    require(
+        saturate(/* rounds= */ 10, /* latencyMillis= */ 160) < first,
+        "a rising latency has not shrunk the window");
+    require(
+        saturate(/* rounds= */ 400, /* latencyMillis= */ 160) >= first,
+        "a slower disk has shrunk the window for good");
+  }
+
+  private void aWindowWithoutAnswersAdmitsAFewProbes() {
+    int size = fill(WRITE);
+    pass(150);
+    int probes = fill(WRITE);
+    require(probes > 0 && probes < size / 4, probes + " probes have started");
+  }
+
+  private void stuckRequestsStopCountingWhileOthersAreAnswered() {
+    int size = fill(WRITE);
+    answer(1);
+    running.clear();
+    for (int i = 0; i < 40; i++) {
+      submit(1, Presence.WAITING);
+      answerAllAfter(10);
+    }
+    require(fill(WRITE) >= size, "stuck requests keep others out");
+  }
+
+  private static Demand writeTo(int... groups) {
+    BitSet set = new BitSet();
+    IntStream.of(groups).forEach(set::set);
+    return Demand.of(set, /* writes= */ true, groups.length, /* bytes= */ 100, /* commands= */ 1);
+  }
+
+  private List<Request> submit(int count, Presence presence) {
+    List<Request> requests = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      Request request = new Request(TIMEOUT_MILLIS, /* hasDeadline= */ false);
+      request.presence = presence;
+      requests.add(request.submit());
+    }
+    return requests;
+  }
+
+  /** Starts requests until their window is full, and returns their number. */
+  private int fill(Demand demand) {
+    int before = running.size();
+    for (Ticket next = queue.tryStart(demand); next != null; next = queue.tryStart(demand)) {
+      running.add(next);
+    }
+    return running.size() - before;
+  }
+
+  private void fillBeyondProbes() {
+    fill(new Demand(WRITE.groups(), WRITE.kind(), /* units= */ 1_000_000));
+  }
+
+  /** Fills the window and answers it in each round, and returns its size in the last one. */
+  private int saturate(int rounds, long latencyMillis) {
+    int size = 0;
+    for (int i = 0; i < rounds; i++) {
+      size = fill(WRITE);
+      answerAllAfter(latencyMillis);
+    }
+    return size;
+  }
+
+  private void answerAllAfter(long millis) {
+    pass(millis);
+    answer(running.size());
+  }
+
+  private void answer(int count) {
+    for (int i = 0; i < count; i++) {
+      queue.finish(running.removeFirst(), /* isAnswered= */ true);
+    }
+  }
+
+  private void pass(long millis) {
+    long endNanos = now + millis * MILLI;
+    while (!timers.isEmpty() && timers.getFirst().dueNanos <= endNanos) {
+      now = timers.getFirst().dueNanos;
+      timers.removeFirst().task.run();
+    }
+    now = endNanos;
+  }
+
+  private static void require(boolean holds, String otherwise) {
+    if (!holds) {
+      throw new Violation("a busy cluster is slow, not broken", otherwise);
+    }
+  }
+}
