@@ -78,6 +78,7 @@ final class ServerInfo {
   private final String runId;
   private final MemoryInfo memory;
   private final KeyspaceInfo keyspace;
+  private final ProcessInfo process = new ProcessInfo();
   private final List<Section> sections =
       List.of(
           new Section("Server", /* isDefault= */ true, this::server),
@@ -86,8 +87,7 @@ final class ServerInfo {
           new Section("Persistence", /* isDefault= */ true, (_, out) -> persistence(out)),
           new Section("Stats", /* isDefault= */ true, (_, out) -> stats(out)),
           new Section("Replication", /* isDefault= */ true, (_, out) -> replication(out)),
-          new Section(
-              "CPU", /* isDefault= */ true, (_, out) -> new ProcessInfo().addCpuTimes(out::add)),
+          new Section("CPU", /* isDefault= */ true, (_, out) -> process.addCpuTimes(out::add)),
           new Section("Modules", /* isDefault= */ true, (_, _) -> {}),
           new Section("Commandstats", /* isDefault= */ false, (_, out) -> commandStats(out)),
           new Section("Errorstats", /* isDefault= */ true, (_, out) -> errorStats(out)),
