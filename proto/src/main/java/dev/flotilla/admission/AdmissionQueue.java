@@ -9,7 +9,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Queue;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,6 +66,9 @@ public final class AdmissionQueue {
   private final BulkLimit bulkLimit;
   private boolean isSweepScheduled;
   private long refused;
+
+  /** Supplies the caller whose work was shed last, or is null after {@link #takeShedCaller}. */
+  private final AtomicReference<@Nullable Supplier<String>> shedCaller = new AtomicReference<>();
 
   /**
    * The starts and refusals that must run outside the lock. One thread at a time runs them, because
@@ -137,7 +142,8 @@ public final class AdmissionQueue {
 
   /** Returns the cost up to which bulk work should be put into one request now. */
   public synchronized int bulkUnits() {
-    return bulkLimit.units(nanoTime.getAsLong());
+    return Math.max(
+        BulkLimit.MIN_BATCH_UNITS, bulkLimit.units(Window.NO_SINGLE_GROUP, nanoTime.getAsLong()));
   }
 
   /** Returns whether small requests have run in the last second, to which bulk work must yield. */
@@ -161,7 +167,8 @@ public final class AdmissionQueue {
   }
 
   private boolean hasRoom(Window window, long now) {
-    return window.hasRoom(now, window.kind == Kind.BULK ? bulkLimit.units(now) : Window.MAX_UNITS);
+    return window.hasRoom(
+        now, window.kind == Kind.BULK ? bulkLimit.units(window.group, now) : Window.MAX_UNITS);
   }
 
   private boolean tryAdmit(Window window, Ticket ticket, long now) {
@@ -175,7 +182,7 @@ public final class AdmissionQueue {
   private void admit(Window window, Ticket ticket, long now) {
     window.add(ticket, now);
     if (window.kind == Kind.BULK) {
-      bulkLimit.recordUse(window.unitsInFlight());
+      bulkLimit.recordUse(window.group, window.unitsInFlight());
     }
   }
 
@@ -183,7 +190,7 @@ public final class AdmissionQueue {
     long latencyNanos = now - ticket.startedNanos;
     window.recordLatency(latencyNanos, rttNanos, now);
     if (window.kind != Kind.BULK) {
-      bulkLimit.recordDelay(latencyNanos - window.unloadedNanos(rttNanos), now);
+      bulkLimit.recordDelay(window.group, latencyNanos - window.unloadedNanos(rttNanos), now);
     }
     BitSet groups = ticket.demand.groups();
     if (groups.isEmpty()) {
@@ -213,7 +220,8 @@ public final class AdmissionQueue {
 
   /** Returns the part of a waiting request's timeout that is used up. */
   private long spentNanos(QueuedTicket ticket, long now) {
-    return ticket.hasDeadline ? now - ticket.queuedNanos : silentNanos(ticket, now);
+    long untilDeadlineNanos = ticket.deadlineNanos - (now - ticket.queuedNanos);
+    return Math.max(silentNanos(ticket, now), ticket.timeoutNanos - untilDeadlineNanos);
   }
 
   private void startWaiting(Window window, long now) {
@@ -253,9 +261,10 @@ public final class AdmissionQueue {
   }
 
   private boolean refuseIfExpired(Window window, QueuedTicket ticket, long now) {
-    long neededNanos = ticket.hasDeadline ? window.usualNanos() : 0;
-    if (ticket.timeoutNanos - spentNanos(ticket, now) > neededNanos
-        && now - ticket.queuedNanos < MAX_WAIT_NANOS) {
+    long waitedNanos = now - ticket.queuedNanos;
+    if (spentNanos(ticket, now) < ticket.timeoutNanos
+        && ticket.deadlineNanos - waitedNanos > window.usualNanos()
+        && waitedNanos < MAX_WAIT_NANOS) {
       return false;
     }
     boolean isDown = silentNanos(ticket, now) >= DOWN_NANOS;
@@ -265,6 +274,9 @@ public final class AdmissionQueue {
 
   private void refuse(QueuedTicket ticket, Refusal refusal) {
     refused++;
+    if (refusal == Refusal.OVERLOADED) {
+      recordShed(ticket.caller::toString);
+    }
     callbacks.add(() -> ticket.refuse(refusal));
   }
 
@@ -311,6 +323,17 @@ public final class AdmissionQueue {
   /** Returns how many waiting requests have been refused. */
   public synchronized long refusedCount() {
     return refused;
+  }
+
+  /** Records that a caller's request or connection was dropped because of load. */
+  public void recordShed(Supplier<String> caller) {
+    shedCaller.set(caller);
+  }
+
+  /** Returns a caller whose work was shed since the last call, or null. */
+  public @Nullable String takeShedCaller() {
+    Supplier<String> caller = shedCaller.getAndSet(null);
+    return caller == null ? null : caller.get();
   }
 
   public synchronized Backlog backlog() {

@@ -1,67 +1,120 @@
 package dev.flotilla.admission;
 
+import java.util.HashMap;
+import java.util.Map;
+
 /**
  * Limits the bulk work in each {@link Window} while small requests are late, by halving the limit
  * after an interval with late requests, and raising it slowly. Bulk work keeps a least limit, and
  * has no limit when it is alone.
+ *
+ * <p>Groups share nodes and balancers, so late requests of any group count for all. But a group
+ * whose own small requests stay on time is not held back for a slow one.
  */
 final class BulkLimit {
   /** A small request is late if it takes this much longer than without load. */
-  static final long LATE_NANOS = 15_000_000L;
+  static final long LATE_NANOS = 10_000_000L;
 
-  /** The least limit, at which a pipeline of small writes keeps most of its throughput. */
-  static final int MIN_UNITS = 96;
+  /** The least limit, at which values of 20 kB go to a group one at a time. */
+  static final int MIN_UNITS = 48;
 
-  private static final int REQUESTS_PER_LATE_ONE = 8;
+  /**
+   * The least size of a batch, at which a pipeline of small writes keeps most of its throughput.
+   */
+  static final int MIN_BATCH_UNITS = 96;
+
+  private static final int REQUESTS_PER_LATE_ONE = 16;
   private static final int MIN_LATE_REQUESTS = 2;
   private static final int INCREASE_PER_INTERVAL = 4;
   private static final int UNUSED_LIMIT = 128;
 
+  /** The intervals with small requests, none of them late, after which a group is on time. */
+  private static final int ON_TIME_INTERVALS = 10;
+
   /** The time without a small request after which bulk work is alone. */
   private static final long ALONE_NANOS = 1_000_000_000L;
 
-  private int limit = Window.MAX_UNITS;
-  private int mostUsed;
-  private int requests;
-  private int lateRequests;
+  /** A limit, and the measurements of the current interval. */
+  private static final class Limit {
+    int units;
+    int mostUsed;
+    int requests;
+    int lateRequests;
+    int onTimeIntervals;
+
+    Limit(int units) {
+      this.units = units;
+    }
+
+    void count(boolean isLate) {
+      requests++;
+      lateRequests += isLate ? 1 : 0;
+    }
+
+    void adjust() {
+      boolean wereLate =
+          lateRequests >= MIN_LATE_REQUESTS && lateRequests * REQUESTS_PER_LATE_ONE >= requests;
+      int raised = units + (lateRequests == 0 ? units / 4 : INCREASE_PER_INTERVAL);
+      // A limit that is not used must not grow, or the next burst of bulk work would meet none.
+      int next =
+          wereLate
+              ? Math.min(units, mostUsed) / 2
+              : Math.min(raised, Math.max(UNUSED_LIMIT, 2 * mostUsed));
+      units = Math.clamp(next, MIN_UNITS, Window.MAX_UNITS);
+      onTimeIntervals =
+          lateRequests > 0
+              ? 0
+              : Math.min(ON_TIME_INTERVALS, onTimeIntervals + Math.min(1, requests));
+      mostUsed = 0;
+      requests = 0;
+      lateRequests = 0;
+    }
+  }
+
+  private final Limit common = new Limit(Window.MAX_UNITS);
+  private final Map<Integer, Limit> byGroup = new HashMap<>();
   private long intervalStartNanos;
 
   BulkLimit(long nowNanos) {
     intervalStartNanos = nowNanos;
   }
 
-  int units(long nowNanos) {
+  /** Returns the limit for a group, or for {@link Window#NO_SINGLE_GROUP}. */
+  int units(int group, long nowNanos) {
     if (nowNanos - intervalStartNanos > ALONE_NANOS) {
-      limit = Window.MAX_UNITS;
+      common.units = Window.MAX_UNITS;
+      byGroup.clear();
     }
-    return limit;
+    return byGroup.getOrDefault(group, common).units;
   }
 
   /** Records the bulk work that one window has in flight. */
-  void recordUse(int units) {
-    mostUsed = Math.max(mostUsed, units);
+  void recordUse(int group, int units) {
+    Limit own = byGroup.getOrDefault(group, common);
+    own.mostUsed = Math.max(own.mostUsed, units);
+    common.mostUsed = Math.max(common.mostUsed, units);
   }
 
   /** Records how much longer a small request took than without load. */
-  void recordDelay(long delayNanos, long nowNanos) {
-    requests++;
-    lateRequests += delayNanos > LATE_NANOS ? 1 : 0;
-    boolean wereLate =
-        lateRequests >= MIN_LATE_REQUESTS && lateRequests * REQUESTS_PER_LATE_ONE >= requests;
+  void recordDelay(int group, long delayNanos, long nowNanos) {
+    boolean isLate = delayNanos > LATE_NANOS;
+    common.count(isLate);
+    if (group != Window.NO_SINGLE_GROUP) {
+      byGroup.computeIfAbsent(group, unused -> new Limit(common.units)).count(isLate);
+    }
     // An interval is longer if it takes that to see enough requests.
-    if (nowNanos - intervalStartNanos < Window.INTERVAL_NANOS || requests < MIN_LATE_REQUESTS) {
+    if (nowNanos - intervalStartNanos < Window.INTERVAL_NANOS
+        || common.requests < MIN_LATE_REQUESTS) {
       return;
     }
-    int raised = limit + (lateRequests == 0 ? limit / 4 : INCREASE_PER_INTERVAL);
-    // A limit that is not used must not grow, or the next burst of bulk work would meet none.
-    int next =
-        wereLate
-            ? Math.min(limit, mostUsed) / 2
-            : Math.min(raised, Math.max(UNUSED_LIMIT, 2 * mostUsed));
-    limit = Math.clamp(next, MIN_UNITS, Window.MAX_UNITS);
     intervalStartNanos = nowNanos;
-    mostUsed = 0;
-    requests = 0;
-    lateRequests = 0;
+    common.adjust();
+    for (Limit own : byGroup.values()) {
+      // An interval without small requests is no proof that they would be on time.
+      int most = own.requests > 0 ? Window.MAX_UNITS : own.units / 2;
+      own.adjust();
+      boolean isOnTime = own.onTimeIntervals == ON_TIME_INTERVALS;
+      own.units = Math.max(common.units, isOnTime ? Math.min(own.units, most) : 0);
+    }
   }
 }

@@ -16,9 +16,12 @@ public abstract class QueuedTicket extends Ticket {
     }
   }
 
+  /** Leaves room for arithmetic: a thread that read the clock earlier sees a negative wait. */
+  public static final long NO_DEADLINE = Long.MAX_VALUE / 2;
+
   final String caller;
   final long timeoutNanos;
-  final boolean hasDeadline;
+  final long deadlineNanos;
 
   // Guarded by the queue.
   long queuedNanos;
@@ -29,13 +32,13 @@ public abstract class QueuedTicket extends Ticket {
    *
    * @param caller the user or address that takes turns with others
    * @param timeoutNanos how long the request may wait for a group that answers nobody
-   * @param hasDeadline whether that time also limits the wait for a group that is merely busy
+   * @param deadlineNanos how long its client waits at most, even for a group that is merely busy
    */
-  protected QueuedTicket(Demand demand, String caller, long timeoutNanos, boolean hasDeadline) {
+  protected QueuedTicket(Demand demand, String caller, long timeoutNanos, long deadlineNanos) {
     super(demand);
     this.caller = caller;
     this.timeoutNanos = timeoutNanos;
-    this.hasDeadline = hasDeadline;
+    this.deadlineNanos = deadlineNanos;
   }
 
   /** Returns the client's presence. It is called under the queue's lock, on any thread. */

@@ -135,7 +135,8 @@ final class WaitingLine {
   }
 
   private static boolean hasDeadlines(CallerLine line) {
-    return !line.waiting.isEmpty() && line.waiting.getLast().hasDeadline;
+    return !line.waiting.isEmpty()
+        && line.waiting.getLast().deadlineNanos != QueuedTicket.NO_DEADLINE;
   }
 
   /** Like {@code removeIf}, which does not promise to test each element once and in order. */

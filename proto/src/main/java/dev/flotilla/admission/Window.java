@@ -17,6 +17,9 @@ final class Window {
   static final int MAX_UNITS = 16_384;
   static final long INTERVAL_NANOS = 100_000_000L;
 
+  /** The {@link #group} of a window for several groups, or for requests without keys. */
+  static final int NO_SINGLE_GROUP = -1;
+
   private static final int MAX_FEW_GROUPS = 6;
   private static final int PROBE_UNITS = 16;
   private static final long SMALL_TARGET_NANOS = 50_000_000L;
@@ -25,6 +28,7 @@ final class Window {
   private static final long MAX_BASE_NANOS = 250_000_000L;
 
   final Demand.Kind kind;
+  final int group;
   final WaitingLine line = new WaitingLine();
 
   private int limit;
@@ -52,6 +56,7 @@ final class Window {
     int groups = first.groups().cardinality();
     boolean isLarge = kind == Demand.Kind.WRITE && groups > 1 && groups <= MAX_FEW_GROUPS;
     this.limit = isLarge ? 4 * FIRST_UNITS : FIRST_UNITS;
+    this.group = groups == 1 ? first.groups().nextSetBit(0) : NO_SINGLE_GROUP;
     this.generationStartNanos = nowNanos;
     this.intervalStartNanos = nowNanos;
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.admission;
 
+import static dev.flotilla.admission.QueuedTicket.NO_DEADLINE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.admission.QueuedTicket.Refusal;
@@ -31,8 +32,8 @@ class AdmissionQueueTest {
     long spentNanos;
     @Nullable Refusal refusal;
 
-    Request(Demand demand, String caller, long timeoutNanos, boolean hasDeadline) {
-      super(demand, caller, timeoutNanos, hasDeadline);
+    Request(Demand demand, String caller, long timeoutNanos, long deadlineNanos) {
+      super(demand, caller, timeoutNanos, deadlineNanos);
     }
 
     Request submit() {
@@ -61,7 +62,7 @@ class AdmissionQueueTest {
   }
 
   private Request submit(Demand demand, String caller) {
-    return new Request(demand, caller, TIMEOUT_NANOS, /* hasDeadline= */ false).submit();
+    return new Request(demand, caller, TIMEOUT_NANOS, NO_DEADLINE).submit();
   }
 
   private List<Request> submit(int count, Demand demand) {
@@ -151,11 +152,70 @@ class AdmissionQueueTest {
       submit(2, WRITE);
       answerInRounds(1, 40);
     }
-    assertThat(queue.bulkUnits()).isEqualTo(BulkLimit.MIN_UNITS);
-    assertThat(running).hasSize(2);
+    assertThat(queue.bulkUnits()).isEqualTo(BulkLimit.MIN_BATCH_UNITS);
+    assertThat(running).hasSize(1);
 
     answerInRounds(30, 40);
     assertThat(running.size()).isGreaterThan(20);
+  }
+
+  @Test
+  void bulkWorkDoesNotYieldToTheLateRequestsOfASlowGroup() {
+    Demand slowWrite = Demand.ofKey(2, /* writes= */ true, 100);
+    submit(1, WRITE);
+    submit(1, slowWrite);
+    answerInRounds(1, 1);
+    submit(100_000, LARGE_WRITE);
+
+    for (int i = 0; i < 60; i++) {
+      Ticket slow = queue.tryStart(slowWrite);
+      now += 50 * MILLI;
+      queue.finish(slow, /* isAnswered= */ true);
+      submit(2, WRITE);
+      answerInRounds(1, 1);
+    }
+
+    assertThat(queue.bulkUnits()).isEqualTo(BulkLimit.MIN_BATCH_UNITS);
+    assertThat(running.size()).isGreaterThan(20);
+  }
+
+  @Test
+  void aDeadlineBeyondTheTimeoutLetsARequestWaitForABusyGroup() {
+    submit(1, WRITE);
+    answerInRounds(1, 1);
+    submit(100_000, WRITE);
+    Request request = new Request(WRITE, "app", TIMEOUT_NANOS, 10_000 * MILLI).submit();
+
+    while (request.refusal == null) {
+      answerInRounds(1, 400);
+      pass(1);
+    }
+
+    assertThat(now).isBetween(9_500 * MILLI, 10_000 * MILLI);
+    assertThat(queue.takeShedCaller()).isEqualTo("app");
+    assertThat(queue.takeShedCaller()).isNull();
+  }
+
+  @Test
+  void aDeadlineBeyondTheTimeoutDoesNotDelayTheErrorOfASilentGroup() {
+    submit(10_000, WRITE);
+    Request request = new Request(WRITE, "app", TIMEOUT_NANOS, 10_000 * MILLI).submit();
+
+    pass(3_000);
+
+    assertThat(request.refusal).isEqualTo(Refusal.NO_PROGRESS);
+    assertThat(queue.takeShedCaller()).isNull();
+  }
+
+  @Test
+  void aThreadThatReadTheClockBeforeARequestArrivedDoesNotRefuseIt() {
+    fillWindow();
+    now += MILLI;
+    Request request = submit(WRITE, "app");
+
+    now--;
+
+    assertThat(answerOne()).isSameAs(request);
   }
 
   @Test
@@ -204,8 +264,8 @@ class AdmissionQueueTest {
   void aDeadlineIncludesTheWaitAndIsRefusedOnceItCannotBeMet() {
     submit(10_000, WRITE);
     answerInRounds(4, 90);
-    Request tooShort = new Request(WRITE, "short", 100 * MILLI, true).submit();
-    Request longEnough = new Request(WRITE, "long", 1_000 * MILLI, true).submit();
+    Request tooShort = new Request(WRITE, "short", 100 * MILLI, 100 * MILLI).submit();
+    Request longEnough = new Request(WRITE, "long", 1_000 * MILLI, 1_000 * MILLI).submit();
 
     answerInRounds(1, 20);
 
@@ -216,7 +276,7 @@ class AdmissionQueueTest {
   @Test
   void aDeadlineThatPassesAtASilentGroupIsNotBlamedOnLoad() {
     submit(10_000, WRITE);
-    Request request = new Request(WRITE, "app", 1_000 * MILLI, true).submit();
+    Request request = new Request(WRITE, "app", 1_000 * MILLI, 1_000 * MILLI).submit();
 
     pass(1_000);
 
@@ -257,7 +317,7 @@ class AdmissionQueueTest {
   @Test
   void requestsWhoseClientsAreGoneOnArrivalStartSlowlyAndDelayNobody() {
     for (int i = 0; i < 100; i++) {
-      Request request = new Request(WRITE, "app", TIMEOUT_NANOS, false);
+      Request request = new Request(WRITE, "app", TIMEOUT_NANOS, NO_DEADLINE);
       request.presence = Presence.GAVE_UP;
       request.submit();
     }
@@ -295,7 +355,7 @@ class AdmissionQueueTest {
     List<Request> all = new ArrayList<>();
     for (int i = 0; i < 100_000; i++) {
       all.add(
-          new Request(WRITE, "app", TIMEOUT_NANOS, false) {
+          new Request(WRITE, "app", TIMEOUT_NANOS, NO_DEADLINE) {
             @Override
             protected void start(long spent) {
               hasStarted = true;

@@ -59,7 +59,7 @@ public final class AdmissionRuns {
     @Nullable Refusal refusal;
 
     Request(long timeoutMillis, boolean hasDeadline) {
-      super(WRITE, "app", timeoutMillis * MILLI, hasDeadline);
+      super(WRITE, "app", timeoutMillis * MILLI, hasDeadline ? timeoutMillis * MILLI : NO_DEADLINE);
     }
 
     Request submit() {

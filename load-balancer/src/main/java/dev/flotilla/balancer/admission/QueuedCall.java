@@ -45,7 +45,11 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
       long timeoutNanos,
       Function<CallOptions, CompletableFuture<A>> send,
       Function<KvAnswer.Failed, A> asAnswer) {
-    super(demand, permit.caller().shareName(), timeoutNanos, options.timeoutNanos() > 0);
+    super(
+        demand,
+        permit.caller().shareName(),
+        timeoutNanos,
+        options.timeoutNanos() > 0 ? options.timeoutNanos() : NO_DEADLINE);
     this.permit = permit;
     this.options = options;
     this.timeoutNanos = timeoutNanos;

@@ -94,9 +94,7 @@ public final class WebRequest {
     }
     long nanos = TimeUnit.MILLISECONDS.toNanos(RequestValues.timeoutMillis(TIMEOUT, timeout));
     long maxNanos = permit.admission().limits().maxTimeout().toNanos();
-    return hasAwaitedMemory
-        ? Math.max(1, Math.min(nanos, maxNanos) - permit.clientWait().memoryNanos())
-        : nanos;
+    return Math.max(1, Math.min(nanos, maxNanos) - permit.clientWait().memoryNanos());
   }
 
   /** Whether the request has {@code If-Match} or {@code If-None-Match}. */

@@ -74,6 +74,12 @@ public final class QueueMetrics {
 
     long millis = Math.min(FULL_MILLIS, TimeUnit.NANOSECONDS.toMillis(backlog.longestWaitNanos()));
     String caller = LimitUse.of(0, 1, backlog.unitsByCaller(), 1).caller();
+    // Clients with short timeouts never wait for long, however overloaded the cluster is.
+    String shedCaller = queue.takeShedCaller();
+    if (shedCaller != null && millis < FULL_MILLIS) {
+      millis = FULL_MILLIS;
+      caller = shedCaller;
+    }
     return new LimitUse(millis, FULL_MILLIS, caller, millis, FULL_MILLIS);
   }
 

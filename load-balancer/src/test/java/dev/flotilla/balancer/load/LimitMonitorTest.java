@@ -101,9 +101,28 @@ final class LimitMonitorTest {
         .contains("requests wait for the balancer; send less, or spread the clients");
   }
 
+  @Test
+  void clientsThatKeepGivingUpAreOverloadAlthoughNobodyWaitsLong() {
+    AdmissionQueue queue = new AdmissionQueue(() -> 0, (_, _) -> {}, () -> 0);
+    new QueueMetrics(queue, List.of(), () -> 0, id -> "g" + id).register(monitor, registry);
+    queue.recordShed(() -> "10.0.0.7");
+    assertThat(findingsAfter(10)).isEmpty();
+
+    for (int second = 0; second < 6; second++) {
+      queue.recordShed(() -> "10.0.0.7");
+      var _ = findingsAfter(1);
+    }
+    queue.recordShed(() -> "10.0.0.7");
+
+    assertThat(findingsAfter(1))
+        .singleElement()
+        .asString()
+        .contains("overloaded, mostly by 10.0.0.7: requests wait for the balancer");
+  }
+
   private static final class IdleTicket extends QueuedTicket {
     IdleTicket(String caller) {
-      super(Demand.ofKey(2, /* writes= */ true, 0), caller, Long.MAX_VALUE, false);
+      super(Demand.ofKey(2, /* writes= */ true, 0), caller, NO_DEADLINE, NO_DEADLINE);
     }
 
     @Override

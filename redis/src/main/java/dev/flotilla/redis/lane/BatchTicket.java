@@ -41,7 +41,7 @@ final class BatchTicket extends QueuedTicket {
         demandOf(context, jobs),
         jobs.getFirst().source.caller,
         ClusterTimeouts.timeoutNanos(context.router),
-        /* hasDeadline= */ false);
+        NO_DEADLINE);
     this.context = context;
     this.lane = lane;
     this.jobs = jobs;
