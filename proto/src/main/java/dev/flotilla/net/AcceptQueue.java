@@ -1,77 +1,84 @@
 package dev.flotilla.net;
 
-import dev.flotilla.admission.Presence;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.epoll.EpollSocketChannel;
-import io.netty.channel.epoll.EpollTcpInfo;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * A listening socket's handler, which passes on only a few new connections in each iteration of the
- * event loop that serves them, so that a storm of reconnects does not delay the established ones. A
- * connection whose client gives up meanwhile is closed unread, which is cheap. After that the
- * newest mostly go first, because the kernel's order would let every client time out just before
- * its turn.
+ * event loop that serves them, so that a storm of reconnects does not delay the established ones.
+ * Addresses are hashed onto {@linkplain AcceptLine lines} that take turns (stochastic fair
+ * queueing), so one machine's storm keeps few others waiting.
  */
-public final class AcceptQueue extends ChannelInboundHandlerAdapter {
+final class AcceptQueue extends ChannelInboundHandlerAdapter {
   static final int PER_ITERATION = 16;
-  private static final int TURNS_PER_OLDEST = 4;
-  private static final int TCP_CLOSE_WAIT = 8;
-
-  /** Accepted connections, oldest first. They are not registered with an event loop yet. */
-  private final Deque<Channel> waiting = new ArrayDeque<>();
-
-  /** The connections whose clients have sent and closed. */
-  private final Deque<Channel> closed = new ArrayDeque<>();
-
-  private final Executor nextIteration;
-  private final Function<Channel, Presence> presences;
-
-  /** The connections passed on in the serving loop's current iteration. */
-  private int turn;
-
-  private boolean isFull;
-
-  /** Whether a client has given up since the queue was last empty. */
-  private boolean takesNewest;
-
-  /** {@code nextIteration} runs a task once the serving loop has polled its sockets again. */
-  AcceptQueue(Executor nextIteration, Function<Channel, Presence> presences) {
-    this.nextIteration = nextIteration;
-    this.presences = presences;
-  }
 
   /**
-   * Returns the presence of a client to which nothing was sent yet. The kernel knows how long after
-   * its last data it closed, however late the connection is read.
+   * Above this length the queue polls the listener itself, which saves a wake-up and a channel for
+   * each connection.
    */
-  public static Presence presenceOf(Channel connection) {
-    if (!(connection instanceof EpollSocketChannel socket) || !socket.isOpen()) {
-      return Presence.WAITING;
-    }
-    try {
-      EpollTcpInfo info = socket.tcpInfo();
-      long silentNanos = TimeUnit.MILLISECONDS.toNanos(info.lastDataRecv() - info.lastAckRecv());
-      return info.state() == TCP_CLOSE_WAIT ? Presence.afterClosing(silentNanos) : Presence.WAITING;
-    } catch (ChannelException unused) {
-      return Presence.WAITING;
-    }
+  static final int POLLING_LENGTH = 256;
+
+  private static final long POLL_NANOS = 4_000_000L;
+  private static final int LINES = 31;
+
+  private final Executor nextIteration;
+  private final Function<Channel, AcceptedConnection> asConnection;
+  private final int maxLength;
+  private final List<AcceptLine> lines;
+  private int length;
+  private int nextLine;
+
+  /** The connections passed on in the serving loop's current iteration. */
+  private int passedOn;
+
+  private boolean isPolling;
+
+  /**
+   * Creates an empty queue.
+   *
+   * @param nextIteration runs a task once the serving loop has polled its sockets again
+   * @param maxLength the length above which new connections stay in the kernel's backlog
+   * @param onGaveUp is told of each connection that is closed unread
+   */
+  AcceptQueue(
+      Executor nextIteration,
+      Function<Channel, AcceptedConnection> asConnection,
+      int maxLength,
+      Consumer<AcceptedConnection> onGaveUp) {
+    this.nextIteration = nextIteration;
+    this.asConnection = asConnection;
+    this.maxLength = maxLength;
+    this.lines =
+        Stream.generate(() -> new AcceptLine(onGaveUp.andThen(unused -> length--)))
+            .limit(LINES)
+            .toList();
+  }
+
+  private static long now(ChannelHandlerContext context) {
+    return context.executor().ticker().nanoTime();
   }
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object accepted) {
-    waiting.add((Channel) accepted);
-    if (size() >= Listeners.BACKLOG) {
-      isFull = true;
+    add(asConnection.apply((Channel) accepted), now(context));
+    if (length > POLLING_LENGTH) {
       context.channel().config().setAutoRead(false);
+      if (!isPolling) {
+        schedulePoll(context, 0);
+      }
     }
+  }
+
+  private void add(AcceptedConnection connection, long now) {
+    lines.get(Math.floorMod(connection.address().hashCode(), LINES)).add(connection, now);
+    length++;
   }
 
   @Override
@@ -80,60 +87,62 @@ public final class AcceptQueue extends ChannelInboundHandlerAdapter {
     context.fireChannelReadComplete();
   }
 
-  private int size() {
-    return waiting.size() + closed.size();
+  private void schedulePoll(ChannelHandlerContext context, long delayNanos) {
+    isPolling = true;
+    var unused = context.executor().schedule(() -> poll(context), delayNanos, TimeUnit.NANOSECONDS);
   }
 
-  private void passOn(ChannelHandlerContext context) {
-    removeDeparted();
-    while (turn < PER_ITERATION && size() > 0) {
-      boolean takesOldest = !takesNewest || turn % TURNS_PER_OLDEST == 0;
-      if (takesOldest) {
-        removeDeparted();
+  private void poll(ChannelHandlerContext context) {
+    boolean isSwept = true;
+    try {
+      for (int i = 0; i < Listeners.QUEUED_ACCEPTS && length < maxLength; i++) {
+        AcceptedConnection connection = AcceptedSocket.accept(context.channel());
+        if (connection == null) {
+          break;
+        }
+        add(connection, now(context));
       }
-      boolean takesClosed = waiting.isEmpty() || !takesNewest || turn % TURNS_PER_OLDEST == 1;
-      if (takesClosed && !closed.isEmpty()) {
-        context.fireChannelRead(closed.removeFirst());
-      } else {
-        context.fireChannelRead(takesOldest ? waiting.removeFirst() : waiting.removeLast());
-      }
-      if (++turn == PER_ITERATION) {
-        nextIteration.execute(() -> context.executor().execute(() -> beginIteration(context)));
+      isSwept = passOn(context);
+    } finally {
+      isPolling = false;
+      if (length > POLLING_LENGTH) {
+        schedulePoll(context, isSwept ? POLL_NANOS : 0);
+      } else if (context.channel().isOpen()) {
+        context.channel().config().setAutoRead(true);
       }
     }
-    if (isFull && size() < Listeners.BACKLOG) {
-      isFull = false;
-      context.channel().config().setAutoRead(true);
+  }
+
+  /** Returns false if departed clients may be left at the head of a line. */
+  private boolean passOn(ChannelHandlerContext context) {
+    long now = now(context);
+    boolean isSwept = true;
+    for (AcceptLine line : lines) {
+      isSwept &= line.sweep(now);
     }
-    takesNewest &= size() > 0;
+    while (passedOn < PER_ITERATION && length > 0) {
+      AcceptLine line = lines.get(nextLine);
+      nextLine = (nextLine + 1) % LINES;
+      if (line.size() > 0) {
+        if (++passedOn == PER_ITERATION) {
+          nextIteration.execute(() -> context.executor().execute(() -> beginIteration(context)));
+        }
+        length--;
+        context.fireChannelRead(line.next().toChannel());
+      }
+    }
+    return isSwept;
   }
 
   private void beginIteration(ChannelHandlerContext context) {
-    turn = 0;
+    passedOn = 0;
     passOn(context);
-  }
-
-  /** Removes the oldest connections whose clients have left, unless the queue is short. */
-  private void removeDeparted() {
-    while (waiting.size() > PER_ITERATION) {
-      Presence presence = presences.apply(waiting.getFirst());
-      if (presence == Presence.WAITING) {
-        return;
-      } else if (presence == Presence.SENT_AND_CLOSED) {
-        closed.add(waiting.removeFirst());
-      } else {
-        waiting.removeFirst().unsafe().closeForcibly();
-        takesNewest = true;
-      }
-    }
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    waiting.addAll(closed);
-    waiting.forEach(connection -> connection.unsafe().closeForcibly());
-    waiting.clear();
-    closed.clear();
+    lines.forEach(AcceptLine::closeAll);
+    length = 0;
     context.fireChannelInactive();
   }
 }

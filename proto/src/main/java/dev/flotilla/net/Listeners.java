@@ -1,5 +1,6 @@
 package dev.flotilla.net;
 
+import dev.flotilla.admission.AdmissionQueue;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -32,6 +33,8 @@ public final class Listeners {
   /** The same for a listener with an {@link AcceptQueue}. */
   static final int QUEUED_ACCEPTS = 1_024;
 
+  private static final int MAX_QUEUED = 8_192;
+
   private Listeners() {}
 
   /**
@@ -41,9 +44,13 @@ public final class Listeners {
    *
    * @param server has the handlers and options of the connections, but no event loops or channel
    * @param serving the event loops that serve the connections
+   * @param admission is told of the clients that give up before they are served
    */
   public static Channel bind(
-      ServerBootstrap server, EventLoopGroup serving, InetSocketAddress address)
+      ServerBootstrap server,
+      EventLoopGroup serving,
+      InetSocketAddress address,
+      AdmissionQueue admission)
       throws IOException {
     EventLoopGroup accepting =
         new MultiThreadIoEventLoopGroup(
@@ -70,9 +77,13 @@ public final class Listeners {
     }
     Channel listener = bound.channel();
     EventExecutor loop = serving.iterator().next();
-    listener
-        .pipeline()
-        .addFirst(new AcceptQueue(task -> afterNextPoll(loop, task), AcceptQueue::presenceOf));
+    AcceptQueue queue =
+        new AcceptQueue(
+            task -> afterNextPoll(loop, task),
+            AcceptedSocket::of,
+            (int) Math.min(MAX_QUEUED, Network.maxDescriptors() / 2),
+            dropped -> admission.recordShed(dropped.address()::getHostAddress));
+    listener.pipeline().addFirst(queue);
     listener.closeFuture().addListener(unused -> stop.run());
     listener.config().setAutoRead(true);
     return listener;

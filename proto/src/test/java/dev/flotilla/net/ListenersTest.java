@@ -1,29 +1,33 @@
 package dev.flotilla.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
-import dev.flotilla.admission.Presence;
+import dev.flotilla.admission.AdmissionQueue;
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.IntFunction;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 class ListenersTest {
   private static final int CONNECTIONS = 40;
@@ -45,71 +49,81 @@ class ListenersTest {
     }
   }
 
-  /** Returns the positions of a burst's connections, in the order in which they are passed on. */
-  private static List<Integer> orderOf(List<EmbeddedChannel> burst, IntFunction<Presence> clients) {
-    Queue<Runnable> nextIteration = new ArrayDeque<>();
-    EmbeddedChannel listener =
-        new EmbeddedChannel(
-            new AcceptQueue(
-                nextIteration::add, connection -> clients.apply(burst.indexOf(connection))));
-    listener.writeInbound(burst.toArray());
-    while (!nextIteration.isEmpty()) {
-      nextIteration.remove().run();
-      listener.runPendingTasks();
+  private static Channel bind(ServerBootstrap server, Network network) throws IOException {
+    return Listeners.bind(
+        server,
+        network.loops(),
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+        new AdmissionQueue(() -> 0, (nanos, task) -> {}, () -> 0));
+  }
+
+  @Test
+  void aBurstThatMakesThePortPollIsServedWholeAndSoIsTheNextConnection() throws Exception {
+    Semaphore received = new Semaphore(0);
+    @Sharable
+    class Receiver extends SimpleChannelInboundHandler<ByteBuf> {
+      @Override
+      protected void channelRead0(ChannelHandlerContext context, ByteBuf bytes) {
+        InetSocketAddress client = (InetSocketAddress) context.channel().remoteAddress();
+        received.release(client.getAddress().isLoopbackAddress() ? bytes.readableBytes() : 0);
+      }
     }
-    return listener.inboundMessages().stream().map(burst::indexOf).toList();
-  }
+    try (Network network = new Network(1)) {
+      Channel listener = bind(new ServerBootstrap().childHandler(new Receiver()), network);
+      InetSocketAddress address = (InetSocketAddress) listener.localAddress();
+      List<Socket> clients = new ArrayList<>();
+      for (int burst : List.of(2 * AcceptQueue.POLLING_LENGTH, 1)) {
+        CompletableFuture<Boolean> isSent = new CompletableFuture<>();
+        network.nextLoop().execute(isSent::join);
+        for (int i = 0; i < burst; i++) {
+          clients.add(new Socket(address.getAddress(), address.getPort()));
+          clients.getLast().getOutputStream().write(1);
+        }
+        isSent.complete(true);
 
-  private static List<EmbeddedChannel> burst() {
-    return Stream.<EmbeddedChannel>generate(EmbeddedChannel::new).limit(100).toList();
-  }
-
-  @Test
-  void patientClientsArePassedOnInArrivalOrder() {
-    assertThat(orderOf(burst(), position -> Presence.WAITING)).hasSize(100).isSorted();
-  }
-
-  @Test
-  void clientsThatGaveUpAreClosedAndTheNewestThenGoFirst() {
-    List<EmbeddedChannel> burst = burst();
-
-    List<Integer> order =
-        orderOf(burst, position -> position < 10 ? Presence.GAVE_UP : Presence.WAITING);
-
-    assertThat(order).hasSize(90).startsWith(10, 99, 98, 97, 11);
-    assertThat(burst.subList(0, 10)).noneMatch(Channel::isOpen);
-  }
-
-  @Test
-  void clientsThatSentAndClosedAreAllPassedOnInOrder() {
-    assertThat(orderOf(burst(), position -> Presence.SENT_AND_CLOSED)).hasSize(100).isSorted();
+        assertThat(received.tryAcquire(burst, 30, TimeUnit.SECONDS)).isTrue();
+      }
+      for (Socket client : clients) {
+        client.close();
+      }
+      listener.close().sync();
+    }
   }
 
   @Test
-  void whileTheServingLoopIsBusyFewConnectionsArePassedOnAndAbandonedOnesAreClosed() {
-    List<EmbeddedChannel> burst = burst();
-    AtomicReference<Presence> clients = new AtomicReference<>(Presence.WAITING);
-    EmbeddedChannel listener =
-        new EmbeddedChannel(new AcceptQueue(neverRuns -> {}, connection -> clients.get()));
-    burst.subList(0, 60).forEach(listener::writeInbound);
+  @EnabledOnOs(OS.LINUX)
+  void aSocketWithoutAChannelKnowsItsClientAndWhetherItHasClosed() throws Exception {
+    try (Network network = new Network(1)) {
+      Channel listener = new EpollServerSocketChannel();
+      listener.config().setAutoRead(false);
+      network.loops().register(listener).sync();
+      listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)).sync();
+      InetSocketAddress address = (InetSocketAddress) listener.localAddress();
+      assertThat(AcceptedSocket.accept(listener)).isNull();
 
-    clients.set(Presence.GAVE_UP);
-    listener.writeInbound(burst.subList(60, 100).toArray());
+      try (Socket client = new Socket(address.getAddress(), address.getPort())) {
+        AcceptedConnection accepted =
+            await().until(() -> AcceptedSocket.accept(listener), Objects::nonNull);
+        assertThat(accepted.address()).isEqualTo(client.getLocalAddress());
+        assertThat(accepted.closedAfterNanos()).isEqualTo(AcceptedConnection.OPEN);
 
-    assertThat(listener.inboundMessages()).hasSize(AcceptQueue.PER_ITERATION);
-    assertThat(burst.subList(AcceptQueue.PER_ITERATION, 60)).noneMatch(Channel::isOpen);
+        client.shutdownOutput();
+        await().until(() -> accepted.closedAfterNanos() != AcceptedConnection.OPEN);
+        accepted.close();
+        assertThat(client.getInputStream().read()).isEqualTo(-1);
+      }
+    }
   }
 
   @Test
   void aPortAcceptsWhileItsServingLoopIsBlockedAndItsThreadEndsWithIt() throws Exception {
     try (Network network = new Network(1)) {
       Channel listener =
-          Listeners.bind(
+          bind(
               new ServerBootstrap()
                   .handler(new Counter())
                   .childHandler(new ChannelInboundHandlerAdapter()),
-              network.loops(),
-              new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+              network);
       InetSocketAddress address = (InetSocketAddress) listener.localAddress();
       CompletableFuture<Boolean> isBlocked = new CompletableFuture<>();
       network

@@ -76,7 +76,8 @@ public final class WebServer implements AutoCloseable {
                 });
     try {
       InetSocketAddress local = new InetSocketAddress(address, options.port());
-      return new WebServer(Listeners.bind(server, network.loops(), local), connections);
+      return new WebServer(
+          Listeners.bind(server, network.loops(), local, admission.queue()), connections);
     } catch (IOException e) {
       connections.close();
       throw e;

@@ -2,7 +2,7 @@ package dev.flotilla.balancer.redis;
 
 import dev.flotilla.admission.Demand;
 import dev.flotilla.admission.Presence;
-import dev.flotilla.net.AcceptQueue;
+import dev.flotilla.net.AcceptedSocket;
 import io.netty.channel.Channel;
 
 /** Tells a client that has timed out from one that sends and closes. */
@@ -16,7 +16,7 @@ final class HangUps {
     }
     // A busy balancer may read a new connection's command and its end together.
     Presence known =
-        client.session.hasReplied() ? Presence.WAITING : AcceptQueue.presenceOf(channel);
+        client.session.hasReplied() ? Presence.WAITING : AcceptedSocket.presenceOf(channel);
     return known != Presence.WAITING
         ? known
         : Presence.afterClosing(client.loop.nanoTime() - reader.lastInputNanos);

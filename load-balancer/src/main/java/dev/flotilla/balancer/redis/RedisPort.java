@@ -171,7 +171,8 @@ public final class RedisPort implements AutoCloseable {
     return Listeners.bind(
         server,
         clients.loops().size() == 1 ? loop : loop.parent(),
-        new InetSocketAddress(listen.host(), listen.port()));
+        new InetSocketAddress(listen.host(), listen.port()),
+        host.admission().queue());
   }
 
   /** Delays the first connections until the command service is loaded. */
