@@ -3,6 +3,7 @@ package dev.flotilla.net;
 import dev.flotilla.admission.Presence;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -10,8 +11,8 @@ import java.util.function.Consumer;
  * order. A connection whose client gives up meanwhile is closed unread, which is cheap.
  *
  * <p>While clients give up, the newest go first, because in arrival order every client would time
- * out just after its turn. A client that outwaits those that gave up is patient, and goes before
- * the newest, so that it does not starve.
+ * out just after its turn. A client that outwaits those that gave up is patient. Such clients and
+ * those that sent and closed get every other turn, so that they do not starve.
  */
 final class AcceptLine {
   /** A line of this length is served soon, so its clients are not checked. */
@@ -25,12 +26,26 @@ final class AcceptLine {
   /** The number of timeouts in their moving average. */
   private static final int AVERAGED_TIMEOUTS = 256;
 
-  private record Entry(AcceptedConnection connection, long acceptedNanos) {}
+  private static final class Entry {
+    final AcceptedConnection connection;
+    final long acceptedNanos;
+
+    /** How long the client had waited when it was last seen connected. */
+    long openForNanos;
+
+    Entry(AcceptedConnection connection, long acceptedNanos) {
+      this.connection = connection;
+      this.acceptedNanos = acceptedNanos;
+    }
+  }
 
   private final Deque<Entry> waiting = new ArrayDeque<>();
 
-  /** The connections whose clients are patient, or have sent and closed. They go first. */
-  private final Deque<AcceptedConnection> preferred = new ArrayDeque<>();
+  /** The connections whose clients have outwaited others. They may still give up later. */
+  private final Deque<Entry> patient = new ArrayDeque<>();
+
+  /** The connections whose clients have sent and closed. */
+  private final Deque<Entry> closed = new ArrayDeque<>();
 
   private final Consumer<AcceptedConnection> onGaveUp;
 
@@ -38,6 +53,7 @@ final class AcceptLine {
   private long timeoutNanos;
 
   private long lastTimeoutNanos;
+  private int turns;
 
   AcceptLine(Consumer<AcceptedConnection> onGaveUp) {
     this.onGaveUp = onGaveUp;
@@ -48,7 +64,7 @@ final class AcceptLine {
   }
 
   int size() {
-    return waiting.size() + preferred.size();
+    return waiting.size() + patient.size() + closed.size();
   }
 
   private boolean hasTimeouts() {
@@ -61,26 +77,32 @@ final class AcceptLine {
       timeoutNanos = 0;
     }
     for (int i = 0; i < REMOVALS_PER_SWEEP; i++) {
-      if (!sortOutOldest(nowNanos)) {
+      if (!sortOutOldest(patient, nowNanos) && !sortOutOldest(waiting, nowNanos)) {
         return true;
       }
     }
     return false;
   }
 
-  private boolean sortOutOldest(long nowNanos) {
-    if (waiting.size() <= SHORT_LENGTH) {
+  private boolean sortOutOldest(Deque<Entry> entries, long nowNanos) {
+    Entry oldest = entries.peekFirst();
+    if (oldest == null || size() <= SHORT_LENGTH) {
       return false;
     }
-    Entry oldest = waiting.getFirst();
     long closedAfterNanos = oldest.connection.closedAfterNanos();
-    boolean isOpen = closedAfterNanos == AcceptedConnection.OPEN;
-    if (isOpen && !hasOutwaited(oldest, nowNanos)) {
-      return false;
+    long ageNanos = nowNanos - oldest.acceptedNanos;
+    if (closedAfterNanos == AcceptedConnection.OPEN) {
+      oldest.openForNanos = ageNanos;
+      boolean hasOutwaited = hasTimeouts() && ageNanos > timeoutNanos + timeoutNanos / 3;
+      return entries == waiting && hasOutwaited && patient.add(entries.removeFirst());
     }
-    waiting.removeFirst();
-    if (isOpen || Presence.afterClosing(closedAfterNanos) == Presence.SENT_AND_CLOSED) {
-      preferred.add(oldest.connection);
+    if (closedAfterNanos == AcceptedConnection.RESET) {
+      // A reset counts as a timeout only if this client was seen waiting, or others time out.
+      closedAfterNanos = Math.max(oldest.openForNanos, Math.min(ageNanos, timeoutNanos));
+    }
+    entries.removeFirst();
+    if (Presence.afterClosing(closedAfterNanos) == Presence.SENT_AND_CLOSED) {
+      closed.add(oldest);
     } else {
       timeoutNanos += (closedAfterNanos - timeoutNanos) / (hasTimeouts() ? AVERAGED_TIMEOUTS : 1);
       lastTimeoutNanos = nowNanos;
@@ -90,23 +112,20 @@ final class AcceptLine {
     return true;
   }
 
-  private boolean hasOutwaited(Entry entry, long nowNanos) {
-    return hasTimeouts() && nowNanos - entry.acceptedNanos > timeoutNanos + timeoutNanos / 3;
-  }
-
   /** Removes the connection whose turn it is. The line must not be empty. */
   AcceptedConnection next() {
-    if (!preferred.isEmpty()) {
-      return preferred.removeFirst();
-    }
+    Deque<Entry> older = patient.isEmpty() ? closed : patient;
     boolean takesNewest = hasTimeouts() && waiting.size() > SHORT_LENGTH;
-    return (takesNewest ? waiting.removeLast() : waiting.removeFirst()).connection;
+    if (takesNewest && (older.isEmpty() || ++turns % 2 == 0)) {
+      return waiting.removeLast().connection;
+    }
+    return (older.isEmpty() ? waiting : older).removeFirst().connection;
   }
 
   void closeAll() {
-    waiting.forEach(entry -> entry.connection.close());
-    preferred.forEach(AcceptedConnection::close);
-    waiting.clear();
-    preferred.clear();
+    for (Deque<Entry> entries : List.of(waiting, patient, closed)) {
+      entries.forEach(entry -> entry.connection.close());
+      entries.clear();
+    }
   }
 }

@@ -8,6 +8,9 @@ interface AcceptedConnection {
   /** The result of {@link #closedAfterNanos} while the client is not known to have closed. */
   long OPEN = -1;
 
+  /** Its result after a reset, whose time the kernel does not record. Jedis closes that way. */
+  long RESET = -2;
+
   InetAddress address();
 
   /** Returns how long after its last byte the client has closed the connection. */

@@ -24,6 +24,7 @@ import org.slf4j.LoggerFactory;
 public final class AcceptedSocket implements AcceptedConnection {
   private static final int SOL_TCP = 6;
   private static final int TCP_INFO = 11;
+  private static final int TCP_CLOSE = 7;
   private static final int TCP_CLOSE_WAIT = 8;
 
   // Offsets in Linux's struct tcp_info. The two times are milliseconds before now.
@@ -81,7 +82,7 @@ public final class AcceptedSocket implements AcceptedConnection {
    */
   public static Presence presenceOf(Channel connection) {
     long nanos = of(connection).closedAfterNanos();
-    return nanos == OPEN ? Presence.WAITING : Presence.afterClosing(nanos);
+    return nanos == OPEN || nanos == RESET ? Presence.WAITING : Presence.afterClosing(nanos);
   }
 
   @Override
@@ -102,14 +103,23 @@ public final class AcceptedSocket implements AcceptedConnection {
       return OPEN;
     }
     long millis = Math.max(0, info.getInt(LAST_DATA_RECV) - info.getInt(LAST_ACK_RECV));
-    return info.get(STATE) == TCP_CLOSE_WAIT ? TimeUnit.MILLISECONDS.toNanos(millis) : OPEN;
+    return switch (info.get(STATE)) {
+      case TCP_CLOSE_WAIT -> TimeUnit.MILLISECONDS.toNanos(millis);
+      case TCP_CLOSE -> RESET;
+      default -> OPEN;
+    };
   }
 
   @Override
   public Channel toChannel() {
-    return channel != null
-        ? channel
-        : new EpollSocketChannel(Objects.requireNonNull(socket).intValue());
+    if (channel != null) {
+      return channel;
+    }
+    // Netty never reads or closes a channel that was created with a pending error, such as a reset.
+    // Creating the first channel clears that error.
+    int descriptor = Objects.requireNonNull(socket).intValue();
+    Channel first = new EpollSocketChannel(descriptor);
+    return first.isActive() ? first : new EpollSocketChannel(descriptor);
   }
 
   @Override

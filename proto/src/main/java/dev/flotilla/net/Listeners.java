@@ -81,7 +81,7 @@ public final class Listeners {
         new AcceptQueue(
             task -> afterNextPoll(loop, task),
             AcceptedSocket::of,
-            (int) Math.min(MAX_QUEUED, Network.maxDescriptors() / 2),
+            (int) Math.min(MAX_QUEUED, Network.maxDescriptors() * 2 / 5),
             dropped -> admission.recordShed(dropped.address()::getHostAddress));
     listener.pipeline().addFirst(queue);
     listener.closeFuture().addListener(unused -> stop.run());

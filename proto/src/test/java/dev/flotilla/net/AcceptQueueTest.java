@@ -131,6 +131,26 @@ class AcceptQueueTest {
   }
 
   @Test
+  void clientsThatResetAfterWaitingHaveGivenUp() {
+    List<Client> burst = connect(100);
+    listener.advanceTimeBy(TIMEOUT_MILLIS, MILLISECONDS);
+    connect(100);
+
+    burst.forEach(client -> client.closedAfterNanos = AcceptedConnection.RESET);
+
+    assertThat(serveAll()).hasSize(100).doesNotContainAnyElementsOf(burst);
+  }
+
+  @Test
+  void clientsThatSentAndResetArePassedOnHoweverLateThatIsNoticed() {
+    List<Client> burst = connect(100);
+    burst.forEach(client -> client.closedAfterNanos = AcceptedConnection.RESET);
+    listener.advanceTimeBy(TIMEOUT_MILLIS, MILLISECONDS);
+
+    assertThat(serveAll()).isEqualTo(burst);
+  }
+
+  @Test
   void addressesTakeTurns() {
     connect(1_000);
     List<Client> other = connect(1, "10.0.0.2");

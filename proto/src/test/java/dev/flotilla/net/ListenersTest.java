@@ -112,6 +112,17 @@ class ListenersTest {
         accepted.close();
         assertThat(client.getInputStream().read()).isEqualTo(-1);
       }
+
+      try (Socket client = new Socket(address.getAddress(), address.getPort())) {
+        client.setSoLinger(true, 0);
+      }
+      AcceptedConnection reset =
+          await().until(() -> AcceptedSocket.accept(listener), Objects::nonNull);
+      await().until(() -> reset.closedAfterNanos() == AcceptedConnection.RESET);
+      Channel channel = reset.toChannel();
+      assertThat(channel.isActive()).isTrue();
+      network.loops().register(channel).sync();
+      assertThat(channel.closeFuture().await(30, TimeUnit.SECONDS)).isTrue();
     }
   }
 
