@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.redis;
 
 import static dev.flotilla.redis.command.CommandFlag.ADMIN;
+import static dev.flotilla.redis.command.CommandFlag.LARGE_LOCAL_REPLY;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
@@ -105,7 +106,11 @@ final class ClientCommands {
         -2,
         "Describes the connections of this balancer.",
         this::list,
-        ADMIN_FLAGS);
+        ADMIN,
+        NOSCRIPT,
+        LOADING,
+        STALE,
+        LARGE_LOCAL_REPLY);
     local.addAsync(
         "CLIENT|KILL [ip:port] [ID client-id] [TYPE (NORMAL | MASTER | REPLICA | PUBSUB)]"
             + " [USER username] [ADDR ip:port] [LADDR ip:port] [SKIPME (YES | NO)] [MAXAGE seconds]",

@@ -244,6 +244,8 @@ final class CommandIntake {
       // sockets, or it could overtake the SUBSCRIBE, and the subscriber would miss the message.
       delayedPublish = true;
       client.loop.afterAllHaveRead(clients.loops(), client.session.pause(received));
+    } else if (command != null && command.spec.has(CommandFlag.LARGE_LOCAL_REPLY)) {
+      client.loop.runInTurn(clients.loops(), connection, client.session.pause(received));
     }
     return true;
   }

@@ -6,10 +6,14 @@ import dev.flotilla.net.Network;
 import dev.flotilla.redis.runtime.IoLoop;
 import io.netty.channel.EventLoop;
 import io.netty.channel.SingleThreadEventLoop;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -63,6 +67,11 @@ final class ConnectionLoop implements IoLoop {
   private boolean awaitsOtherLoops;
   private boolean polling;
 
+  /** The tasks of {@link #runInTurn}, by connection, in the order of their turns. */
+  private final SequencedMap<ClientConnection, Queue<Runnable>> turns = new LinkedHashMap<>();
+
+  private boolean isTurnScheduled;
+
   ConnectionLoop(CacheLoop cacheLoop, LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
     this.eventLoop = cacheLoop.loop();
@@ -85,6 +94,7 @@ final class ConnectionLoop implements IoLoop {
 
   void remove(ClientConnection connection) {
     connections.remove(connection);
+    turns.remove(connection);
   }
 
   /** Schedules {@link ClientConnection#processPending} to run after the currently queued tasks. */
@@ -161,6 +171,36 @@ final class ConnectionLoop implements IoLoop {
           CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
               .thenRun(() -> tasks.forEach(this::execute));
     }
+  }
+
+  /**
+   * Runs one such task for each iteration of all loops. If thousands of connections ask for a large
+   * reply together, each is then sent or counted before the next is built, and other commands run
+   * in between.
+   */
+  void runInTurn(List<ConnectionLoop> loops, ClientConnection connection, Runnable task) {
+    turns.computeIfAbsent(connection, _ -> new ArrayDeque<>(1)).add(task);
+    scheduleTurn(loops);
+  }
+
+  private void scheduleTurn(List<ConnectionLoop> loops) {
+    if (!isTurnScheduled && !turns.isEmpty()) {
+      isTurnScheduled = true;
+      var _ = nextRead().thenRun(() -> afterAllHaveRead(loops, () -> takeTurn(loops)));
+    }
+  }
+
+  private void takeTurn(List<ConnectionLoop> loops) {
+    Map.Entry<ClientConnection, Queue<Runnable>> first = turns.pollFirstEntry();
+    if (first != null) {
+      Runnable task = first.getValue().remove();
+      if (!first.getValue().isEmpty()) {
+        turns.putLast(first.getKey(), first.getValue());
+      }
+      runIsolated(first.getKey(), _ -> task.run());
+    }
+    isTurnScheduled = false;
+    scheduleTurn(loops);
   }
 
   /** Runs an action, and closes the connection if it throws, so that others are not affected. */

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.redis;
 
 import static dev.flotilla.redis.command.CommandFlag.ADMIN;
+import static dev.flotilla.redis.command.CommandFlag.LARGE_LOCAL_REPLY;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
@@ -58,7 +59,10 @@ final class SlowLogCommands {
         -2,
         "Returns the newest slow commands of all balancers, with their keys and without values.",
         this::get,
-        FLAGS);
+        ADMIN,
+        LOADING,
+        STALE,
+        LARGE_LOCAL_REPLY);
     local.addAsync(
         "SLOWLOG|LEN",
         2,

@@ -56,6 +56,8 @@ public enum CommandFlag implements CommandTrait {
   /** The reply is followed by unsolicited messages, so the command is not allowed in MULTI. */
   FEEDS_CONNECTION,
 
+  /** The balancer builds a reply that may be very large, without reserving its memory first. */
+  LARGE_LOCAL_REPLY,
   /** The command is allowed on a subscribed RESP2 connection. */
   RUNS_WHILE_SUBSCRIBED,
   /** The command changes what the connection's later commands mean, as MULTI and SELECT do. */

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.command;
 
+import static dev.flotilla.redis.command.CommandFlag.LARGE_LOCAL_REPLY;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
@@ -35,6 +36,7 @@ final class Introspection {
             none,
             "Describes all commands.",
             (_, _) -> info(List.of()),
+            LARGE_LOCAL_REPLY,
             LOADING,
             STALE,
             CommandTrait.RUNS_LOCALLY)
@@ -53,6 +55,7 @@ final class Introspection {
             none,
             "Returns the arity, the flags and the key positions of commands.",
             (_, arguments) -> info(names(arguments)),
+            LARGE_LOCAL_REPLY,
             LOADING,
             STALE,
             CommandTrait.RUNS_LOCALLY)
@@ -62,6 +65,7 @@ final class Introspection {
             none,
             "Returns the summary and the syntax of commands.",
             (_, arguments) -> docs(names(arguments)),
+            LARGE_LOCAL_REPLY,
             LOADING,
             STALE,
             CommandTrait.RUNS_LOCALLY)
@@ -71,6 +75,7 @@ final class Introspection {
             none,
             "Lists the names of the commands.",
             (_, arguments) -> list(arguments),
+            LARGE_LOCAL_REPLY,
             LOADING,
             STALE,
             CommandTrait.RUNS_LOCALLY)
