@@ -14,6 +14,9 @@ public record MemoryPlan(long heapBytes, boolean sharesHeap) {
   /** The share of a caller in a small pool, which fits the largest request of any protocol. */
   private static final long MIN_SHARE_BYTES = 32 * MIB;
 
+  /** The memory of the largest response, a transaction's, as received and as forwarded. */
+  private static final long RESPONSE_BYTES = 9 * MIB;
+
   /** The plan of a balancer with the least memory that is supported. */
   public static final MemoryPlan SMALLEST = forHeap(185 * MIB);
 
@@ -81,11 +84,19 @@ public record MemoryPlan(long heapBytes, boolean sharesHeap) {
   }
 
   /**
-   * Returns how much of a caller's share its requests to one destination, such as a group, may
-   * hold. The rest is for its other requests while that destination is silent.
+   * Returns how much of an account's or a caller's limit the bodies of requests may hold. A request
+   * keeps its body while it waits for the memory of its response, so one response must always fit.
+   */
+  public static long bodyLimit(long limit) {
+    return limit - RESPONSE_BYTES;
+  }
+
+  /**
+   * Returns how much a caller's bodies for one destination, such as a group, may hold. The rest of
+   * its {@link #bodyLimit} is for its other requests while that destination is silent.
    */
   public long destinationLimit(Account account) {
-    return callerLimit(account) / 4 * 3;
+    return bodyLimit(callerLimit(account)) / 4 * 3;
   }
 
   /** Returns the size below which a cache does not shrink. */

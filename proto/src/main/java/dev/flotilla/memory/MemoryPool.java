@@ -5,6 +5,7 @@ import static dev.flotilla.memory.Account.Kind.LASTING;
 import static dev.flotilla.memory.Account.Kind.TRANSIENT;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,8 +34,28 @@ public final class MemoryPool {
       Comparator.comparing((Map.Entry<Reservation, Evictable> it) -> !it.getValue().isLastResort())
           .thenComparingLong(it -> it.getKey().bytes());
 
-  /** An account, one caller's part of it, or that caller's part for one destination. */
-  private record Share(Account account, @Nullable String caller, @Nullable String destination) {}
+  /** An account, or the part of it for one caller, for bodies, or for one destination. */
+  private record Share(
+      Account account, @Nullable String caller, boolean onlyBodies, @Nullable String destination) {
+    static Share of(Account account, @Nullable String caller) {
+      return new Share(account, caller, /* onlyBodies= */ false, null);
+    }
+
+    static Share ofBodies(@Nullable String caller, @Nullable String destination) {
+      return new Share(Account.REQUESTS, caller, /* onlyBodies= */ true, destination);
+    }
+
+    boolean isAccount() {
+      return caller == null && !onlyBodies;
+    }
+
+    boolean includes(Share other) {
+      return account == other.account
+          && (!onlyBodies || other.onlyBodies)
+          && (caller == null || caller.equals(other.caller))
+          && (destination == null || destination.equals(other.destination));
+    }
+  }
 
   private static final class Waiter {
     final Reservation reservation;
@@ -41,12 +63,22 @@ public final class MemoryPool {
     final CompletableFuture<Boolean> granted = new CompletableFuture<>();
     long arrival;
 
-    /** The part of the account that reservations hold which arrived after this waiter. */
-    long overtakenBytes;
+    /** What later arrivals hold of each of the reservation's shares. */
+    final long[] overtakenBytes;
+
+    /** Whether a share is draining for this waiter. */
+    boolean drains;
 
     Waiter(Reservation reservation, long bytes) {
       this.reservation = reservation;
       this.bytes = bytes;
+      this.overtakenBytes = new long[reservation.parts.size()];
+    }
+
+    void addOvertaken(Share narrowest, long more) {
+      for (int i = 0; i < overtakenBytes.length; i++) {
+        overtakenBytes[i] += reservation.parts.get(i).includes(narrowest) ? more : 0;
+      }
     }
   }
 
@@ -76,6 +108,9 @@ public final class MemoryPool {
 
   /** The shares that take no new holders, because a waiter needs what later arrivals hold. */
   private final Set<Share> draining = new HashSet<>();
+
+  /** Whether a waiter lacks only what other accounts hold. */
+  private boolean isPoolShort;
 
   /** The heap of all accounts but the caches. */
   private volatile long workBytes;
@@ -115,7 +150,7 @@ public final class MemoryPool {
   /** Returns the caller that holds the most of an account, with its bytes. */
   public synchronized Optional<Map.Entry<String, Long>> largestCaller(Account account) {
     return shares.entrySet().stream()
-        .filter(share -> share.getKey().account == account && share.getKey().destination == null)
+        .filter(share -> share.getKey().account == account && !share.getKey().onlyBodies)
         .max(Map.Entry.comparingByValue())
         .map(share -> Map.entry(Objects.requireNonNull(share.getKey().caller), share.getValue()));
   }
@@ -126,32 +161,44 @@ public final class MemoryPool {
   }
 
   public Reservation open(Account account, @Nullable String caller) {
-    return new Reservation(account, caller == null ? null : new Share(account, caller, null), null);
+    Share all = Share.of(account, null);
+    return new Reservation(caller == null ? List.of(all) : List.of(Share.of(account, caller), all));
   }
 
-  /** Opens a reservation that also counts against the {@link MemoryPlan#destinationLimit}. */
-  public Reservation open(Account account, String caller, String destination) {
-    return new Reservation(
-        account, new Share(account, caller, null), new Share(account, caller, destination));
+  /**
+   * Opens a reservation in {@link Account#REQUESTS} that also counts against the {@link
+   * MemoryPlan#bodyLimit}, and against the {@link MemoryPlan#destinationLimit} if it has a
+   * destination.
+   */
+  public Reservation openBody(String caller, @Nullable String destination) {
+    List<Share> parts =
+        List.of(
+            Share.ofBodies(caller, destination),
+            Share.ofBodies(caller, null),
+            Share.of(Account.REQUESTS, caller),
+            Share.ofBodies(null, null),
+            Share.of(Account.REQUESTS, null));
+    return new Reservation(destination == null ? parts.subList(1, parts.size()) : parts);
   }
 
   /** The bytes that one holder has in one account. Once closed, it gets no more. */
   public final class Reservation implements AutoCloseable {
     private final Account account;
-    private final @Nullable Share share;
-    private final @Nullable Share destination;
+
+    /** The shares that this reservation counts against, the narrowest first. */
+    private final List<Share> parts;
 
     // Written under the pool's lock.
+    private final List<Waiter> ownWaiters = new ArrayList<>(0);
     private volatile long bytes;
     private boolean closed;
     private @Nullable Evictable holder;
     private long arrival;
     private boolean mayOvertake;
 
-    private Reservation(Account account, @Nullable Share share, @Nullable Share destination) {
-      this.account = account;
-      this.share = share;
-      this.destination = destination;
+    private Reservation(List<Share> parts) {
+      this.account = parts.getFirst().account;
+      this.parts = parts;
     }
 
     /** Lets this reservation pass all waiters, who may need other memory that its owner holds. */
@@ -169,6 +216,13 @@ public final class MemoryPool {
       return bytes;
     }
 
+    /** Returns what this reservation's caller holds of the account, or 0 without a caller. */
+    public long callerBytes() {
+      synchronized (MemoryPool.this) {
+        return shares.getOrDefault(Share.of(account, parts.getFirst().caller), 0L);
+      }
+    }
+
     /**
      * Returns how much this reservation can grow now, which is negative beyond a limit. The limits
      * are the account's, the caller's share, and the part of the pool for its {@link Account.Kind}.
@@ -184,13 +238,19 @@ public final class MemoryPool {
       return bytes == 0
           && !mayOvertake
           && !draining.isEmpty()
-          && (draining.contains(destination)
-              || draining.contains(share)
-              || draining.contains(new Share(account, null, null)));
+          && !Collections.disjoint(draining, parts);
     }
 
     private long room() {
-      long room = Math.min(freeBytes(account), Math.min(roomIn(share), roomIn(destination)));
+      long room = Long.MAX_VALUE;
+      for (Share part : parts) {
+        room = Math.min(room, roomIn(part));
+      }
+      return room;
+    }
+
+    private long roomInAccount() {
+      long room = freeBytes(account);
       if (account.kind == LASTING) {
         room = Math.min(room, plan.poolBytes() - plan.limit(Account.REQUESTS) - lastingBytes);
       }
@@ -199,20 +259,16 @@ public final class MemoryPool {
       return account.kind == DIRECT ? room : Math.min(room, pool - workBytes);
     }
 
-    private long roomIn(@Nullable Share part) {
-      if (part == null) {
-        return Long.MAX_VALUE;
+    private long roomIn(Share part) {
+      if (part.isAccount()) {
+        return roomInAccount();
       }
-      long limit =
-          part.destination == null ? plan.callerLimit(account) : plan.destinationLimit(account);
+      long limit = part.caller == null ? plan.limit(account) : plan.callerLimit(account);
+      if (part.onlyBodies) {
+        limit =
+            part.destination == null ? MemoryPlan.bodyLimit(limit) : plan.destinationLimit(account);
+      }
       return limit - shares.getOrDefault(part, 0L);
-    }
-
-    private Share narrowestShareWithout(long needed) {
-      if (destination != null && roomIn(destination) < needed) {
-        return destination;
-      }
-      return share != null && roomIn(share) < needed ? share : new Share(account, null, null);
     }
 
     /** Grows without waiting, and returns whether there was room. */
@@ -245,14 +301,24 @@ public final class MemoryPool {
         return CompletableFuture.completedFuture(true);
       }
       Waiter waiter = new Waiter(this, more);
-      update(() -> {
+      update(effects -> {
         waiter.arrival = ++arrivals;
-        waiters.add(waiter);
+        if (closed) {
+          effects.add(() -> waiter.granted.complete(false));
+        } else if (!tryGrant(waiter, effects)) {
+          waiters.add(waiter);
+          ownWaiters.add(waiter);
+        }
       });
       var unused =
           waiter.granted.thenAccept(isGranted -> {
             if (!isGranted) {
-              update(() -> waiters.remove(waiter));
+              update(effects -> {
+                ownWaiters.remove(waiter);
+                if (waiters.remove(waiter) && waiter.drains) {
+                  grantWaiters(effects);
+                }
+              });
             }
           });
       return waiter.granted;
@@ -284,14 +350,17 @@ public final class MemoryPool {
       used.addAndGet(account.ordinal(), more);
       workBytes = workBytes + (account.kind == DIRECT ? 0 : more);
       lastingBytes += account.kind == LASTING ? more : 0;
-      addTo(share, more);
-      addTo(destination, more);
-      if (account.kind == TRANSIENT) {
+      for (Share part : parts) {
+        if (!part.isAccount() && shares.merge(part, more, Long::sum) == 0) {
+          shares.remove(part);
+        }
+      }
+      if (account.kind == TRANSIENT && more != 0) {
         for (Waiter earlier : waiters) {
           if (earlier.arrival >= arrival) {
             break;
           }
-          earlier.overtakenBytes += earlier.reservation.account == account ? more : 0;
+          earlier.addOvertaken(parts.getFirst(), more);
         }
       }
       if (holder != null && bytes == 0) {
@@ -301,15 +370,20 @@ public final class MemoryPool {
       }
     }
 
-    private void addTo(@Nullable Share part, long more) {
-      if (part != null && shares.merge(part, more, Long::sum) == 0) {
-        shares.remove(part);
-      }
-    }
-
-    private void end() {
+    /**
+     * Checks the other waiters only if one may gain, because thousands of calls can end at once.
+     */
+    private void end(List<Runnable> effects) {
+      boolean mayUnblock = bytes > 0 && (account != Account.CONNECTIONS || isPoolShort);
       closed = true;
       updateTotals(-bytes);
+      for (Waiter own : ownWaiters) {
+        mayUnblock |= waiters.remove(own) && own.drains;
+        effects.add(() -> own.granted.complete(false));
+      }
+      if (mayUnblock) {
+        grantWaiters(effects);
+      }
     }
 
     @Override
@@ -318,11 +392,10 @@ public final class MemoryPool {
     }
   }
 
-  private void update(Runnable change) {
+  private void update(Consumer<List<Runnable>> change) {
     List<Runnable> effects = new ArrayList<>(0);
     synchronized (this) {
-      change.run();
-      grantWaiters(effects);
+      change.accept(effects);
     }
     run(effects);
   }
@@ -335,31 +408,39 @@ public final class MemoryPool {
 
   private void grantWaiters(List<Runnable> effects) {
     draining.clear();
+    isPoolShort = false;
     for (Iterator<Waiter> all = waiters.iterator(); all.hasNext(); ) {
-      Waiter next = all.next();
-      Reservation reservation = next.reservation;
-      if (reservation.closed) {
+      if (tryGrant(all.next(), effects)) {
         all.remove();
-        effects.add(() -> next.granted.complete(false));
-        continue;
-      }
-      if (reservation.mustYield()) {
-        continue;
-      }
-      long missing = next.bytes - reservation.room();
-      if (missing <= 0) {
-        all.remove();
-        reservation.arrival = reservation.bytes == 0 ? next.arrival : reservation.arrival;
-        reservation.updateTotals(next.bytes);
-        effects.add(() -> {
-          if (!next.granted.complete(true)) {
-            reservation.adjust(-next.bytes); // the waiter has just given up
-          }
-        });
-      } else if (missing <= next.overtakenBytes) {
-        draining.add(reservation.narrowestShareWithout(next.bytes));
       }
     }
+  }
+
+  /** Grants a waiter its bytes, or drains its narrowest short share if it was overtaken there. */
+  private boolean tryGrant(Waiter waiter, List<Runnable> effects) {
+    Reservation reservation = waiter.reservation;
+    waiter.drains = false;
+    if (reservation.mustYield()) {
+      return false;
+    }
+    for (int i = 0; i < reservation.parts.size(); i++) {
+      Share part = reservation.parts.get(i);
+      long missing = waiter.bytes - reservation.roomIn(part);
+      if (missing > 0) {
+        waiter.drains = missing <= waiter.overtakenBytes[i] && draining.add(part);
+        isPoolShort |= part.isAccount() && waiter.bytes <= freeBytes(part.account);
+        return false;
+      }
+    }
+    reservation.ownWaiters.remove(waiter);
+    reservation.arrival = reservation.bytes == 0 ? waiter.arrival : reservation.arrival;
+    reservation.updateTotals(waiter.bytes);
+    effects.add(() -> {
+      if (!waiter.granted.complete(true)) {
+        reservation.adjust(-waiter.bytes); // the waiter has just given up
+      }
+    });
+    return true;
   }
 
   /** Closes the largest holders of an account, after one of them has grown to the given size. */
@@ -377,8 +458,7 @@ public final class MemoryPool {
         return;
       }
       effects.add(largest.getValue()::evict);
-      largest.getKey().end();
-      grantWaiters(effects);
+      largest.getKey().end(effects);
     }
   }
 }

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 final class MemoryPoolTest {
   private static final long MIB = 1 << 20;
@@ -98,6 +99,47 @@ final class MemoryPoolTest {
     assertThat(overtaker.tryAdd(MIB)).isTrue();
     large.complete(false);
     assertThat(next).isCompletedWithValue(true);
+  }
+
+  @Test
+  void otherCallersDoNotOvertakeAWaiterWhoseOwnShareIsShort() {
+    greedy.resize(share - 2 * MIB);
+    assertThat(pool.open(REQUESTS, "greedy").add(4 * MIB)).isNotDone();
+    modest.resize(8 * MIB);
+    modest.adjust(-MIB);
+
+    assertThat(pool.open(REQUESTS, "greedy").tryAdd(MIB)).isTrue();
+  }
+
+  /** A scan of all waiters at each step would take minutes. */
+  @Test
+  @Timeout(value = 10, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void waitersComeAndGoInLinearTime() {
+    greedy.resize(share);
+    List<Reservation> held = new ArrayList<>();
+    for (int i = 0; i < 50_000; i++) {
+      held.add(pool.open(Account.CONNECTIONS));
+      held.getLast().resize(1);
+      held.add(pool.open(REQUESTS, "greedy"));
+      var _ = held.getLast().add(MIB);
+    }
+
+    held.forEach(Reservation::close);
+
+    greedy.close();
+    assertThat(pool.usedBytes(REQUESTS)).isZero();
+  }
+
+  @Test
+  void aClosedConnectionWakesAWaiterIfThePoolWasFull() {
+    Reservation connection = fill(Account.CONNECTIONS);
+    fill(COMMANDS);
+    CompletableFuture<Boolean> waiting = greedy.add(MIB);
+    assertThat(waiting).isNotDone();
+
+    connection.close();
+
+    assertThat(waiting).isCompletedWithValue(true);
   }
 
   @Test

@@ -232,11 +232,17 @@ public final class AdmissionControl {
 
   /**
    * Resizes what a waiting request holds in {@link Account#CONNECTIONS}, or returns false. Half of
-   * that account stays free, because the pool closes connections when it is full.
+   * that account stays free, because the pool closes connections when it is full. The last eighth
+   * of the other half is for callers that hold little.
    */
   public boolean tryHoldWaiting(MemoryPool.Reservation held, long bytes) {
-    return memory.freeBytes(Account.CONNECTIONS) > memory.plan().limit(Account.CONNECTIONS) / 2
-        && held.tryResize(bytes, 0);
+    long maxBytes = memory.plan().limit(Account.CONNECTIONS) / 2;
+    long leftBytes = maxBytes - memory.usedBytes(Account.CONNECTIONS);
+    long keptBytes = maxBytes / 8;
+    boolean mayGrow =
+        leftBytes > keptBytes
+            || (leftBytes > 0 && held.callerBytes() < keptBytes / AdmissionLimits.CALLER_SHARE);
+    return (mayGrow || bytes <= held.bytes()) && held.tryResize(bytes, 0);
   }
 
   /** Returns a permit that does not count as in flight until {@link Permit#countAs} is called. */

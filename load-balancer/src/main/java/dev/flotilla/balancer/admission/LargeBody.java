@@ -20,6 +20,8 @@ public final class LargeBody {
 
   private final Permit permit;
   private final Reservation memory;
+  private final long shareBytes;
+  private final int maxBytes;
 
   /**
    * Opens an empty reservation.
@@ -31,18 +33,19 @@ public final class LargeBody {
     MemoryPool pool = permit.pool();
     String caller = permit.caller().shareName();
     this.permit = permit;
+    this.shareBytes = pool.plan().callerLimit(Account.REQUESTS);
+    this.maxBytes = maxBytes;
     this.memory =
         permit
             .holdings()
-            .add(
-                maxBytes <= MAX_ORDINARY_BYTES
-                    ? pool.open(Account.REQUESTS, caller, destination)
-                    : pool.open(Account.REQUESTS, caller));
+            .add(pool.openBody(caller, maxBytes <= MAX_ORDINARY_BYTES ? destination : null));
     permit.hasLargeBody = true;
   }
 
-  private static long cost(int bytes) {
-    return (long) Permit.COPIES * (bytes - AdmissionControl.SMALL_BYTES);
+  /** A body that fits the share but not the limit on bodies, like the largest form, runs alone. */
+  private long cost(int bytes) {
+    long cost = (long) Permit.COPIES * (bytes - AdmissionControl.SMALL_BYTES);
+    return cost > shareBytes ? cost : Math.min(cost, MemoryPlan.bodyLimit(shareBytes));
   }
 
   public boolean tryReserve(int bytes) {
@@ -50,11 +53,12 @@ public final class LargeBody {
   }
 
   /**
-   * Reserves the start of a body if that leaves half a share free. Partly received bodies thus
-   * never fill the memory, in which case they would wait for each other.
+   * Reserves the start of a body if that leaves room for half a share, and for this whole body.
+   * Partly received bodies thus never fill the memory, in which case they would wait for each
+   * other.
    */
   public boolean tryReservePart(int bytes) {
-    return memory.tryResize(cost(bytes), permit.pool().plan().callerLimit(Account.REQUESTS) / 2);
+    return memory.tryResize(cost(bytes), Math.max(shareBytes / 2, cost(maxBytes)));
   }
 
   /**

@@ -80,16 +80,21 @@ public final class Permit implements AutoCloseable {
    * Counts this permit as an in-flight request of the given kind, replacing any previous kind.
    * Returns false, and changes nothing, if too many are in flight or this permit is closed.
    */
-  public synchronized boolean countAs(RequestKind kind) {
+  public boolean countAs(RequestKind kind) {
     if (kind == RequestKind.OPERATION || kind == RequestKind.REDIS_COMMANDS) {
       // This count tells throttleBulk whether the balancer is busy.
       admission.bulkThrottle.countRequest();
     }
-    if (closed || !admission.requests.tryReserve(caller.usage, kind)) {
-      return false;
+    synchronized (this) {
+      if (closed || !admission.requests.tryReserve(caller.usage, kind)) {
+        return false;
+      }
+      releaseCount();
+      countedKind = kind;
     }
-    stopCounting();
-    countedKind = kind;
+    if (kind != RequestKind.CHARGED) {
+      releaseCharge();
+    }
     return true;
   }
 
@@ -121,8 +126,22 @@ public final class Permit implements AutoCloseable {
     return clientWait;
   }
 
-  /** Stops counting this permit as a request in flight. Reserved memory is kept. */
-  public synchronized void stopCounting() {
+  /** Stops counting this permit as a request in flight. Its body and response stay reserved. */
+  public void stopCounting() {
+    releaseCount();
+    releaseCharge();
+  }
+
+  /** Must run outside this permit's lock, because the pool may call back other requests. */
+  private void releaseCharge() {
+    Reservation charged = chargedMemory;
+    if (charged != null) {
+      chargedMemory = null;
+      charged.close();
+    }
+  }
+
+  private synchronized void releaseCount() {
     if (countedKind != null) {
       admission.requests.release(caller.usage, countedKind);
       countedKind = null;
@@ -220,6 +239,17 @@ public final class Permit implements AutoCloseable {
         .completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS);
   }
 
+  /** A read that waits for memory is no load on its group, so it must not keep others queued. */
+  private ValueReader.MemoryQuota quotaOf(CallOptions sent) {
+    return (bytes, timeoutNanos) -> {
+      CompletableFuture<Boolean> granted = reserve(bytes, timeoutNanos);
+      if (!granted.isDone()) {
+        QueuedCall.giveUpPlace(sent);
+      }
+      return granted;
+    };
+  }
+
   /** Reserves memory for a response without waiting, and returns whether that succeeded. */
   public boolean tryReserve(int bytes) {
     return bodyMemory().tryAdd((long) COPIES * bytes);
@@ -306,7 +336,8 @@ public final class Permit implements AutoCloseable {
     AtomicInteger reservedBytes = new AtomicInteger();
     ValueReader.MemoryQuota quota =
         (bytes, timeoutNanos) ->
-            reserve(bytes, timeoutNanos)
+            quotaOf(options)
+                .reserve(bytes, timeoutNanos)
                 .thenApply(reserved -> {
                   reservedBytes.addAndGet(reserved ? bytes : 0);
                   return reserved;
@@ -372,7 +403,7 @@ public final class Permit implements AutoCloseable {
         refused,
         get,
         options,
-        timedOptions -> admission.valueReader.read(get, timedOptions, this::reserve));
+        timedOptions -> admission.valueReader.read(get, timedOptions, quotaOf(timedOptions)));
   }
 
   /**
@@ -557,7 +588,7 @@ public final class Permit implements AutoCloseable {
   public void close() {
     synchronized (this) {
       closed = true;
-      stopCounting();
+      releaseCount();
     }
     holdings.close();
   }

@@ -98,6 +98,13 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
     }
   }
 
+  /** Gives up the place of the call that was sent with these options, if it passed the queue. */
+  static void giveUpPlace(CallOptions sent) {
+    if (sent.retryPolicy() instanceof QueuedCall<?> call) {
+      call.permit.admission.queue().finish(call, /* isAnswered= */ false);
+    }
+  }
+
   @Override
   public void onRetry() {
     options.retryPolicy().onRetry();

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.api;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.calls.CallHeaders;
@@ -52,7 +53,8 @@ final class ListApi {
     // Reject an invalid scan before reserving memory for it.
     calls.check(scan);
     CallOptions options = CallHeaders.parse(request);
-    reserve(request.permit(), withValues ? KvRequest.Scan.MAX_PAGE_BYTES : keyBytes(limit));
+    reserve(
+        request.permit(), withValues ? KvRequest.Scan.MAX_PAGE_BYTES : keyBytes(limit), options);
     KvAnswer answer = KvCalls.await(request.permit().list(scanner, scan, options));
     return switch (answer) {
       case KvAnswer.Keys page -> WebResponse.json(200, body(page).toBuffer());
@@ -86,8 +88,9 @@ final class ListApi {
   }
 
   /** Waits until memory is reserved for the largest possible page, unless that is small. */
-  private void reserve(Permit permit, int bytes) {
-    long timeoutNanos = calls.admission().limits().maxTimeout().toNanos();
+  private static void reserve(Permit permit, int bytes, CallOptions options) {
+    long timeoutNanos =
+        options.timeoutNanos() > 0 ? options.timeoutNanos() : AdmissionQueue.MAX_WAIT_NANOS;
     if (bytes > AdmissionControl.SMALL_BYTES
         && !KvCalls.await(permit.reserve(bytes, timeoutNanos))) {
       throw HttpProblem.overloaded("there is no memory for a page; a lower limit needs less");

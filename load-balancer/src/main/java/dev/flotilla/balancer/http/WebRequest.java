@@ -203,8 +203,16 @@ public final class WebRequest {
     waitingSinceNanos = connection.now();
     int bytes =
         contentLength > 0 ? contentLength : Math.min(maxBodyBytes, LargeBody.MAX_ORDINARY_BYTES);
-    memoryWait = largeBody.reserve(Math.max(needed, bytes), timeoutNanos(), loop);
+    memoryWait = largeBody.reserve(Math.max(needed, bytes), validTimeoutNanos(), loop);
     return memoryWait.isDone() ? null : memoryWait;
+  }
+
+  private long validTimeoutNanos() {
+    try {
+      return timeoutNanos();
+    } catch (HttpProblem invalid) {
+      return 0; // only a route that uses the header rejects it
+    }
   }
 
   /**

@@ -109,6 +109,29 @@ final class PermitTest {
   }
 
   @Test
+  void oneCallerDoesNotTakeAllMemoryForWaiting() {
+    Permit greedy = gate.tryAdmit(gate.connect("greedy"));
+    boolean hasRoom = true;
+    while (hasRoom) {
+      hasRoom = gate.tryHoldWaiting(greedy.open(Account.CONNECTIONS), MEGABYTE);
+    }
+    Permit modest = gate.tryAdmit(gate.connect("modest"));
+
+    assertThat(gate.tryHoldWaiting(modest.open(Account.CONNECTIONS), 32 << 10)).isTrue();
+  }
+
+  @Test
+  void aChargeEndsWithItsCount() {
+    List<Permit> charged = children(gate.tryAdmit(gate.connect("somebody"))).reversed();
+    assertThat(gate.memory().usedBytes(Account.CONNECTIONS)).isPositive();
+
+    assertThat(charged.getFirst().countAs(RequestKind.WAITING)).isTrue();
+    charged.stream().skip(1).forEach(Permit::stopCounting);
+
+    assertThat(gate.memory().usedBytes(Account.CONNECTIONS)).isZero();
+  }
+
+  @Test
   void stuckBatchesDoNotMakeAnotherOneSequential() {
     Permit stuck = gate.tryAdmit(gate.connect("somebody"));
     assertThat(children(stuck)).hasSizeBetween(1_023, 1_100);

@@ -9,7 +9,9 @@ import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.http.Routes;
 import dev.flotilla.balancer.http.TestConnection;
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.LatencyPhase;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPool.Reservation;
 import dev.flotilla.slot.Slots;
@@ -69,6 +71,28 @@ final class PatientRequestsTest {
   }
 
   @Test
+  void aTimeoutAboveTheRequestTimeoutIsCapped() {
+    put(1, "X-Timeout: 50s\r\n", 1);
+
+    assertThat(kv.lastOptions.timeoutNanos()).isEqualTo(TestApi.LIMITS.maxTimeout().toNanos());
+  }
+
+  @Test
+  void readsThatWaitForMemoryLeaveTheirGroupToOthers() {
+    put(1, "", LARGE_BYTES);
+    fillMemory();
+    KvRequest.Read get =
+        KvRequest.Read.ofValue(
+            keyIn(1).getBytes(US_ASCII), AdmissionControl.SMALL_BYTES, KvRequest.Consistency.LEASE);
+
+    for (int i = 0; i < 2_000; i++) {
+      assertThat(gate.tryAdmit(gate.connect("reader")).read(get, CallOptions.DEFAULT)).isNotDone();
+    }
+
+    assertThat(gate.queue().backlog().requests()).isZero();
+  }
+
+  @Test
   void aRequestWhoseTimeoutEndsBeforeItHasMemoryIsRefused() {
     fillMemory();
     TestConnection client = put(1, "X-Timeout: 2s\r\n", LARGE_BYTES);
@@ -123,13 +147,16 @@ final class PatientRequestsTest {
     return send(group, headers + "Content-Length: " + bytes + "\r\n\r\n" + "x".repeat(bytes));
   }
 
+  private String keyIn(int group) {
+    return IntStream.range(0, 100)
+        .mapToObj(i -> "k" + i)
+        .filter(each -> kv.slots().groupOf(Slots.of(ByteString.copyFromUtf8(each))) == group)
+        .findFirst()
+        .orElseThrow();
+  }
+
   private TestConnection send(int group, String rest) {
-    String key =
-        IntStream.range(0, 100)
-            .mapToObj(i -> "k" + i)
-            .filter(each -> kv.slots().groupOf(Slots.of(ByteString.copyFromUtf8(each))) == group)
-            .findFirst()
-            .orElseThrow();
+    String key = keyIn(group);
     clients.add(new TestConnection(routes, gate));
     clients
         .getLast()

@@ -107,6 +107,18 @@ final class HttpConnectionTest {
   }
 
   @Test
+  void aRouteThatIgnoresTheTimeoutAlsoDoesSoWhileMemoryIsShort() {
+    MemoryPool.Reservation others = gate.memory().open(Account.REQUESTS);
+    others.resize(others.available());
+    connection.send(HEAD + "100000\r\nX-Timeout: soon\r\n\r\n" + "x".repeat(100_000));
+
+    others.close();
+    channel.runPendingTasks();
+
+    assertThat(connection.received()).startsWith("HTTP/1.1 200");
+  }
+
+  @Test
   void aClientThatGivesUpStopsWaitingForMemory() {
     Permit other = gate.tryAdmit(gate.connect("other"));
     other.bodyMemory().resize(gate.memory().plan().limit(Account.REQUESTS));

@@ -1,5 +1,6 @@
 package dev.flotilla.client.routing.request;
 
+import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
@@ -68,12 +69,11 @@ public final class ValueReader {
           if (!small.needsHigherLimit(answer)) {
             return CompletableFuture.completedFuture(answer);
           }
-          long leftNanos = options.remainingAfter(ticker.nanoTime() - startNanos).timeoutNanos();
-          return quota
-              .reserve(txn.maxValueBytes(), leftNanos)
+          Call call = new Call(options, quota, startNanos);
+          return call.reserve(txn.maxValueBytes())
               .thenCompose(reserved ->
                   reserved
-                      ? service.execute(txn, options.remainingAfter(ticker.nanoTime() - startNanos))
+                      ? service.execute(txn, call.remaining())
                       : CompletableFuture.completedFuture(
                           KvAnswer.Failed.notApplied(
                               answer.group(),
@@ -83,25 +83,51 @@ public final class ValueReader {
         });
   }
 
-  private final class LargeRead {
-    private final KvRequest.Read get;
+  /** The time and memory of one call. The default timeout excludes the first wait for memory. */
+  private final class Call {
     private final CallOptions options;
     private final MemoryQuota quota;
-    private final long startNanos;
-    private int reservedBytes;
+    private long startNanos;
+    private boolean holdsMemory;
 
-    LargeRead(KvRequest.Read get, CallOptions options, MemoryQuota quota, long startNanos) {
-      this.get = get;
+    Call(CallOptions options, MemoryQuota quota, long startNanos) {
       this.options = options;
       this.quota = quota;
       this.startNanos = startNanos;
     }
 
+    CallOptions remaining() {
+      return options.remainingAfter(ticker.nanoTime() - startNanos);
+    }
+
+    CompletableFuture<Boolean> reserve(int bytes) {
+      // Calls that hold memory may be waiting for each other, so they get no extra time.
+      boolean isPatient = options.timeoutNanos() == 0 && !holdsMemory;
+      long sinceNanos = ticker.nanoTime();
+      CompletableFuture<Boolean> granted =
+          quota.reserve(
+              bytes, isPatient ? AdmissionQueue.MAX_WAIT_NANOS : remaining().timeoutNanos());
+      return granted.thenApply(reserved -> {
+        holdsMemory |= reserved;
+        startNanos += isPatient ? ticker.nanoTime() - sinceNanos : 0;
+        return reserved;
+      });
+    }
+  }
+
+  private final class LargeRead {
+    private final KvRequest.Read get;
+    private final Call call;
+    private int reservedBytes;
+
+    LargeRead(KvRequest.Read get, CallOptions options, MemoryQuota quota, long startNanos) {
+      this.get = get;
+      this.call = new Call(options, quota, startNanos);
+    }
+
     /** Reserves memory and rereads until the value fits, because it may have grown meanwhile. */
     CompletableFuture<KvAnswer> reserveAndRead(Found previous) {
-      long leftNanos = options.remainingAfter(ticker.nanoTime() - startNanos).timeoutNanos();
-      return quota
-          .reserve(previous.valueBytes() - reservedBytes, leftNanos)
+      return call.reserve(previous.valueBytes() - reservedBytes)
           .thenCompose(reserved -> {
             if (!reserved) {
               return failed(
@@ -110,7 +136,7 @@ public final class ValueReader {
                   "there is no memory for the value of " + previous.valueBytes() + " bytes");
             }
             reservedBytes = previous.valueBytes();
-            CallOptions left = options.remainingAfter(ticker.nanoTime() - startNanos);
+            CallOptions left = call.remaining();
             if (left.timeoutNanos() <= 1) {
               return failed(
                   previous,

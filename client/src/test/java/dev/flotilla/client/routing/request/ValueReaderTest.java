@@ -72,6 +72,21 @@ class ValueReaderTest {
   }
 
   @Test
+  void theDefaultTimeoutExcludesTheWaitForMemory() {
+    KvAnswer.Found sizeOnly = new KvAnswer.Found(1, 1, 1, ByteString.EMPTY, 100, 0, 0);
+    KvAnswer whole = new KvAnswer.Found(1, 1, 1, ByteString.copyFrom(new byte[100]), 100, 0, 0);
+    ValueReader.MemoryQuota slow =
+        (_, timeoutNanos) -> {
+          nowNanos += 50 * SECOND;
+          return CompletableFuture.completedFuture(timeoutNanos > 50 * SECOND);
+        };
+    ValueReader patient = new ValueReader(new OneGroupService((_, _) -> whole), () -> nowNanos);
+
+    assertThat(patient.readLarge(GET, sizeOnly, CallOptions.DEFAULT, slow))
+        .isCompletedWithValue(whole);
+  }
+
+  @Test
   void aValueThatGrewMeanwhileGetsTheMissingRoom() {
     sizes = List.of(100, 130, 120);
     assertThat(((KvAnswer.Found) read().join()).value().size()).isEqualTo(120);

@@ -34,7 +34,11 @@ import org.jspecify.annotations.Nullable;
  * network buffers. Runs on the connection's event loop.
  */
 final class LargeRequests extends Http2FrameListenerDecorator {
-  /** What a waiting request holds. A larger request takes one more round trip. */
+  /**
+   * What a waiting request holds. A larger request takes one more round trip. This is the smallest
+   * safe window: before the client acknowledges the SETTINGS, 32,767 bytes can be consumed without
+   * a WINDOW_UPDATE, which would leave a smaller window closed.
+   */
   static final int STREAM_WINDOW_BYTES = 32 << 10;
 
   private static final int CONNECTION_WINDOW_BYTES = 4 << 20;
