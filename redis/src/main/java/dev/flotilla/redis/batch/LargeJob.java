@@ -145,14 +145,23 @@ public final class LargeJob {
 
     /**
      * Starts the attempt, and completes with whether another attempt should follow. Completion, and
-     * thus the reply, waits until the keys are unlocked.
+     * thus the reply, waits until the keys are unlocked, unless a group has timed out.
      */
     CompletableFuture<Boolean> start() {
       return CompletableFuture.completedFuture(true)
           .thenCompose(_ -> execute(new LockingReader(context, attempt, job)))
           .handle((_, failure) -> Optional.ofNullable(failure).map(Throwable::getCause))
-          .thenCompose(failure -> attempt.release().thenApply(_ -> end(failure.orElse(null))))
+          .thenCompose(
+              failure -> release(failure.orElse(null)).thenApply(_ -> end(failure.orElse(null))))
           .thenCompose(retry -> retry ? backOff() : CompletableFuture.completedFuture(false));
+    }
+
+    private CompletableFuture<?> release(@Nullable Throwable failure) {
+      CompletableFuture<?> released = attempt.release();
+      // A second timeout at the same group would only delay the other large jobs.
+      boolean hasTimedOut =
+          failure instanceof AttemptFailure cause && cause.kind() == AttemptFailure.Kind.TIMED_OUT;
+      return hasTimedOut ? CompletableFuture.allOf() : released;
     }
 
     private CompletableFuture<?> execute(LockingReader reader) {
@@ -266,7 +275,7 @@ public final class LargeJob {
       // An older transaction holds a lock (wait-die).
       case YIELDED -> ageNanos() < LargeAttempt.MAX_LOCK_WAIT_NANOS;
       case ABORTED -> aborts++ < MAX_ABORTS;
-      case REFUSED -> false;
+      case TIMED_OUT, REFUSED -> false;
     };
   }
 }

@@ -1,12 +1,17 @@
 package dev.flotilla.redis.lane;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.TurnQueue;
 import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.batch.LargeJob;
 import dev.flotilla.redis.job.Job;
+import dev.flotilla.redis.large.AttemptFailure;
+import dev.flotilla.redis.large.GroupProbe;
 import dev.flotilla.redis.listing.WaitingFlush;
 import dev.flotilla.redis.memory.JobMemory;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.LoopFutures;
@@ -14,7 +19,9 @@ import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * Runs a balancer's {@linkplain LargeJob large jobs} one at a time, because each may use half of
  * the heap. A job reserves its memory as it grows. If the pool refuses, the job is undone, and
  * waits for its {@linkplain MemoryPool#largeTurns turn} to reserve all that it may use.
+ *
+ * <p>A job joins the queue only once the groups of its keys have answered, so that it waits for a
+ * dead group without delaying others. Its lane defers later jobs on its keys and its connection.
  */
 final class LargeJobQueue {
 
@@ -52,13 +62,34 @@ final class LargeJobQueue {
    */
   void add(LaneBatch batch) {
     batch.leaveLane();
-    queue.addLast(new QueuedJob(batch, batch.jobs().getFirst(), null, context.nanoTime()));
+    probeAndEnqueue(new QueuedJob(batch, batch.jobs().getFirst(), null, context.nanoTime()));
+  }
+
+  private void probeAndEnqueue(QueuedJob next) {
+    List<ByteString> keys = next.batch.silence.sampleKeys(next.batch.jobs());
+    LoopFutures.thenAccept(
+        GroupProbe.run(context.router, context.environment, keys)
+            .handle((_, failure) -> Optional.ofNullable(failure)),
+        context.environment.loop(),
+        failure -> {
+          if (failure.orElse(null) instanceof AttemptFailure cause) {
+            Reply error = EngineErrors.of(cause.failed());
+            next.job.setReply(error, CommandOutcome.ofUnexecuted(error));
+            endBatch(next.batch);
+          } else {
+            enqueue(next);
+          }
+        });
+  }
+
+  private void enqueue(QueuedJob next) {
+    queue.addLast(next);
     if (!isActive) {
       runNext();
-    } else if (!batch.jobs().getFirst().yieldsToOthers) {
+    } else if (!next.job.yieldsToOthers) {
       // Count the wait as a failed attempt, so that dropCancelled() drops the job if the wait is
       // long and the client disconnects.
-      batch.deadline.recordFailure();
+      next.batch.deadline.recordFailure();
     }
   }
 
@@ -119,6 +150,12 @@ final class LargeJobQueue {
         tookNanos < WaitingFlush.LONG_TRANSACTION_NANOS
             ? this::runNext
             : () -> runNextAfterFlush(deadlineNanos));
+    if (finished.job.result.outcome != CommandOutcome.ANSWERED
+        && tookNanos > ClusterTimeouts.timeoutNanos(context.router)) {
+      // A group may have died since the waiting jobs probed it.
+      queue.forEach(this::probeAndEnqueue);
+      queue.clear();
+    }
     LimitExceeded exceeded = finished.job.result.exceededLimit;
     if (exceeded != null && exceeded.limit() == RedisLimit.MEMORY && memory.wasShort()) {
       finished.job.setReply(
@@ -132,8 +169,12 @@ final class LargeJobQueue {
         return;
       }
     }
+    endBatch(finished.batch);
+  }
+
+  private void endBatch(LaneBatch batch) {
     // The 1 is the number of attempts, for the metrics. A large job counts as one.
-    context.events.batchEnded(finished.batch.jobs().size(), 1);
-    finished.batch.end();
+    context.events.batchEnded(batch.jobs().size(), 1);
+    batch.end();
   }
 }

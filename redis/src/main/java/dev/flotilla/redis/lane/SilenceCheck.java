@@ -106,8 +106,9 @@ final class SilenceCheck {
             <= jobs.size() / BULK_JOBS_PER_SINGLE_JOB;
   }
 
+  /** Returns one key in each group that the jobs need. */
   @SuppressWarnings("ReferenceEquality") // A batch replaces its list when its jobs change.
-  private List<ByteString> sampleKeys(List<Job> jobs) {
+  List<ByteString> sampleKeys(List<Job> jobs) {
     if (jobs != listedJobs) {
       Map<Integer, ByteString> byGroup = new LinkedHashMap<>();
       jobs.forEach(job -> job.keys.forEach(key -> byGroup.putIfAbsent(context.groupOf(key), key)));

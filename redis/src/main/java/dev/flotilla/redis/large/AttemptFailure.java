@@ -16,7 +16,9 @@ public final class AttemptFailure extends RuntimeException {
     YIELDED,
     /** The lease expired, or a key changed before it was locked. Retry a few times. */
     ABORTED,
-    /** A Raft group rejected a step, or was unresponsive for too long. Do not retry. */
+    /** A Raft group has accepted no step for too long. Do not retry. */
+    TIMED_OUT,
+    /** A Raft group rejected a step, or the attempt gave up. Do not retry. */
     REFUSED
   }
 
@@ -31,7 +33,7 @@ public final class AttemptFailure extends RuntimeException {
     this(kind, Failed.notApplied(0, 0, FailureCode.KEY_LOCKED, reason));
   }
 
-  private AttemptFailure(Kind kind, Failed failed) {
+  AttemptFailure(Kind kind, Failed failed) {
     super(failed.message(), null, false, false);
     this.kind = kind;
     this.failed = failed;

@@ -153,7 +153,7 @@ abstract class StepDelivery<T> {
       sendStep(queue, from + accept(items, ((StepAnswer) answer).result()));
     } else if (environment.nanoTime() - lastSuccessNanos
         > TIMEOUT_NANOS + ClusterTimeouts.latencyAllowanceNanos(router)) {
-      throw new AttemptFailure(failure);
+      throw new AttemptFailure(AttemptFailure.Kind.TIMED_OUT, failure);
     } else {
       postponed.addAll(queue.subList(from, queue.size()));
       endGroup();
@@ -161,7 +161,7 @@ abstract class StepDelivery<T> {
   }
 
   /** Returns null on success, or the failure if a retry may succeed. Otherwise throws. */
-  private static @Nullable Failed transientFailureOf(GroupAnswer answer) {
+  @Nullable Failed transientFailureOf(GroupAnswer answer) {
     if (answer instanceof StepAnswer step) {
       RetryReason reason = step.retryReason();
       if (reason != null) {

@@ -16,6 +16,7 @@ import java.util.Random;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -234,6 +235,46 @@ class LargeJobsTest {
 
     assertThat(large.await()).containsExactly(Reply.OK, Reply.integer(2));
     assertThat(meanwhile).containsExactly(Reply.ONE);
+  }
+
+  private String setThreeKeysIn(int group, String value) {
+    return Stream.of("x", "y", "z")
+        .map(name -> redis.groups.keyIn(group, name) + " " + value)
+        .collect(Collectors.joining(" ", "MSET ", ""));
+  }
+
+  @Test
+  void aJobForADeadGroupFailsWithoutDelayingOtherJobs() {
+    Client neighbour = balancer.connect();
+    redis.groups.set(2, Trouble.DOWN);
+    large.send(setAll("new"));
+    redis.advance(Duration.ofMillis(10));
+
+    neighbour.send(setThreeKeysIn(1, "new"));
+    redis.advance(Duration.ofMillis(100));
+    assertThat(neighbour.take()).containsExactly(Reply.OK);
+
+    redis.advance(Duration.ofSeconds(20));
+    assertThat(ReplyText.of(large.take().getFirst())).contains("TRYAGAIN");
+    redis.groups.set(2, Trouble.NONE);
+  }
+
+  @Test
+  void aJobThatWaitsForAFailoverIsNotOvertakenOnItsKeysOrConnection() {
+    Client neighbour = balancer.connect();
+    redis.groups.set(2, Trouble.DOWN);
+    large.send(setAll("first"));
+    redis.advance(Duration.ofMillis(10));
+    large.send(setThreeKeysIn(3, "second"));
+    neighbour.send(setThreeKeysIn(1, "second") + " " + a + " second");
+
+    redis.advance(Duration.ofSeconds(8));
+    assertThat(redis.call("EXISTS", redis.groups.keyIn(3, "x"))).isEqualTo(Reply.ZERO);
+    redis.groups.set(2, Trouble.NONE);
+
+    assertThat(large.await()).containsExactly(Reply.OK, Reply.OK);
+    assertThat(neighbour.await()).containsExactly(Reply.OK);
+    assertThat(redis.call("GET", a)).isEqualTo(Reply.bulk("second"));
   }
 
   @Test

@@ -14,6 +14,7 @@ import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.LargeStep;
+import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.engine.RedisEngine;
@@ -195,8 +196,10 @@ final class SimulatedRedisPort {
       Command command = Protobufs.parse(Command.parser(), step.body());
       hasUnconfirmedReads &=
           !command.hasCommit() && command.getLargeStep().getKind() != LargeStep.Kind.KIND_RENEW;
-    } else {
+    } else if (Protobufs.parse(Query.parser(), step.body()).getSnapshot().hasOwner()) {
       hasUnconfirmedReads = true;
+    } else {
+      return; // a probe belongs to no transaction
     }
 
     largeStepTasks.forEach(process::execute);
