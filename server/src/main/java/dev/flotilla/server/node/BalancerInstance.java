@@ -44,6 +44,12 @@ public final class BalancerInstance implements AutoCloseable {
    */
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(1);
 
+  /**
+   * The limit on requests in flight exceeds a group's admission windows together, so that excess
+   * requests wait in the admission queue instead of being rejected by the router.
+   */
+  static final RouterOptions ROUTING = RouterOptions.defaults().withMaxInFlightPerGroup(65_536);
+
   private final BalancerServer server;
 
   /** The file with the users and roles, or null if the cluster stores them. */
@@ -111,7 +117,7 @@ public final class BalancerInstance implements AutoCloseable {
         redis(config, credentials),
         Version.text(),
         network == null ? admission : admission.inSharedHeap(),
-        RouterOptions.defaults(),
+        ROUTING,
         access,
         config.balancer().jwtOptions(),
         config.balancer().auditOptions(),
