@@ -27,6 +27,10 @@ public final class AdmissionRuns {
           AdmissionRuns::aDeadlineThatCannotBeMetIsRefusedEarly,
           AdmissionRuns::aBusyGroupKeepsARequestWaitingForAMinute,
           AdmissionRuns::aSilentGroupIsNotBlamedOnLoad,
+          AdmissionRuns::aDeadlineBeyondTheTimeoutWaitsForABusyGroup,
+          AdmissionRuns::aDeadlineBeyondTheTimeoutDoesNotWaitForASilentGroup,
+          AdmissionRuns::onlyAGroupThatIsOnTimeIgnoresASlowOne,
+          AdmissionRuns::batchesKeepALeastSize,
           AdmissionRuns::aRequestThatHoldsUpOthersStartsOnceItsGroupIsSilent,
           AdmissionRuns::abandonedRequestsStartSlowly,
           AdmissionRuns::fewAbandonedRequestsAreKeptAndOnlyBriefly,
@@ -39,6 +43,7 @@ public final class AdmissionRuns {
           AdmissionRuns::stuckRequestsStopCountingWhileOthersAreAnswered);
 
   private static final long TIMEOUT_MILLIS = 3_000;
+  private static final long LONG_DEADLINE_MILLIS = 10_000;
   private static final Demand WRITE = writeTo(1);
   private static final Demand LARGE_WRITE = Demand.ofKey(1, /* writes= */ true, 20_000);
 
@@ -58,8 +63,12 @@ public final class AdmissionRuns {
     boolean holdsUpOthers;
     @Nullable Refusal refusal;
 
-    Request(long timeoutMillis, boolean hasDeadline) {
-      super(WRITE, "app", timeoutMillis * MILLI, hasDeadline ? timeoutMillis * MILLI : NO_DEADLINE);
+    Request() {
+      super(WRITE, "app", TIMEOUT_MILLIS * MILLI, NO_DEADLINE);
+    }
+
+    Request(long deadlineMillis) {
+      super(WRITE, "app", Math.min(TIMEOUT_MILLIS, deadlineMillis) * MILLI, deadlineMillis * MILLI);
     }
 
     Request submit() {
@@ -114,7 +123,7 @@ public final class AdmissionRuns {
   private void aDeadlineThatCannotBeMetIsRefusedEarly() {
     saturate(/* rounds= */ 4, /* latencyMillis= */ 90);
     fill(WRITE);
-    Request hasty = new Request(/* timeoutMillis= */ 100, /* hasDeadline= */ true).submit();
+    Request hasty = new Request(/* deadlineMillis= */ 100).submit();
     answerAllAfter(20);
     require(hasty.refusal == Refusal.OVERLOADED, "a hopeless request got " + hasty.refusal);
     require(started.isEmpty(), "a refused request has started");
@@ -122,13 +131,21 @@ public final class AdmissionRuns {
 
   private void aBusyGroupKeepsARequestWaitingForAMinute() {
     fillBeyondProbes();
-    Request request = submit(1, Presence.WAITING).getFirst();
-    while (now < 60_000 * MILLI) {
+    expectRefusalByBusyGroup(new Request().submit(), /* atMillis= */ 60_000);
+  }
+
+  private void aDeadlineBeyondTheTimeoutWaitsForABusyGroup() {
+    fillBeyondProbes();
+    expectRefusalByBusyGroup(new Request(LONG_DEADLINE_MILLIS).submit(), LONG_DEADLINE_MILLIS);
+  }
+
+  private void expectRefusalByBusyGroup(Request request, long atMillis) {
+    while (now < atMillis * MILLI) {
       require(request.refusal == null, "a patient request was refused early");
       queue.finish(queue.tryStart(LARGE_WRITE), /* isAnswered= */ true);
       pass(100);
     }
-    require(request.refusal == Refusal.OVERLOADED, "a minute's wait ended in " + request.refusal);
+    require(request.refusal == Refusal.OVERLOADED, "a long wait ended in " + request.refusal);
   }
 
   private void aSilentGroupIsNotBlamedOnLoad() {
@@ -136,6 +153,43 @@ public final class AdmissionRuns {
     Request request = submit(1, Presence.WAITING).getFirst();
     pass(TIMEOUT_MILLIS);
     require(request.refusal == Refusal.NO_PROGRESS, "a silent group caused " + request.refusal);
+  }
+
+  private void aDeadlineBeyondTheTimeoutDoesNotWaitForASilentGroup() {
+    fillBeyondProbes();
+    Request request = new Request(LONG_DEADLINE_MILLIS).submit();
+    pass(TIMEOUT_MILLIS);
+    require(request.refusal == Refusal.NO_PROGRESS, "a silent group caused " + request.refusal);
+  }
+
+  private void onlyAGroupThatIsOnTimeIgnoresASlowOne() {
+    require(
+        loadBesideSlowGroup(/* smallWrites= */ 2) > 20,
+        "bulk work is held back for another group that is slow");
+    require(
+        loadBesideSlowGroup(/* smallWrites= */ 0) <= 2,
+        "a group without small requests counts as on time");
+  }
+
+  private void batchesKeepALeastSize() {
+    loadBesideSlowGroup(/* smallWrites= */ 0);
+    require(queue.bulkUnits() >= 96, "batches have shrunk to " + queue.bulkUnits() + " units");
+  }
+
+  /**
+   * Runs rounds in which group 2 is late, and group 1 answers large and small writes on time.
+   * Returns the number of large writes in the last round.
+   */
+  private int loadBesideSlowGroup(int smallWrites) {
+    int largeWrites = 0;
+    for (int round = 0; round < 60; round++) {
+      running.add(queue.tryStart(writeTo(2)));
+      answerAllAfter(round == 0 ? 1 : 50);
+      submit(smallWrites, Presence.WAITING);
+      largeWrites = fill(LARGE_WRITE);
+      answerAllAfter(1);
+    }
+    return largeWrites;
   }
 
   private void aRequestThatHoldsUpOthersStartsOnceItsGroupIsSilent() {
@@ -175,9 +229,9 @@ public final class AdmissionRuns {
 
   private void theNewestGoFirstWhileDeadlinesPass() {
     fill(WRITE);
-    new Request(/* timeoutMillis= */ 10, /* hasDeadline= */ true).submit();
+    new Request(/* deadlineMillis= */ 10).submit();
     submit(10, Presence.WAITING);
-    Request newest = new Request(TIMEOUT_MILLIS, /* hasDeadline= */ true).submit();
+    Request newest = new Request(TIMEOUT_MILLIS).submit();
     pass(50);
     answer(2);
     require(started.contains(newest), "the oldest go first although deadlines pass");
@@ -243,7 +297,7 @@ public final class AdmissionRuns {
   private List<Request> submit(int count, Presence presence) {
     List<Request> requests = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      Request request = new Request(TIMEOUT_MILLIS, /* hasDeadline= */ false);
+      Request request = new Request();
       request.presence = presence;
       requests.add(request.submit());
     }

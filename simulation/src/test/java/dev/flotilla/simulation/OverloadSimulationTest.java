@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.redis.BatchingRuns;
 import dev.flotilla.simulation.redis.HotKeyPauseRuns;
+import dev.flotilla.simulation.redis.LargeJobQueueRuns;
 import dev.flotilla.simulation.redis.LockWaitRuns;
 import dev.flotilla.simulation.redis.OverloadRuns;
 import dev.flotilla.simulation.redis.PausedGroupRuns;
@@ -44,6 +45,7 @@ final class OverloadSimulationTest {
         Named.of("waits for locks", _ -> LockWaitRuns.checkEachRule()),
         Named.of("shared commits", _ -> SharingRuns.checkEachRule()),
         Named.of("the admission queue", _ -> AdmissionRuns.checkEachRule()),
+        Named.of("large jobs for a dead group", _ -> LargeJobQueueRuns.checkEachRule()),
         Named.of("a slow leader", BackpressureRuns::slowLeader),
         Named.of("slow followers", BackpressureRuns::slowFollowers),
         Named.of("a write beside lagging followers", BackpressureRuns::boundedHold),

@@ -23,6 +23,7 @@ import dev.flotilla.simulation.WriteBackRuns;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.redis.BatchingRuns;
 import dev.flotilla.simulation.redis.HotKeyPauseRuns;
+import dev.flotilla.simulation.redis.LargeJobQueueRuns;
 import dev.flotilla.simulation.redis.LargeValueRuns;
 import dev.flotilla.simulation.redis.LockWaitRuns;
 import dev.flotilla.simulation.redis.OverloadRuns;
@@ -458,6 +459,7 @@ enum Focus {
   LOCK_WAIT_RULES(new Bounds(LockWaitRuns::checkOneRule)),
   SHARING_RULES(new Bounds(SharingRuns::checkOneRule)),
   ADMISSION_RULES(new Bounds(_ -> AdmissionRuns.checkEachRule())),
+  LARGE_JOB_QUEUE(new Bounds(_ -> LargeJobQueueRuns.checkEachRule())),
   SHARED_QUEUE(new Bounds(SharedQueueRuns::setFromAllLoops)),
   SLOW_LEADER(new Bounds(BackpressureRuns::slowLeader)),
   SLOW_FOLLOWERS(new Bounds(BackpressureRuns::slowFollowers)),

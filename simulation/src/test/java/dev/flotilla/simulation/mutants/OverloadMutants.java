@@ -25,11 +25,14 @@ final class OverloadMutants {
         of("callers-share-a-line", Focus.PATIENT_CROWD, "a caller waits behind another's crowd")
             .edit("WaitingLine", "computeIfAbsent(ticket.caller,", "computeIfAbsent(\"\","),
         of("waiting-uses-the-timeout", Focus.PATIENT_CROWD, "a busy group counts as a dead one")
-            .edit("AdmissionQueue", "return ticket.hasDeadline ?", "return true ?"),
+            .edit(
+                "AdmissionQueue",
+                "Math.max(silentNanos(ticket, now),",
+                "Math.max(now - ticket.queuedNanos,"),
         of("slow-counts-as-stuck", Focus.PATIENT_CROWD, "a window opens although nothing ends")
             .edit("Window", "!generationHasAnswer && unitsInFlight() > 0", "false"),
         of("bulk-never-yields", Focus.BULK_LOAD, "small requests wait behind whole pipelines")
-            .edit("BulkLimit", "    return limit;", "    return Window.MAX_UNITS;"),
+            .edit("BulkLimit", "byGroup.getOrDefault(group, common).units", "Window.MAX_UNITS"),
         of("bulk-yields-to-nobody", Focus.BULK_LOAD, "a bulk load stays slow when it is alone")
             .edit("BulkLimit", "nowNanos - intervalStartNanos > ALONE_NANOS", "false"),
         of("lagging-leader-proposes", Focus.SLOW_LEADER, "commands commit after their deadline")
@@ -68,9 +71,31 @@ final class OverloadMutants {
                 "hopeless-request-starts",
                 Focus.ADMISSION_RULES,
                 "work starts too late for its deadline")
-            .edit("AdmissionQueue", "? window.usualNanos() : 0", "? 0 : 0"),
+            .edit("AdmissionQueue", "> window.usualNanos()", "> 0"),
         of("wait-without-bound", Focus.ADMISSION_RULES, "a request waits for over a minute")
-            .edit("AdmissionQueue", "&& now - ticket.queuedNanos < MAX_WAIT_NANOS", ""),
+            .edit("AdmissionQueue", "&& waitedNanos < MAX_WAIT_NANOS", ""),
+        of("long-deadline-cut", Focus.ADMISSION_RULES, "a patient request fails at the timeout")
+            .edit(
+                "QueuedTicket",
+                "= deadlineNanos;",
+                "= deadlineNanos == NO_DEADLINE ? NO_DEADLINE : Math.min(timeoutNanos, deadlineNanos);"),
+        of("deadline-hides-silence", Focus.ADMISSION_RULES, "a dead group's error comes late")
+            .edit(
+                "AdmissionQueue",
+                "Math.max(silentNanos(ticket, now),",
+                "Math.max(ticket.deadlineNanos == QueuedTicket.NO_DEADLINE ? silentNanos(ticket, now) : 0,"),
+        of("bulk-yields-to-slow-group", Focus.ADMISSION_RULES, "a slow group slows all bulk work")
+            .edit("BulkLimit", "own.onTimeIntervals == ON_TIME_INTERVALS", "false"),
+        of("idle-counts-as-on-time", Focus.ADMISSION_RULES, "bulk work ignores other groups")
+            .edit("BulkLimit", "own.requests > 0 ?", "true ?"),
+        of("batches-without-minimum", Focus.ADMISSION_RULES, "pipelines commit in tiny batches")
+            .edit("AdmissionQueue", "BulkLimit.MIN_BATCH_UNITS,", "0,"),
+        of("large-job-unprobed", Focus.LARGE_JOB_QUEUE, "a dead group delays all large jobs")
+            .edit("LargeJobQueue", "probeAndEnqueue(new QueuedJob(", "enqueue(new QueuedJob("),
+        of("large-jobs-probed-once", Focus.LARGE_JOB_QUEUE, "the waiting jobs' timeouts add up")
+            .edit("LargeJobQueue", "outcome != CommandOutcome.ANSWERED", "outcome == null"),
+        of("large-job-awaits-release", Focus.LARGE_JOB_QUEUE, "a failed job times out twice")
+            .edit("LargeJob", "return hasTimedOut ?", "return false ?"),
         of("dead-counts-as-overloaded", Focus.ADMISSION_RULES, "a dead group is blamed on load")
             .edit("AdmissionQueue", "isDown ?", "false ?"),
         of("overloaded-counts-as-dead", Focus.ADMISSION_RULES, "load is blamed on a dead group")

@@ -1,0 +1,66 @@
+package dev.flotilla.simulation.redis;
+
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.simulation.world.Violation;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Scripted runs in which large jobs for a dead group arrive before one for a healthy group. */
+public final class LargeJobQueueRuns {
+  private static final int HEALTHY_GROUP = 1;
+  private static final int DEAD_GROUP = 2;
+
+  private final PausableCluster cluster =
+      new PausableCluster(PausableCluster.ONE_LOOP_SEED, /* groups= */ 2);
+  private boolean hasHealthyJobStarted;
+
+  private LargeJobQueueRuns() {
+    cluster.onCommand =
+        (command, group) -> {
+          if (command.hasLargeStep()) {
+            cluster.pausedGroup = DEAD_GROUP;
+            hasHealthyJobStarted |= group == HEALTHY_GROUP;
+          }
+        };
+  }
+
+  /** Throws a {@link Violation} if a rule is broken. */
+  public static void checkEachRule() {
+    new LargeJobQueueRuns().jobsForADeadGroupDelayNobody();
+    new LargeJobQueueRuns().aGroupThatDiesDuringAJobCostsOneTimeout();
+  }
+
+  private void jobsForADeadGroupDelayNobody() {
+    cluster.pausedGroup = DEAD_GROUP;
+    expectHealthyJobToStartWithin(/* millis= */ 100);
+  }
+
+  private void aGroupThatDiesDuringAJobCostsOneTimeout() {
+    // Both jobs send their probes before the first gets its answer and starts.
+    cluster.latencyMillis = 20;
+    expectHealthyJobToStartWithin(/* millis= */ 25_000);
+  }
+
+  private void expectHealthyJobToStartWithin(long millis) {
+    sendLargeJob(DEAD_GROUP);
+    sendLargeJob(DEAD_GROUP);
+    cluster.pass(500);
+    sendLargeJob(HEALTHY_GROUP);
+    long endNanos = cluster.now() + millis * PausableCluster.MILLI;
+    cluster.base.runUntil(
+        "the job starts or is late", () -> hasHealthyJobStarted || cluster.now() > endNanos);
+    if (!hasHealthyJobStarted) {
+      throw new Violation(
+          "a paused group delays no others", "a large job has waited for " + millis + " ms");
+    }
+  }
+
+  private void sendLargeJob(int group) {
+    String line =
+        Stream.generate(() -> cluster.keyIn(group))
+            .limit(TxnLimits.MAX_OPS + 1)
+            .collect(Collectors.joining(" ", "DEL ", ""));
+    cluster.base.port.connectLongLived(false).send(List.of(line), 1, 0, _ -> {});
+  }
+}
