@@ -458,7 +458,7 @@ public final class LargeAttempt {
       @Override
       StepRequest step(List<SlotLock> chunk, int slot) {
         Resolve.Builder resolve =
-            Resolve.newBuilder().setAttempt(id).addAllLocks(chunk).setMaxRecords(stepRecords);
+            Resolve.newBuilder().setAttempt(id).addAllLocks(chunk).setMaxRecords(stepRecords());
         return StepRequest.of(
             Command.newBuilder().setResolve(resolve), slot, /* largeAnswer= */ false);
       }

@@ -122,16 +122,22 @@ abstract class StepDelivery<T> {
     return ClusterTimeouts.latencyAllowanceNanos(router) > 0 ? 4 * STEP_BYTES : STEP_BYTES;
   }
 
+  /** Returns the most records of the next step. Small ones cost reads rather than bytes. */
+  final int stepRecords() {
+    return stepBytes() == STEP_BYTES
+        ? Math.min(maxRecordsPerStep, TxnLimits.HEAVY_STEP_RECORDS)
+        : maxRecordsPerStep;
+  }
+
   private void sendStep(List<T> queue, int from) {
     if (from == queue.size()) {
       endGroup();
       return;
     }
     int maxBytes = stepBytes();
+    int maxRecords = stepRecords();
     int to = from + 1;
-    for (long bytes = bytesOf(queue.get(from));
-        to < queue.size() && to - from < maxRecordsPerStep;
-        to++) {
+    for (long bytes = bytesOf(queue.get(from)); to < queue.size() && to - from < maxRecords; to++) {
       bytes += bytesOf(queue.get(to));
       if (bytes > maxBytes) {
         break;

@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.admission.Presence;
+import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Balancer;
 import dev.flotilla.redis.engine.RedisFixture.Client;
@@ -206,6 +207,9 @@ class UnrelatedCommandsTest {
 
     assertThat(groups.commands.stream().anyMatch(command -> command.hasLargeStep()))
         .isEqualTo(hasOthers);
+    assertThat(groups.commands)
+        .map(command -> command.getLargeStep().getOpsCount() + command.getResolve().getMaxRecords())
+        .allMatch(records -> records <= TxnLimits.HEAVY_STEP_RECORDS);
   }
 
   @Test
