@@ -45,6 +45,8 @@ final class PeriodicTasksTest {
   private static final Map<String, String> EXEMPT =
       Map.ofEntries(
           Map.entry("PollingThread", "a failure ends the process, with its reason"),
+          Map.entry("AcceptQueue", "polls only during a storm, and goes on after a failure"),
+          Map.entry("Request", "times one large gRPC request, and ends with it"),
           Map.entry("AdmissionQueue", "logs a request's failure, and goes on with the others"),
           Map.entry("BalancerServer", "checks a few times when to start what a request starts too"),
           Map.entry("ClusterDriver", "HealthMonitor's task repeats its rounds"),
