@@ -83,8 +83,25 @@ public final class FollowerBacklogRuns {
     FollowerBacklogRuns run = new FollowerBacklogRuns(seed, node -> node == 3);
     run.writeAndRead(/* seconds= */ 4);
     run.cluster.world.host(1).kill();
+    run.cluster.runUntil("a new leader", () -> run.cluster.world.host(2).status(1).leader() > 1);
+    long sinceNanos = run.cluster.now();
     run.cluster.await(run.cluster.send(get(run.keys.getFirst())));
+    long millis = (run.cluster.now() - sinceNanos) / MILLI;
+    require(millis < 700, "the new leader's first read took " + millis + " ms");
     run.requireRecovery();
+  }
+
+  /** Writes resume long before the slow follower has applied what it lacks, and go on promptly. */
+  public static void neededFollower(long seed) {
+    FollowerBacklogRuns run = new FollowerBacklogRuns(seed, node -> node == 3);
+    run.writeAndRead(/* seconds= */ 5);
+    run.cluster.world.host(2).kill();
+    long sinceNanos = run.cluster.now();
+    for (ByteString key : run.keys.subList(0, 20)) {
+      run.cluster.await(run.cluster.send(put(key, 0)));
+    }
+    long millis = (run.cluster.now() - sinceNanos) / MILLI;
+    require(millis < 3_000, "the writes took " + millis + " ms");
   }
 
   private void writeAndRead(int seconds) {

@@ -52,6 +52,7 @@ final class OverloadSimulationTest {
         Named.of("a held command's deadline", BackpressureRuns::expiryWhileHeld),
         Named.of("one slow follower", FollowerBacklogRuns::oneSlowFollower),
         Named.of("slow followers in an open loop", FollowerBacklogRuns::slowMajority),
+        Named.of("a slow follower that the quorum needs", FollowerBacklogRuns::neededFollower),
         Named.of("a failover beside a full backlog", FollowerBacklogRuns::failover));
   }
 

@@ -27,6 +27,9 @@ final class Backpressure {
   /** A follower's unapplied entries may take the limit of the node's log divided by this. */
   private static final int BACKLOG_DIVISOR = 4;
 
+  /** The time without a commit after which a follower that is behind assumes that it is needed. */
+  private static final long STANDSTILL_NANOS = 1_000_000_000L;
+
   private final ReplicaContext context;
   private final int group;
   private final Supplier<Set<Integer>> voters;
@@ -44,6 +47,14 @@ final class Backpressure {
 
   /** Whether the previously awaited entry was late, in which case the next one will be too. */
   private boolean wasLate;
+
+  /** The leader's commit index in the last append, and when it first appeared. */
+  private long leaderCommitIndex;
+
+  private long leaderCommitNanos;
+
+  /** The unapplied bytes above which appends are ignored. */
+  private long allowedBytes;
 
   Backpressure(ReplicaContext context, int group, Supplier<Set<Integer>> voters) {
     this.context = context;
@@ -70,11 +81,24 @@ final class Backpressure {
    * without further messages, because only a replica with committed entries to apply can lag.
    *
    * <p>Entries up to the first of the leader's term are accepted, because a new leader serves no
-   * reads until that one is committed.
+   * reads until that one is committed. A follower that must catch up before the group can commit
+   * again takes all it lacks. Its limit then falls with its backlog, so that writes go on
+   * meanwhile.
    */
   boolean ignores(AppendEntries append, long unappliedBytes) {
-    long limit = context.options.limits().maxWalBytes() / BACKLOG_DIVISOR;
-    return unappliedBytes > limit && lags() && append.prevTerm() == append.term();
+    if (append.commitIndex() != leaderCommitIndex) {
+      leaderCommitIndex = append.commitIndex();
+      leaderCommitNanos = context.nowNanos;
+    }
+    boolean isNeeded =
+        append.prevIndex() < leaderCommitIndex
+            && context.nowNanos - leaderCommitNanos >= STANDSTILL_NANOS;
+    long maxBytes = context.options.limits().maxWalBytes();
+    long usualBytes = maxBytes / BACKLOG_DIVISOR;
+    allowedBytes =
+        Math.min(
+            unappliedBytes + usualBytes, isNeeded ? maxBytes : Math.max(usualBytes, allowedBytes));
+    return unappliedBytes > allowedBytes && lags() && append.prevTerm() == append.term();
   }
 
   private boolean mostVotersLag() {

@@ -421,6 +421,7 @@ enum Focus {
   FLUSH_SWEEP(new Bounds(RedisWorkRuns::flush)),
   LARGE_COPY(new Bounds(RedisWorkRuns::largeCopy)),
   LARGE_MSET(new Bounds(RedisWorkRuns::largeMset)),
+  LARGE_MSET_ON_SLOW_CPU(new Bounds(RedisWorkRuns::largeMsetOnSlowCpu)),
   MASS_FIELD_EXPIRY(new Bounds(RedisWorkRuns::fieldExpiry)),
   MOVE_BESIDE_CLIENTS(new Bounds(AdminWorkRuns::move)),
   MOVE_UNDER_SATURATION(new Bounds(AdminWorkRuns::moveUnderSaturation)),
@@ -467,6 +468,7 @@ enum Focus {
   EXPIRY_WHILE_HELD(new Bounds(BackpressureRuns::expiryWhileHeld)),
   ONE_SLOW_FOLLOWER(new Bounds(FollowerBacklogRuns::oneSlowFollower)),
   SLOW_MAJORITY(new Bounds(FollowerBacklogRuns::slowMajority)),
+  NEEDED_FOLLOWER(new Bounds(FollowerBacklogRuns::neededFollower)),
   BACKLOG_FAILOVER(new Bounds(FollowerBacklogRuns::failover));
 
   private interface Runs {

@@ -29,7 +29,7 @@ final class OverloadMutants {
                 "AdmissionQueue",
                 "Math.max(silentNanos(ticket, now),",
                 "Math.max(now - ticket.queuedNanos,"),
-        of("slow-counts-as-stuck", Focus.PATIENT_CROWD, "a window opens although nothing ends")
+        of("slow-counts-as-stuck", Focus.ADMISSION_RULES, "a window opens although nothing ends")
             .edit("Window", "!generationHasAnswer && unitsInFlight() > 0", "false"),
         of("bulk-never-yields", Focus.BULK_LOAD, "small requests wait behind whole pipelines")
             .edit("BulkLimit", "byGroup.getOrDefault(group, common).units", "Window.MAX_UNITS"),
@@ -44,7 +44,11 @@ final class OverloadMutants {
         of("held-past-deadline", Focus.EXPIRY_WHILE_HELD, "expired commands fill the mailbox")
             .edit("Backpressure", "&& !call.isExpired(context.nowNanos)", ""),
         of("backlog-without-bound", Focus.SLOW_MAJORITY, "an open loop outruns the followers")
-            .edit("Backpressure", "unappliedBytes > limit", "false"),
+            .edit("Backpressure", "unappliedBytes > allowedBytes", "false"),
+        of("needed-follower-ignores", Focus.NEEDED_FOLLOWER, "writes wait until it has applied")
+            .edit("Backpressure", "isNeeded ? maxBytes", "false ? maxBytes"),
+        of("caught-up-follower-ignores", Focus.NEEDED_FOLLOWER, "writes stop after its catch-up")
+            .edit("Backpressure", "Math.max(usualBytes, allowedBytes)", "usualBytes"),
         of("backlog-blocks-new-leader", Focus.BACKLOG_FAILOVER, "reads fail after an election")
             .edit("Backpressure", "&& append.prevTerm() == append.term()", ""),
         of("one-follower-delays-all", Focus.ONE_SLOW_FOLLOWER, "a minority slows the clients")
@@ -88,6 +92,14 @@ final class OverloadMutants {
             .edit("BulkLimit", "own.onTimeIntervals == ON_TIME_INTERVALS", "false"),
         of("idle-counts-as-on-time", Focus.ADMISSION_RULES, "bulk work ignores other groups")
             .edit("BulkLimit", "own.requests > 0 ?", "true ?"),
+        of("bulk-never-pauses", Focus.ADMISSION_RULES, "large values slow very late requests")
+            .edit("AdmissionQueue", "now + BULK_PAUSE_NANOS", "now"),
+        of("bulk-pauses-when-late", Focus.ADMISSION_RULES, "bulk work crawls beside any load")
+            .edit("BulkLimit", "delayNanos > VERY_LATE_NANOS", "isLate"),
+        of("bulk-pauses-for-slow-group", Focus.ADMISSION_RULES, "a slow group pauses the others")
+            .edit("BulkLimit", "onTimeIntervals < ON_TIME_INTERVALS", "onTimeIntervals >= 0"),
+        of("paused-bulk-starves", Focus.ADMISSION_RULES, "patient clients reach the longest wait")
+            .edit("AdmissionQueue", ">= MAX_PAUSED_WAIT_NANOS", ">= Long.MAX_VALUE"),
         of("batches-without-minimum", Focus.ADMISSION_RULES, "pipelines commit in tiny batches")
             .edit("AdmissionQueue", "BulkLimit.MIN_BATCH_UNITS,", "0,"),
         of("large-job-unprobed", Focus.LARGE_JOB_QUEUE, "a dead group delays all large jobs")
@@ -98,6 +110,10 @@ final class OverloadMutants {
             .edit("LargeJob", "return hasTimedOut ?", "return false ?"),
         of("dead-counts-as-overloaded", Focus.ADMISSION_RULES, "a dead group is blamed on load")
             .edit("AdmissionQueue", "isDown ?", "false ?"),
+        of("dead-group-is-backlog", Focus.ADMISSION_RULES, "status calls an outage an overload")
+            .edit("AdmissionQueue", "&& !needsDownGroup(ticket, now)", ""),
+        of("dead-group-sheds", Focus.ADMISSION_RULES, "status blames a caller for an outage")
+            .edit("AdmissionQueue", "!needsDownGroup(ticket, nanoTime.getAsLong())", "true"),
         of("overloaded-counts-as-dead", Focus.ADMISSION_RULES, "load is blamed on a dead group")
             .edit("AdmissionQueue", "isDown ?", "true ?"),
         of("blocker-keeps-waiting", Focus.ADMISSION_RULES, "a silent group blocks a shared lane")
