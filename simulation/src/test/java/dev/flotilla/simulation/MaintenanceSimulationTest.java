@@ -47,6 +47,7 @@ final class MaintenanceSimulationTest {
         Named.of("a flush's sweep", RedisWorkRuns::flush),
         Named.of("a large COPY", RedisWorkRuns::largeCopy),
         Named.of("a large MSET", RedisWorkRuns::largeMset),
+        Named.of("a large MSET on a slow CPU", RedisWorkRuns::largeMsetOnSlowCpu),
         Named.of("an expiry of hash fields", RedisWorkRuns::fieldExpiry),
         Named.of("a move", AdminWorkRuns::move),
         Named.of("a move beside a small application", AdminWorkRuns::moveBesideSmallApplication),

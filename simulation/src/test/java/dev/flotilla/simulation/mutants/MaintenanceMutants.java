@@ -76,7 +76,12 @@ final class MaintenanceMutants {
             .edit("NodeBudget", "Math.max(0, 1 - work.debt)", "1.0"),
         of("few-clients-ignored", Focus.MOVE_BESIDE_FEW_CLIENTS, "a small load counts as none")
             .edit("ClientLoad", "IDLE_PER_SECOND = 10;", "IDLE_PER_SECOND = 100;"),
-        of("large-command-without-floor", Focus.LARGE_MSET, "its client waits as if for cleanup")
+        of("steps-of-many-keys", Focus.LARGE_MSET, "only bytes shorten a large command's steps")
+            .edit("StepDelivery", "stepBytes() == STEP_BYTES", "false"),
+        of(
+                "large-command-without-floor",
+                Focus.LARGE_MSET_ON_SLOW_CPU,
+                "its client waits as if for cleanup")
             .edit("BackgroundKind", "LARGE_COMMAND(0.25,", "LARGE_COMMAND(0,"),
         unpaced(
             "sweep",

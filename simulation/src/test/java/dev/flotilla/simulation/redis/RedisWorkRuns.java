@@ -20,6 +20,7 @@ import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -77,14 +78,25 @@ public final class RedisWorkRuns {
   }
 
   public static void largeMset(long seed) {
-    RedisWorkRuns run = new RedisWorkRuns(seed, USUAL);
-    SimulatedBystander bystander = SimulatedBystander.runningIn(run.cluster, seed);
+    mset(seed, USUAL, /* keys= */ 17_000, /* limitMillis= */ 9_000).requireMeanAndP99(3, 25);
+  }
+
+  /** Even short steps delay the bystander here, so the command gets only its least share. */
+  public static void largeMsetOnSlowCpu(long seed) {
+    mset(seed, new Costs(40_000, 0), /* keys= */ 5_000, /* limitMillis= */ 11_000)
+        .requireMeanAndP99(9, 90);
+  }
+
+  private static SimulatedBystander mset(long seed, Costs costs, int keys, long limitMillis) {
+    RedisWorkRuns run = new RedisWorkRuns(seed, costs);
     run.sendSmallCommands();
+    run.cluster.runFor(TimeUnit.MILLISECONDS.toNanos(300));
+    SimulatedBystander bystander = SimulatedBystander.runningIn(run.cluster, seed);
     run.call(
-        IntStream.range(0, 17_000)
+        IntStream.range(0, keys)
             .mapToObj(i -> " {a}" + i + " v")
             .collect(Collectors.joining("", "MSET", "")));
-    bystander.stopWhen(run::hasNoLocks, 9_000).requireMeanAndP99(9, 90);
+    return bystander.stopWhen(run::hasNoLocks, limitMillis);
   }
 
   /** The balancer takes short steps only beside its own clients, and the bystander is not one. */
