@@ -114,7 +114,11 @@ final class AcceptLine {
 
   /** Removes the connection whose turn it is. The line must not be empty. */
   AcceptedConnection next() {
-    Deque<Entry> older = patient.isEmpty() ? closed : patient;
+    boolean isClosedOlder =
+        patient.isEmpty()
+            || (!closed.isEmpty()
+                && closed.getFirst().acceptedNanos - patient.getFirst().acceptedNanos < 0);
+    Deque<Entry> older = isClosedOlder ? closed : patient;
     boolean takesNewest = hasTimeouts() && waiting.size() > SHORT_LENGTH;
     if (takesNewest && (older.isEmpty() || ++turns % 2 == 0)) {
       return waiting.removeLast().connection;

@@ -121,6 +121,19 @@ class AcceptQueueTest {
   }
 
   @Test
+  void aClientThatSentAndClosedGoesBeforeLaterOnesThatOutwaitTheOthers() {
+    Client closing = connect(1).getFirst();
+    closing.closedAfterNanos = 0;
+    listener.advanceTimeBy(1, MILLISECONDS);
+    connect(100).subList(0, 10).forEach(Client::giveUp);
+    listener.advanceTimeBy(2 * TIMEOUT_MILLIS, MILLISECONDS);
+
+    connect(100);
+
+    assertThat(serveAll()).startsWith(closing);
+  }
+
+  @Test
   void arrivalOrderReturnsOnceNobodyGivesUp() {
     connect(10).forEach(Client::giveUp);
     List<Client> expected = new ArrayList<>(connect(50));
