@@ -32,6 +32,12 @@ public final class AdmissionQueue {
   static final long SWEEP_NANOS = 25_000_000L;
   private static final int ABANDONED_PER_SWEEP = 2;
 
+  /** The time between the starts of a window's requests while {@link BulkLimit} pauses them. */
+  private static final long BULK_PAUSE_NANOS = 2 * SWEEP_NANOS;
+
+  /** The wait after which requests start without pauses, so that none reaches the longest wait. */
+  private static final long MAX_PAUSED_WAIT_NANOS = MAX_WAIT_NANOS / 6;
+
   /** The silence after which a refusal blames the group rather than the load. */
   private static final long DOWN_NANOS = 500_000_000L;
 
@@ -49,6 +55,7 @@ public final class AdmissionQueue {
   /**
    * The waiting requests at one moment.
    *
+   * @param longestWaitNanos leaves out the waits for a group that is down, which are no overload
    * @param unitsByCaller the cost of each caller's waiting requests
    * @param groups the groups that the longest waiting request needs
    */
@@ -140,6 +147,12 @@ public final class AdmissionQueue {
     runCallbacks();
   }
 
+  /** Records that a group has answered a request that does not finish yet, as for a locked key. */
+  public synchronized void recordProgress(int group) {
+    long now = nanoTime.getAsLong();
+    lastAnswerOf(group, now)[0] = now;
+  }
+
   /** Returns the cost up to which bulk work should be put into one request now. */
   public synchronized int bulkUnits() {
     return Math.max(
@@ -167,8 +180,11 @@ public final class AdmissionQueue {
   }
 
   private boolean hasRoom(Window window, long now) {
-    return window.hasRoom(
-        now, window.kind == Kind.BULK ? bulkLimit.units(window.group, now) : Window.MAX_UNITS);
+    if (window.kind != Kind.BULK) {
+      return window.hasRoom(now, Window.MAX_UNITS);
+    }
+    return !(now - window.pauseEndNanos < 0 && bulkLimit.pauses(window.group, now))
+        && window.hasRoom(now, bulkLimit.units(window.group, now));
   }
 
   private boolean tryAdmit(Window window, Ticket ticket, long now) {
@@ -183,6 +199,7 @@ public final class AdmissionQueue {
     window.add(ticket, now);
     if (window.kind == Kind.BULK) {
       bulkLimit.recordUse(window.group, window.unitsInFlight());
+      window.pauseEndNanos = now + BULK_PAUSE_NANOS;
     }
   }
 
@@ -218,6 +235,11 @@ public final class AdmissionQueue {
     return Math.min(now - ticket.queuedNanos, silentNanos);
   }
 
+  private boolean needsDownGroup(QueuedTicket ticket, long now) {
+    return ticket.demand.groups().stream()
+        .anyMatch(group -> now - lastAnswerOf(group, ticket.queuedNanos)[0] >= DOWN_NANOS);
+  }
+
   /** Returns the part of a waiting request's timeout that is used up. */
   private long spentNanos(QueuedTicket ticket, long now) {
     long untilDeadlineNanos = ticket.deadlineNanos - (now - ticket.queuedNanos);
@@ -249,6 +271,9 @@ public final class AdmissionQueue {
   private void start(Window window, QueuedTicket ticket, long now) {
     long spentNanos = spentNanos(ticket, now);
     admit(window, ticket, now);
+    if (now - ticket.queuedNanos >= MAX_PAUSED_WAIT_NANOS) {
+      window.pauseEndNanos = now;
+    }
     callbacks.add(() -> ticket.start(spentNanos));
   }
 
@@ -274,7 +299,7 @@ public final class AdmissionQueue {
 
   private void refuse(QueuedTicket ticket, Refusal refusal) {
     refused++;
-    if (refusal == Refusal.OVERLOADED) {
+    if (!needsDownGroup(ticket, nanoTime.getAsLong())) {
       recordShed(ticket.caller::toString);
     }
     callbacks.add(() -> ticket.refuse(refusal));
@@ -320,6 +345,15 @@ public final class AdmissionQueue {
     return callbacks.poll();
   }
 
+  /** Returns for how much of the time since a moment one of the groups has answered nobody. */
+  public synchronized long silentNanos(BitSet groups, long sinceNanos) {
+    long now = nanoTime.getAsLong();
+    return groups.stream()
+        .mapToLong(group -> Math.min(now - sinceNanos, now - lastAnswerOf(group, sinceNanos)[0]))
+        .max()
+        .orElse(0);
+  }
+
   /** Returns how many waiting requests have been refused. */
   public synchronized long refusedCount() {
     return refused;
@@ -346,7 +380,7 @@ public final class AdmissionQueue {
       for (QueuedTicket ticket : window.line.all()) {
         requests++;
         unitsByCaller.merge(ticket.caller, (long) ticket.demand.units(), Long::sum);
-        if (now - ticket.queuedNanos >= longestWaitNanos) {
+        if (now - ticket.queuedNanos >= longestWaitNanos && !needsDownGroup(ticket, now)) {
           longestWaitNanos = now - ticket.queuedNanos;
           groups = ticket.demand.groups();
         }

@@ -6,7 +6,8 @@ import java.util.Map;
 /**
  * Limits the bulk work in each {@link Window} while small requests are late, by halving the limit
  * after an interval with late requests, and raising it slowly. Bulk work keeps a least limit, and
- * has no limit when it is alone.
+ * has no limit when it is alone. One large value at a time can still be too much, as during a
+ * compaction, so bulk work also pauses between its requests while small ones are very late.
  *
  * <p>Groups share nodes and balancers, so late requests of any group count for all. But a group
  * whose own small requests stay on time is not held back for a slow one.
@@ -14,6 +15,11 @@ import java.util.Map;
 final class BulkLimit {
   /** A small request is late if it takes this much longer than without load. */
   static final long LATE_NANOS = 10_000_000L;
+
+  private static final long VERY_LATE_NANOS = 22_000_000L;
+
+  /** How long bulk work keeps pausing after a very late request. */
+  private static final long PAUSING_NANOS = 150_000_000L;
 
   /** The least limit, at which values of 20 kB go to a group one at a time. */
   static final int MIN_UNITS = 48;
@@ -74,9 +80,16 @@ final class BulkLimit {
   private final Limit common = new Limit(Window.MAX_UNITS);
   private final Map<Integer, Limit> byGroup = new HashMap<>();
   private long intervalStartNanos;
+  private long pausesUntilNanos;
 
   BulkLimit(long nowNanos) {
     intervalStartNanos = nowNanos;
+    pausesUntilNanos = nowNanos;
+  }
+
+  boolean pauses(int group, long nowNanos) {
+    return nowNanos - pausesUntilNanos < 0
+        && byGroup.getOrDefault(group, common).onTimeIntervals < ON_TIME_INTERVALS;
   }
 
   /** Returns the limit for a group, or for {@link Window#NO_SINGLE_GROUP}. */
@@ -98,6 +111,7 @@ final class BulkLimit {
   /** Records how much longer a small request took than without load. */
   void recordDelay(int group, long delayNanos, long nowNanos) {
     boolean isLate = delayNanos > LATE_NANOS;
+    pausesUntilNanos = delayNanos > VERY_LATE_NANOS ? nowNanos + PAUSING_NANOS : pausesUntilNanos;
     common.count(isLate);
     if (group != Window.NO_SINGLE_GROUP) {
       byGroup.computeIfAbsent(group, unused -> new Limit(common.units)).count(isLate);

@@ -31,6 +31,9 @@ final class Window {
   final int group;
   final WaitingLine line = new WaitingLine();
 
+  /** When the next request may start while {@link BulkLimit} pauses bulk work. */
+  long pauseEndNanos;
+
   private int limit;
   private boolean wasFull;
 
@@ -59,6 +62,7 @@ final class Window {
     this.group = groups == 1 ? first.groups().nextSetBit(0) : NO_SINGLE_GROUP;
     this.generationStartNanos = nowNanos;
     this.intervalStartNanos = nowNanos;
+    this.pauseEndNanos = nowNanos;
   }
 
   int unitsInFlight() {

@@ -27,10 +27,13 @@ public final class AdmissionRuns {
           AdmissionRuns::aDeadlineThatCannotBeMetIsRefusedEarly,
           AdmissionRuns::aBusyGroupKeepsARequestWaitingForAMinute,
           AdmissionRuns::aSilentGroupIsNotBlamedOnLoad,
+          AdmissionRuns::aSilentGroupIsNotReportedAsOverload,
           AdmissionRuns::aDeadlineBeyondTheTimeoutWaitsForABusyGroup,
           AdmissionRuns::aDeadlineBeyondTheTimeoutDoesNotWaitForASilentGroup,
           AdmissionRuns::onlyAGroupThatIsOnTimeIgnoresASlowOne,
           AdmissionRuns::batchesKeepALeastSize,
+          AdmissionRuns::bulkWorkPausesWhileSmallRequestsAreVeryLate,
+          AdmissionRuns::bulkWorkThatHasWaitedLongDoesNotPause,
           AdmissionRuns::aRequestThatHoldsUpOthersStartsOnceItsGroupIsSilent,
           AdmissionRuns::abandonedRequestsStartSlowly,
           AdmissionRuns::fewAbandonedRequestsAreKeptAndOnlyBriefly,
@@ -64,7 +67,11 @@ public final class AdmissionRuns {
     @Nullable Refusal refusal;
 
     Request() {
-      super(WRITE, "app", TIMEOUT_MILLIS * MILLI, NO_DEADLINE);
+      this(WRITE);
+    }
+
+    Request(Demand demand) {
+      super(demand, "app", TIMEOUT_MILLIS * MILLI, NO_DEADLINE);
     }
 
     Request(long deadlineMillis) {
@@ -155,6 +162,16 @@ public final class AdmissionRuns {
     require(request.refusal == Refusal.NO_PROGRESS, "a silent group caused " + request.refusal);
   }
 
+  private void aSilentGroupIsNotReportedAsOverload() {
+    fillBeyondProbes();
+    submit(1, Presence.WAITING);
+    pass(1_000);
+    submit(1, Presence.GAVE_UP);
+    pass(1_000);
+    require(queue.backlog().longestWaitNanos() == 0, "the wait for a silent group counts as load");
+    require(queue.takeShedCaller() == null, "a caller is blamed for a silent group");
+  }
+
   private void aDeadlineBeyondTheTimeoutDoesNotWaitForASilentGroup() {
     fillBeyondProbes();
     Request request = new Request(LONG_DEADLINE_MILLIS).submit();
@@ -169,6 +186,40 @@ public final class AdmissionRuns {
     require(
         loadBesideSlowGroup(/* smallWrites= */ 0) <= 2,
         "a group without small requests counts as on time");
+  }
+
+  private void bulkWorkPausesWhileSmallRequestsAreVeryLate() {
+    queueLargeWrites();
+    largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 1);
+    int paused = largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
+    require(paused > 20 && paused < 60, paused + " large writes beside very late requests");
+    int unpaused = largeWritesBeside(/* latencyMillis= */ 20, /* seconds= */ 2);
+    require(unpaused > 200, unpaused + " large writes beside requests that are only late");
+  }
+
+  private void bulkWorkThatHasWaitedLongDoesNotPause() {
+    queueLargeWrites();
+    largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 10);
+    int writes = largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
+    require(writes > 200, "only " + writes + " large writes after a long wait");
+  }
+
+  private void queueLargeWrites() {
+    saturate(/* rounds= */ 1, /* latencyMillis= */ 1);
+    IntStream.range(0, 2_000).forEach(_ -> new Request(LARGE_WRITE).submit());
+  }
+
+  /** Returns how many large writes start while small ones take so long. Each takes 5 ms. */
+  private int largeWritesBeside(long latencyMillis, int seconds) {
+    started.clear();
+    for (long end = now + seconds * 1_000 * MILLI; now < end; ) {
+      Ticket small = queue.tryStart(WRITE);
+      for (int millis = 0; millis < latencyMillis; millis += 5) {
+        answerAllAfter(5);
+      }
+      queue.finish(small, /* isAnswered= */ true);
+    }
+    return started.size();
   }
 
   private void batchesKeepALeastSize() {

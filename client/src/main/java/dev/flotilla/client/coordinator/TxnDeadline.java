@@ -49,11 +49,6 @@ final class TxnDeadline {
   private long lastSentNanos;
   private int yieldedTurns;
 
-  /**
-   * The time by which steps may outlast the deadline: see {@link RetryPolicy#excludesLockWaits}.
-   */
-  private long lockWaitNanos;
-
   private final long startNanos;
 
   /** Why {@link #rejectingGroup} last rejected a step, or null if no step has been rejected. */
@@ -94,9 +89,6 @@ final class TxnDeadline {
     if (retryReason != null) {
       recordWait(retryReason.phase());
     }
-    if (retryReason == RetryReason.KEY_LOCKED && retryPolicy.excludesLockWaits()) {
-      lockWaitNanos += router.now() - lastSentNanos;
-    }
     retryPolicy.onRetry();
     return hasTime && mayRetry();
   }
@@ -122,7 +114,7 @@ final class TxnDeadline {
   CompletableFuture<GroupAnswer> send(StepRequest step) {
     long sentNanos = router.now();
     lastSentNanos = sentNanos;
-    long stepDeadlineNanos = deadlineNanos + (inDoubt ? 0 : lockWaitNanos);
+    long stepDeadlineNanos = retryPolicy.timesEachStep() ? sentNanos + timeoutNanos : deadlineNanos;
     if (stepDeadlineNanos - sentNanos > 0) {
       return router
           .execute(step, stepDeadlineNanos, inDoubt ? RetryPolicy.UNTIL_DEADLINE : retryPolicy)

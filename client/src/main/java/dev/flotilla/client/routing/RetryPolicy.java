@@ -38,10 +38,10 @@ public interface RetryPolicy {
   default void onLocked(ByteString key) {}
 
   /**
-   * Returns whether a transaction's steps get the whole timeout after a wait for a lock. Otherwise
-   * a Commit to a busy group may have too little time left, and its outcome would be unknown.
+   * Returns whether each step of a transaction gets the whole timeout. Otherwise a Commit after a
+   * slow Prepare or a wait for a lock may have too little time left, and its outcome be unknown.
    */
-  default boolean excludesLockWaits() {
+  default boolean timesEachStep() {
     return false;
   }
 

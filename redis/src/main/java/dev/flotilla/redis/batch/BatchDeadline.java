@@ -1,5 +1,6 @@
 package dev.flotilla.redis.batch;
 
+import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.client.routing.request.KvService;
@@ -14,11 +15,11 @@ public final class BatchDeadline {
   private static final long MIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The batch age up to which waiting for other transactions' locks extends the deadline. At the
-   * deadline, commands fail with TRYAGAIN, which few client libraries retry, so a batch must
-   * outlast the locks left by a crashed balancer.
+   * The time for which a lock that does not end extends the deadline. At the deadline, commands
+   * fail with TRYAGAIN, which few client libraries retry, so a batch must outlast the locks left by
+   * a crashed balancer.
    */
-  private static final long MAX_CONTENTION_NANOS = TimeUnit.SECONDS.toNanos(15);
+  private static final long MAX_LOCK_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   /**
    * The age at which a batch with a failed attempt counts as persistently failing. The commands of
@@ -40,9 +41,10 @@ public final class BatchDeadline {
   private boolean computeTimeExcluded;
   private int backoffs;
 
-  // The threads that send and retry the batch's requests also access the following three fields.
+  // The threads that send and retry the batch's requests also access the following four fields.
   private volatile long startNanos;
   private volatile long lastContentionNanos;
+  private volatile long lastLoadNanos;
   private volatile boolean hasFailed;
 
   public BatchDeadline(KvService router, long nowNanos) {
@@ -54,6 +56,7 @@ public final class BatchDeadline {
     this.timer = timer;
     this.startNanos = startNanos;
     this.lastContentionNanos = startNanos;
+    this.lastLoadNanos = startNanos;
     this.deadlineNanos = startNanos + ClusterTimeouts.timeoutNanos(router);
   }
 
@@ -77,6 +80,7 @@ public final class BatchDeadline {
     BatchDeadline copy = new BatchDeadline(router, startNanos, timer.copy());
     copy.deadlineNanos = deadlineNanos;
     copy.lastContentionNanos = lastContentionNanos;
+    copy.lastLoadNanos = lastLoadNanos;
     copy.hasFailed = hasFailed;
     copy.spentNanos = spentNanos;
     return copy;
@@ -106,7 +110,15 @@ public final class BatchDeadline {
     timer.onWait(phase, group, fromNanos, toNanos);
     if (phase == LatencyPhase.LOCK) {
       lastContentionNanos = toNanos;
+    } else if (phase == LatencyPhase.QUEUED) {
+      recordLoad(toNanos);
     }
+  }
+
+  /** Records that the batch had to give way to other work that is making progress. */
+  public void recordLoad(long nowNanos) {
+    lastContentionNanos = nowNanos;
+    lastLoadNanos = nowNanos;
   }
 
   public boolean isFailingPersistently(long nowNanos) {
@@ -134,12 +146,14 @@ public final class BatchDeadline {
   }
 
   /**
-   * Extends the deadline if lock contention has used up the time, so that a subsequent failover or
+   * Extends the deadline if locks or load have used up the time, so that a subsequent failover or
    * slot migration still gets the usual timeout. Returns whether the deadline was extended.
    */
   boolean extend(long nowNanos) {
     long extendedNanos = lastContentionNanos + ClusterTimeouts.timeoutNanos(router);
-    if (extendedNanos - nowNanos <= 0 || ageNanos(nowNanos) >= MAX_CONTENTION_NANOS) {
+    if (extendedNanos - nowNanos <= 0
+        || nowNanos - lastLoadNanos >= MAX_LOCK_NANOS
+        || ageNanos(nowNanos) >= AdmissionQueue.MAX_WAIT_NANOS) {
       return false;
     }
     deadlineNanos = extendedNanos;

@@ -459,6 +459,7 @@ public final class BatchProcessor {
       lastReads.keys().forEach(key -> context.speculativeReads.recordConflict(key.name, now));
     }
     context.events.conflict();
+    batch.deadline.recordLoad(now);
     batch.recordConflict(now);
     if (lastReads != null
         && Math.max(lastReads.bytes(), batch.memory.peakValueBytes()) > MAX_CONTENDED_BYTES
@@ -489,7 +490,7 @@ public final class BatchProcessor {
       retry(RetryCause.LOCKED, failed.group(), failed.message());
     } else if (failed.code().retryable() && !failed.isDiskFull()) {
       boolean isDown = EngineErrors.isGroupDown(failed);
-      retry(isDown ? RetryCause.GROUP_DOWN : RetryCause.OVERLOAD, failed.group(), failed.message());
+      retry(isDown ? RetryCause.GROUP_DOWN : RetryCause.REFUSED, failed.group(), failed.message());
     } else if (size() == 1) {
       if (!failed.isDiskFull() || !attemptWithoutStoringScripts()) {
         replyToAll(error, CommandOutcome.REJECTED);
@@ -504,7 +505,7 @@ public final class BatchProcessor {
 
   /**
    * Retries the batch after a backoff. Once the deadline has passed, the batch is split by
-   * connection, gets more time if lock contention used it up, or fails with TRYAGAIN. The {@code
+   * connection, gets more time if locks or load used it up, or fails with TRYAGAIN. The {@code
    * group} is the one that rejected the attempt, or 0 if no particular group did.
    */
   private void retry(RetryCause cause, int group, String reason) {

@@ -13,8 +13,10 @@ public enum RetryCause {
   PENDING_WRITER(1, LatencyPhase.LOCK),
   /** A transaction holds a key's lock. */
   LOCKED(100, LatencyPhase.LOCK),
-  /** The balancer or a node has no capacity. */
+  /** The balancer has no capacity. */
   OVERLOAD(100, LatencyPhase.QUEUED),
+  /** A request ended without effect for another reason. The router reports what it waited for. */
+  REFUSED(100, LatencyPhase.COMMITTING),
   /** A Raft group has no leader or is unresponsive. */
   GROUP_DOWN(100, LatencyPhase.LEADER);
 

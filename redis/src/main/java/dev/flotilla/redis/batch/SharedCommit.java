@@ -292,7 +292,7 @@ final class SharedCommit implements RetryPolicy {
   }
 
   @Override
-  public boolean excludesLockWaits() {
+  public boolean timesEachStep() {
     return true;
   }
 

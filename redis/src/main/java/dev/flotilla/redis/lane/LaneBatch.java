@@ -405,11 +405,18 @@ final class LaneBatch extends JobBatch {
       deadline.recordWait(phase, group, fromNanos, toNanos);
       if (phase == LatencyPhase.LEADER) {
         turnNanos = 0;
+      } else if (phase == LatencyPhase.LOCK && group != UNKNOWN_GROUP) {
+        context.environment.admission().recordProgress(group);
       }
       if (group != UNKNOWN_GROUP && toNanos - stallsAtNanos >= turnNanos && !wasInDoubt()) {
         awaitedGroup = group;
       }
     }
+  }
+
+  @Override
+  public void onStepSucceeded(int group, long tookNanos) {
+    context.environment.admission().recordProgress(group);
   }
 
   @Override
@@ -420,6 +427,7 @@ final class LaneBatch extends JobBatch {
       firstStepNanos = context.nanoTime() - createdNanos;
     } else if (!wait.key.equals(key)) {
       turnNanos = CommitSizing.turnNanos(jobs.size(), firstStepNanos);
+      deadline.recordLoad(context.nanoTime());
     }
     if (wait == null || !wait.key.equals(key)) {
       lockWait = new LockWait(key, context.nanoTime());
@@ -429,7 +437,7 @@ final class LaneBatch extends JobBatch {
   }
 
   @Override
-  public boolean excludesLockWaits() {
+  public boolean timesEachStep() {
     return true;
   }
 

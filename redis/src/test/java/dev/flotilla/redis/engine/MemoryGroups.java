@@ -50,6 +50,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -66,6 +67,8 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     NONE,
     /** The group rejects all requests. */
     DOWN,
+    /** The group's node has no capacity for any request. */
+    OVERLOADED,
     /** The group accepts only commands that free space, directly or indirectly. */
     DISK_FULL,
     /** The group executes commands, but immediately reports an unknown outcome. */
@@ -73,6 +76,11 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     /** The group executes commands, but the replies never arrive. */
     ANSWERS_LOST
   }
+
+  private static final Map<Trouble, ErrorCode> REFUSALS =
+      Map.of(
+          Trouble.DOWN, ErrorCode.ERROR_CODE_UNAVAILABLE,
+          Trouble.OVERLOADED, ErrorCode.ERROR_CODE_OVERLOADED);
 
   /** The commands that have reached a log, and the queries, since the test last cleared them. */
   public final List<Command> commands = new ArrayList<>();
@@ -335,8 +343,8 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
 
   private Reply execute(int group, byte[] command) {
     KvStateMachine machine = machines.get(group - 1);
-    if (troubles[group] == Trouble.DOWN) {
-      return failure(Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_UNAVAILABLE);
+    if (REFUSALS.containsKey(troubles[group])) {
+      return failure(Outcome.OUTCOME_NOT_APPLIED, REFUSALS.get(troubles[group]));
     }
     if (troubles[group] == Trouble.DISK_FULL
         && !machine.freesSpace(command)
@@ -403,8 +411,8 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
   }
 
   private Reply answer(int group, byte[] query) {
-    if (troubles[group] == Trouble.DOWN) {
-      return failure(Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_UNAVAILABLE);
+    if (REFUSALS.containsKey(troubles[group])) {
+      return failure(Outcome.OUTCOME_NOT_APPLIED, REFUSALS.get(troubles[group]));
     }
     if (recording) {
       queries.add(Messages.parse(Query.parser(), query));
@@ -415,8 +423,8 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
   }
 
   private Reply callRoll(int group, byte[] request) {
-    if (troubles[group] == Trouble.DOWN) {
-      return failure(Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_UNAVAILABLE);
+    if (REFUSALS.containsKey(troubles[group])) {
+      return failure(Outcome.OUTCOME_NOT_APPLIED, REFUSALS.get(troubles[group]));
     }
     if (recording) {
       rollCalls.add(Messages.parse(ReadJournal.parser(), request));

@@ -154,9 +154,7 @@ final class GroupCommitMutants {
         lockWait("conditional-write-backs-off", "what a batch has read grows stale")
             .edit("TxnPlan", ".allMatch(", ".anyMatch("),
         lockWait("lock-wait-shortens-commit", "contention makes an outcome unknown")
-            .edit("TxnDeadline", "lockWaitNanos += router.now() - lastSentNanos;", ""),
-        lockWait("lock-wait-extends-doubt", "a Commit in doubt outlasts its timeout")
-            .edit("TxnDeadline", "(inDoubt ? 0 : lockWaitNanos)", "lockWaitNanos"),
+            .edit("TxnDeadline", "retryPolicy.timesEachStep()", "false"),
         lockWait("commit-in-doubt-backs-off", "a bulk write in doubt keeps its locks for longer")
             .edit("TxnDeadline", "inDoubt || retryReason !=", "retryReason !="),
         lockWait("contended-batch-stalls", "a lane adds to the contention")

@@ -35,7 +35,8 @@ public final class LockWaitRuns {
           LockWaitRuns::oneLockedKeyDoesNotDelayAStall,
           LockWaitRuns::aKeyInEveryCommitIsUnlockedAtOnce,
           LockWaitRuns::aWaitForALeaderEndsTheWaitForATurn,
-          LockWaitRuns::aCommitInDoubtIgnoresEarlierLockWaits);
+          LockWaitRuns::aCommitInDoubtIgnoresEarlierLockWaits,
+          LockWaitRuns::aSlowPrepareLeavesTheCommitItsTimeout);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, /* groups= */ 4);
@@ -138,6 +139,12 @@ public final class LockWaitRuns {
     require(cluster.awaitCommits() > 0, "the pipeline did not commit");
   }
 
+  private void aSlowPrepareLeavesTheCommitItsTimeout() {
+    cluster.latencyMillis = 1_700;
+    cluster.send(pipeline(/* length= */ 4, "SET %s 0"), _ -> {});
+    require(cluster.awaitCommits() > 0, "the pipeline did not commit");
+  }
+
   private void aCommitInDoubtIgnoresEarlierLockWaits() {
     AwaitsOutcomeOnce policy = new AwaitsOutcomeOnce();
     cluster.lockUntilResume(hotKey, /* primaryGroup= */ 4);
@@ -163,7 +170,7 @@ public final class LockWaitRuns {
     }
 
     @Override
-    public boolean excludesLockWaits() {
+    public boolean timesEachStep() {
       return true;
     }
 
