@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Consumer;
@@ -102,6 +103,11 @@ public final class MemoryPool {
   // Guarded by this.
   private final Map<Share, Long> shares = new HashMap<>();
   private final Set<Waiter> waiters = new LinkedHashSet<>();
+  private final int[] waitersByAccount = new int[Account.values().length];
+
+  /** How many waiters of each size have a share as their narrowest. */
+  private final Map<Share, TreeMap<Long, Integer>> waiterSizes = new HashMap<>();
+
   private final Map<Reservation, Evictable> evictable = new LinkedHashMap<>();
   private long lastingBytes;
   private long arrivals;
@@ -109,7 +115,7 @@ public final class MemoryPool {
   /** The shares that take no new holders, because a waiter needs what later arrivals hold. */
   private final Set<Share> draining = new HashSet<>();
 
-  /** Whether a waiter lacks only what other accounts hold. */
+  /** Whether a waiter lacks what other accounts hold. */
   private boolean isPoolShort;
 
   /** The heap of all accounts but the caches. */
@@ -259,6 +265,10 @@ public final class MemoryPool {
       return account.kind == DIRECT ? room : Math.min(room, pool - workBytes);
     }
 
+    private boolean lacksPool(long more) {
+      return roomInAccount() < more && more <= freeBytes(account);
+    }
+
     private long roomIn(Share part) {
       if (part.isAccount()) {
         return roomInAccount();
@@ -307,6 +317,7 @@ public final class MemoryPool {
           effects.add(() -> waiter.granted.complete(false));
         } else if (!tryGrant(waiter, effects)) {
           waiters.add(waiter);
+          count(waiter, 1);
           ownWaiters.add(waiter);
         }
       });
@@ -315,7 +326,7 @@ public final class MemoryPool {
             if (!isGranted) {
               update(effects -> {
                 ownWaiters.remove(waiter);
-                if (waiters.remove(waiter) && waiter.drains) {
+                if (remove(waiter) && waiter.drains) {
                   grantWaiters(effects);
                 }
               });
@@ -334,8 +345,7 @@ public final class MemoryPool {
         }
         arrival = bytes == 0 ? ++arrivals : arrival;
         updateTotals(more);
-        // Connections' buffers change all the time, and by too little to check the waiters.
-        if (more < 0 && account != Account.CONNECTIONS && account.kind != DIRECT) {
+        if (more < 0 && isAwaited()) {
           grantWaiters(effects);
         } else if (more > 0 && holder != null) {
           evictWhileOverfull(account, bytes, effects);
@@ -343,6 +353,19 @@ public final class MemoryPool {
       }
       run(effects);
       return true;
+    }
+
+    /** Returns whether a waiter may gain from a release, which otherwise need not check them. */
+    private boolean isAwaited() {
+      return waitersByAccount[account.ordinal()] > 0 || (isPoolShort && account.kind != DIRECT);
+    }
+
+    private boolean remove(Waiter own) {
+      boolean wasWaiting = waiters.remove(own);
+      if (wasWaiting) {
+        count(own, -1);
+      }
+      return wasWaiting;
     }
 
     private void updateTotals(long more) {
@@ -355,7 +378,7 @@ public final class MemoryPool {
           shares.remove(part);
         }
       }
-      if (account.kind == TRANSIENT && more != 0) {
+      if (account.kind == TRANSIENT && more != 0 && waitersByAccount[account.ordinal()] > 0) {
         for (Waiter earlier : waiters) {
           if (earlier.arrival >= arrival) {
             break;
@@ -370,15 +393,12 @@ public final class MemoryPool {
       }
     }
 
-    /**
-     * Checks the other waiters only if one may gain, because thousands of calls can end at once.
-     */
     private void end(List<Runnable> effects) {
-      boolean mayUnblock = bytes > 0 && (account != Account.CONNECTIONS || isPoolShort);
+      boolean mayUnblock = bytes > 0 && isAwaited();
       closed = true;
       updateTotals(-bytes);
       for (Waiter own : ownWaiters) {
-        mayUnblock |= waiters.remove(own) && own.drains;
+        mayUnblock |= remove(own) && own.drains;
         effects.add(() -> own.granted.complete(false));
       }
       if (mayUnblock) {
@@ -406,12 +426,35 @@ public final class MemoryPool {
     effects.forEach(Runnable::run);
   }
 
+  private void count(Waiter waiter, int more) {
+    Share narrowest = waiter.reservation.parts.getFirst();
+    waitersByAccount[narrowest.account.ordinal()] += more;
+    TreeMap<Long, Integer> sizes =
+        waiterSizes.computeIfAbsent(narrowest, unused -> new TreeMap<>());
+    sizes.merge(waiter.bytes, more, (old, added) -> old + added == 0 ? null : old + added);
+    if (sizes.isEmpty()) {
+      waiterSizes.remove(narrowest);
+    }
+  }
+
+  /** Stops as soon as no share has room for its smallest waiter, because thousands may wait. */
   private void grantWaiters(List<Runnable> effects) {
+    Set<Share> full = new HashSet<>();
     draining.clear();
     isPoolShort = false;
-    for (Iterator<Waiter> all = waiters.iterator(); all.hasNext(); ) {
-      if (tryGrant(all.next(), effects)) {
+    for (Iterator<Waiter> all = waiters.iterator();
+        all.hasNext() && full.size() < waiterSizes.size(); ) {
+      Waiter next = all.next();
+      Share narrowest = next.reservation.parts.getFirst();
+      if (tryGrant(next, effects)) {
         all.remove();
+        count(next, -1);
+        continue;
+      }
+      long leastBytes = Objects.requireNonNull(waiterSizes.get(narrowest)).firstKey();
+      if (next.reservation.room() < leastBytes) {
+        full.add(narrowest);
+        isPoolShort |= next.reservation.lacksPool(leastBytes);
       }
     }
   }
@@ -428,7 +471,7 @@ public final class MemoryPool {
       long missing = waiter.bytes - reservation.roomIn(part);
       if (missing > 0) {
         waiter.drains = missing <= waiter.overtakenBytes[i] && draining.add(part);
-        isPoolShort |= part.isAccount() && waiter.bytes <= freeBytes(part.account);
+        isPoolShort |= reservation.lacksPool(waiter.bytes);
         return false;
       }
     }

@@ -143,6 +143,65 @@ final class MemoryPoolTest {
   }
 
   @Test
+  void aShrinkingConnectionWakesAWaiterIfThePoolWasFull() {
+    Reservation connection = fill(Account.CONNECTIONS);
+    fill(COMMANDS);
+    CompletableFuture<Boolean> waiting = greedy.add(MIB);
+
+    connection.adjust(-MIB);
+
+    assertThat(waiting).isCompletedWithValue(true);
+  }
+
+  /** A scan of all waiters for each grant would take minutes. */
+  @Test
+  @Timeout(value = 10, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void waitersAreServedInLinearTime() {
+    greedy.resize(share);
+    List<Reservation> queue = new ArrayList<>();
+    for (int i = 0; i < 100_000; i++) {
+      queue.add(pool.open(REQUESTS, "greedy"));
+      var _ = queue.getLast().add(MIB + i % 7);
+    }
+
+    greedy.close();
+
+    for (Reservation next : queue) {
+      assertThat(next.bytes()).isPositive();
+      next.close();
+    }
+  }
+
+  @Test
+  void aSmallWaiterPassesALargeOneThatDoesNotFit() {
+    greedy.resize(share);
+    CompletableFuture<Boolean> large = pool.open(REQUESTS, "greedy").add(4 * MIB);
+    CompletableFuture<Boolean> small = pool.open(REQUESTS, "greedy").add(MIB);
+
+    greedy.adjust(-MIB);
+
+    assertThat(small).isCompletedWithValue(true);
+    assertThat(large).isNotDone();
+  }
+
+  /** A scan of all waiters for each command would take minutes. */
+  @Test
+  @Timeout(value = 10, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void waitersDoNotSlowDownOtherAccounts() {
+    greedy.resize(share);
+    for (int i = 0; i < 50_000; i++) {
+      var _ = pool.open(REQUESTS, "greedy").add(MIB);
+    }
+
+    for (int i = 0; i < 100_000; i++) {
+      try (Reservation command = pool.open(COMMANDS)) {
+        assertThat(command.tryAdd(2)).isTrue();
+        command.adjust(-1);
+      }
+    }
+  }
+
+  @Test
   void aReaderThatStoppedWaitingOrHasGoneTakesNothing() {
     greedy.resize(share);
     pool.open(REQUESTS, "greedy").add(MIB).complete(false);
