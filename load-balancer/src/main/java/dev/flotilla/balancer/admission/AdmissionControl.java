@@ -45,6 +45,7 @@ public final class AdmissionControl {
 
   final RequestBudget requests;
   final MemoryPool memory;
+  final SilentGroups silentGroups;
 
   private final SharedBuffers<byte[]> encodedEvents;
 
@@ -85,6 +86,7 @@ public final class AdmissionControl {
       AuditTrail audit,
       MeterRegistry registry) {
     this.queue = queue;
+    this.silentGroups = new SilentGroups(queue, limits);
     this.access = access;
     this.audit = audit;
     this.service = service;

@@ -25,7 +25,7 @@ public final class ConnectionBuffers {
   private static final int MIN_WRITE_BYTES = 1 << 10;
   private static final int MAX_WRITE_BYTES = 64 << 10;
 
-  private final MemoryPool pool;
+  private final AdmissionControl admission;
   private final int idleBytes;
   private final Reservation heap;
   private final Reservation socket;
@@ -37,7 +37,8 @@ public final class ConnectionBuffers {
       Channel channel,
       int idleBytes,
       Evictable connection) {
-    this.pool = admission.memory;
+    this.admission = admission;
+    MemoryPool pool = admission.memory;
     String address =
         channel.remoteAddress() instanceof InetSocketAddress remote
             ? remote.getAddress().getHostAddress()
@@ -53,12 +54,18 @@ public final class ConnectionBuffers {
     heap.resize(idleBytes + (bytes & -STEP_BYTES));
   }
 
+  /** Counts more for a request that starts to wait, or returns false if too many are waiting. */
+  public boolean tryHoldWaiting(long moreBytes) {
+    return admission.tryHoldWaiting(heap, heap.bytes() + moreBytes);
+  }
+
   /**
    * Returns the size of the next write. A write that the socket does not accept stays in direct
    * memory, so writes get smaller as more of them wait.
    */
   public int writeBytes() {
-    return Math.clamp(pool.freeBytes(Account.SOCKETS) / 64, MIN_WRITE_BYTES, MAX_WRITE_BYTES);
+    long freeBytes = admission.memory.freeBytes(Account.SOCKETS);
+    return Math.clamp(freeBytes / 64, MIN_WRITE_BYTES, MAX_WRITE_BYTES);
   }
 
   /** Sets the size of the write that the socket has not accepted yet. */

@@ -1,14 +1,11 @@
 package dev.flotilla.balancer.admission;
 
-import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.MemoryPool.Reservation;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The memory of a request beyond its first {@link AdmissionControl#SMALL_BYTES}, which is held
@@ -16,7 +13,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class LargeBody {
   /** The largest body that fits in half of any caller's share. */
-  public static final int MAX_ORDINARY_BYTES = 8 << 20;
+  public static final int HALF_SHARE_BYTES = 8 << 20;
 
   private final Permit permit;
   private final Reservation memory;
@@ -35,11 +32,13 @@ public final class LargeBody {
     this.permit = permit;
     this.shareBytes = pool.plan().callerLimit(Account.REQUESTS);
     this.maxBytes = maxBytes;
-    this.memory =
-        permit
-            .holdings()
-            .add(pool.openBody(caller, maxBytes <= MAX_ORDINARY_BYTES ? destination : null));
-    permit.hasLargeBody = true;
+    this.memory = permit.holdings().add(pool.openBody(caller, isHuge() ? null : destination));
+    permit.largeBody = this;
+  }
+
+  /** So few huge bodies fit in a share that they cannot spare a part for other destinations. */
+  private boolean isHuge() {
+    return cost(maxBytes) > shareBytes / 8;
   }
 
   /** A body that fits the share but not the limit on bodies, like the largest form, runs alone. */
@@ -53,35 +52,28 @@ public final class LargeBody {
   }
 
   /**
-   * Reserves the start of a body if that leaves room for half a share, and for this whole body.
-   * Partly received bodies thus never fill the memory, in which case they would wait for each
-   * other.
+   * Reserves the start of a body if that leaves room for its rest. As in the banker's algorithm,
+   * partly received bodies thus never wait for each other in a cycle. Ordinary ones leave room for
+   * several more, so that they do not have to finish one at a time.
    */
   public boolean tryReservePart(int bytes) {
-    return memory.tryResize(cost(bytes), Math.max(shareBytes / 2, cost(maxBytes)));
+    return memory.tryResize(cost(bytes), isHuge() ? cost(maxBytes) - cost(bytes) : spareBytes());
   }
 
-  /**
-   * Waits for the memory of a whole body. The future says whether it was reserved.
-   *
-   * @param timeoutNanos the client's timeout, if positive. Its last tenth is left for the request
-   *     to run, or for the refusal to reach the client.
-   */
+  private long spareBytes() {
+    return shareBytes / 4;
+  }
+
+  /** Returns whether further bodies like this one are about to wait for memory. */
+  boolean isMemoryShort() {
+    return memory.available() < spareBytes();
+  }
+
+  /** Waits for the memory of a whole body, as {@link ClientWait#awaitMemory} describes. */
   public CompletableFuture<Boolean> reserve(int bytes, long timeoutNanos, EventExecutor loop) {
-    CompletableFuture<Boolean> granted = memory.add(cost(bytes) - memory.bytes());
-    if (granted.isDone()) {
-      return granted;
-    }
-    long sinceNanos = loop.ticker().nanoTime();
-    long waitNanos =
-        Math.min(
-            timeoutNanos > 0 ? timeoutNanos / 10 * 9 : Long.MAX_VALUE,
-            AdmissionQueue.MAX_WAIT_NANOS);
-    Future<?> timer = loop.schedule(() -> granted.complete(false), waitNanos, TimeUnit.NANOSECONDS);
-    return granted.whenComplete((_, _) -> {
-      timer.cancel(false);
-      permit.clientWait().memoryNanos = loop.ticker().nanoTime() - sinceNanos;
-    });
+    return permit
+        .clientWait()
+        .awaitMemory(memory.add(cost(bytes) - memory.bytes()), timeoutNanos, loop);
   }
 
   /** Releases what was reserved beyond the body's final size. */

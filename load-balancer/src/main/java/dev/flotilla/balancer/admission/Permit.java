@@ -63,7 +63,7 @@ public final class Permit implements AutoCloseable {
   /** The kind that this permit counts as, or null if it is not counted, as in a batch. */
   private @Nullable RequestKind countedKind;
 
-  volatile boolean hasLargeBody;
+  volatile @Nullable LargeBody largeBody;
   private int chargedChildren;
   private long bulkBytes;
   private volatile @Nullable Object context;
@@ -152,7 +152,7 @@ public final class Permit implements AutoCloseable {
   public Permit sequentialChild() {
     Permit child = admission.newUncountedPermit(caller);
     child.context = context;
-    child.hasLargeBody = hasLargeBody;
+    child.largeBody = largeBody;
     child.clientWait = clientWait;
     return child;
   }
@@ -181,7 +181,7 @@ public final class Permit implements AutoCloseable {
   // ---- memory ----
 
   public boolean hasLargeBody() {
-    return hasLargeBody;
+    return largeBody != null;
   }
 
   /** Returns the reservation for requests and responses, for a connection with many in flight. */
@@ -200,7 +200,7 @@ public final class Permit implements AutoCloseable {
   /** Opens a reservation that counts against the caller's share, and closes with this permit. */
   public Reservation open(Account account) {
     Reservation opened = admission.memory.open(account, caller.shareName());
-    return holdings.add(hasLargeBody ? opened.overtaking() : opened);
+    return holdings.add(hasLargeBody() ? opened.overtaking() : opened);
   }
 
   /** Returns the memory reservation for this call's watches. */
@@ -231,12 +231,10 @@ public final class Permit implements AutoCloseable {
 
   /**
    * Reserves memory for a response, waiting up to the timeout. The future says whether it was
-   * reserved, and is false once the permit is closed.
+   * reserved, and is false once the permit is closed or the client has given up.
    */
   public CompletableFuture<Boolean> reserve(int bytes, long timeoutNanos) {
-    return bodyMemory()
-        .add((long) COPIES * bytes)
-        .completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS);
+    return clientWait.within(timeoutNanos, bodyMemory().add((long) COPIES * bytes));
   }
 
   /** A read that waits for memory is no load on its group, so it must not keep others queued. */

@@ -9,6 +9,7 @@ import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import java.util.BitSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -31,12 +32,14 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
   private static final long LONG_LOCK_WAIT_NANOS = 100_000_000L;
 
   private final Permit permit;
+  private final BitSet groups;
   private final CallOptions options;
   private final long timeoutNanos;
   private final Function<CallOptions, CompletableFuture<A>> send;
   private final Function<KvAnswer.Failed, A> asAnswer;
   private final CompletableFuture<A> answer = new CompletableFuture<>();
   private final long arrivedNanos = System.nanoTime();
+  private volatile boolean hasReply;
 
   private QueuedCall(
       Permit permit,
@@ -51,6 +54,7 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
         timeoutNanos,
         options.timeoutNanos() > 0 ? options.timeoutNanos() : NO_DEADLINE);
     this.permit = permit;
+    this.groups = demand.groups();
     this.options = options;
     this.timeoutNanos = timeoutNanos;
     this.send = send;
@@ -68,10 +72,18 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
     long timeoutNanos = options.timeoutNanos() > 0 ? options.timeoutNanos() : maxNanos;
     QueuedCall<A> call =
         new QueuedCall<>(permit, demand, options, Math.min(timeoutNanos, maxNanos), send, asAnswer);
-    if (permit.admission.queue().startOrQueue(call)) {
+    CompletableFuture<A> answer = call.answer;
+    if (permit.hasLargeBody()) {
+      SilentGroups silent = permit.admission.silentGroups;
+      silent.begin(call.groups);
+      answer = answer.whenComplete((_, _) -> silent.end(call.groups, call.hasReply));
+    }
+    if (call.holdsUpOthers()) {
+      call.refuse(Refusal.NO_PROGRESS);
+    } else if (permit.admission.queue().startOrQueue(call)) {
       call.send(options.timeoutNanos());
     }
-    return call.answer;
+    return answer;
   }
 
   private void send(long remainingNanos) {
@@ -84,6 +96,10 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
     var _ =
         sent.whenComplete((result, failure) -> {
           boolean isAnswered = failure == null && !(result instanceof KvAnswer.Failed);
+          hasReply =
+              !(result instanceof KvAnswer.Failed failed
+                  && (failed.code() == FailureCode.NO_LEADER
+                      || failed.code() == FailureCode.TIMEOUT));
           permit.admission.queue().finish(this, isAnswered);
           var _ = failure == null ? answer.complete(result) : answer.completeExceptionally(failure);
         });
@@ -121,8 +137,20 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
     return permit.clientWait().presence();
   }
 
+  /** A large body for a silent group is refused rather than keep memory that others need. */
+  @Override
+  protected boolean holdsUpOthers() {
+    LargeBody body = permit.largeBody;
+    return body != null && permit.admission.silentGroups.isSilent(groups) && body.isMemoryShort();
+  }
+
   @Override
   protected void start(long spentNanos) {
+    if (holdsUpOthers()) {
+      permit.admission.queue().finish(this, /* isAnswered= */ false);
+      refuse(Refusal.NO_PROGRESS);
+      return;
+    }
     recordWait();
     send(
         options.timeoutNanos() == 0 && spentNanos < NEGLIGIBLE_NANOS

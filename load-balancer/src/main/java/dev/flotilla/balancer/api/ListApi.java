@@ -1,9 +1,7 @@
 package dev.flotilla.balancer.api;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.balancer.admission.AdmissionControl;
-import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.calls.CallHeaders;
 import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.http.HttpProblem;
@@ -52,9 +50,12 @@ final class ListApi {
     KvRequest.Scan scan = new KvRequest.Scan(range(query), limit, withValues);
     // Reject an invalid scan before reserving memory for it.
     calls.check(scan);
+    int maxPageBytes = withValues ? KvRequest.Scan.MAX_PAGE_BYTES : keyBytes(limit);
+    if (maxPageBytes > AdmissionControl.SMALL_BYTES
+        && !KvCalls.await(request.reserve(maxPageBytes))) {
+      throw HttpProblem.overloaded("there is no memory for a page; a lower limit needs less");
+    }
     CallOptions options = CallHeaders.parse(request);
-    reserve(
-        request.permit(), withValues ? KvRequest.Scan.MAX_PAGE_BYTES : keyBytes(limit), options);
     KvAnswer answer = KvCalls.await(request.permit().list(scanner, scan, options));
     return switch (answer) {
       case KvAnswer.Keys page -> WebResponse.json(200, body(page).toBuffer());
@@ -85,16 +86,6 @@ final class ListApi {
   private int keyBytes(int limit) {
     return Math.min(
         KvRequest.Scan.MAX_PAGE_BYTES, limit * calls.admission().limits().maxKeyBytes());
-  }
-
-  /** Waits until memory is reserved for the largest possible page, unless that is small. */
-  private static void reserve(Permit permit, int bytes, CallOptions options) {
-    long timeoutNanos =
-        options.timeoutNanos() > 0 ? options.timeoutNanos() : AdmissionQueue.MAX_WAIT_NANOS;
-    if (bytes > AdmissionControl.SMALL_BYTES
-        && !KvCalls.await(permit.reserve(bytes, timeoutNanos))) {
-      throw HttpProblem.overloaded("there is no memory for a page; a lower limit needs less");
-    }
   }
 
   static int limit(String text) {

@@ -72,39 +72,39 @@ final class PrefixDeleteApi {
         range.equals(prefix) || limit.isEmpty()
             ? request.permit().beginDelete(prefix, limit.isPresent())
             : request.permit().authorizeDelete(prefix, /* revealsKeys= */ true);
-    TrackedOperation operation =
-        request
-            .permit()
-            .beginOperation(CallerProtocol.HTTP, "delete_prefix", /* writes= */ true)
-            .withKeys(
-                OperationRecord.SHARDED_RANGE, List.of(prefix.start()), prefix.start().size());
     if (refused != null) {
-      var _ = operation.refuse(refused);
+      var _ = track(request, prefix).refuse(refused);
       throw calls.problem(refused);
     }
     Deletion deletion = new Deletion(request.permit(), prefix, limit, options.timeoutNanos());
     request.onDisconnect(() -> deletion.abandoned = true);
     return request
-        .permit()
-        .reserve(KvRequest.Scan.MAX_PAGE_BYTES, calls.admission().limits().maxTimeout().toNanos())
+        .reserve(KvRequest.Scan.MAX_PAGE_BYTES)
         .thenCompose(reserved -> {
+          TrackedOperation operation = track(request, prefix);
           if (!reserved) {
+            operation.fail(FailureCode.OVERLOADED);
             throw HttpProblem.overloaded("there is no memory for a page of keys");
           }
           deletion.continueAfter(Progress.start(range));
-          return deletion.completion;
-        })
-        .whenComplete((progress, error) -> {
-          if (error != null) {
-            boolean hadNoMemory = error.getCause() instanceof HttpProblem;
-            operation.fail(hadNoMemory ? FailureCode.OVERLOADED : FailureCode.INTERNAL);
-          } else if (progress.failure() == null) {
-            operation.end(OperationOutcome.OK, "", 0);
-          } else {
-            operation.end(progress.failure());
-          }
+          return deletion.completion.whenComplete((progress, error) -> {
+            if (error != null) {
+              operation.fail(FailureCode.INTERNAL);
+            } else if (progress.failure() == null) {
+              operation.end(OperationOutcome.OK, "", 0);
+            } else {
+              operation.end(progress.failure());
+            }
+          });
         })
         .thenApply(this::response);
+  }
+
+  private static TrackedOperation track(WebRequest request, KeyInterval prefix) {
+    return request
+        .permit()
+        .beginOperation(CallerProtocol.HTTP, "delete_prefix", /* writes= */ true)
+        .withKeys(OperationRecord.SHARDED_RANGE, List.of(prefix.start()), prefix.start().size());
   }
 
   /**

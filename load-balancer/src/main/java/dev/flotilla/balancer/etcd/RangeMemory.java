@@ -1,11 +1,11 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.balancer.admission.ClientWait;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPool.Reservation;
 import dev.flotilla.memory.TurnQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class RangeMemory {
   private static final int MAX_SMALL_BYTES = 4 << 20;
 
+  private final ClientWait client;
   private final Reservation small;
   private final Reservation large;
   private final TurnQueue.Turn turn;
@@ -24,6 +25,7 @@ final class RangeMemory {
 
   RangeMemory(Permit permit) {
     this.maxBytes = permit.pool().plan().limit(Account.RANGES);
+    this.client = permit.clientWait();
     this.small = permit.open(Account.REQUESTS);
     this.large = permit.open(Account.RANGES);
     this.turn = permit.holdings().add(permit.pool().rangeTurns().newTurn());
@@ -42,7 +44,7 @@ final class RangeMemory {
     }
     if (!turn.isHeld() && bytes <= MAX_SMALL_BYTES) {
       if (small.bytes() == 0) {
-        return within(timeoutNanos, small.add(Permit.COPIES * bytes));
+        return client.within(timeoutNanos, small.add(Permit.COPIES * bytes));
       }
       if (small.tryResize(Permit.COPIES * bytes, 0)) {
         return CompletableFuture.completedFuture(true);
@@ -63,7 +65,7 @@ final class RangeMemory {
     small.resize(0);
     large.resize(0);
     long bytes = Math.min(2 * neededBytes, maxBytes);
-    return within(
+    return client.within(
         timeoutNanos,
         turn.await()
             .thenCompose(
@@ -74,9 +76,5 @@ final class RangeMemory {
   void finish() {
     large.resize(Math.min(large.bytes(), neededBytes));
     turn.close();
-  }
-
-  private static CompletableFuture<Boolean> within(long nanos, CompletableFuture<Boolean> wait) {
-    return wait.completeOnTimeout(false, nanos, TimeUnit.NANOSECONDS);
   }
 }

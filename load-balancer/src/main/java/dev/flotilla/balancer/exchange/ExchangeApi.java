@@ -33,6 +33,12 @@ import java.util.concurrent.LinkedBlockingQueue;
  * call holds a permit, so a client that reads slowly delays only its own calls.
  */
 public final class ExchangeApi {
+  /**
+   * A client fails over after a second without response headers, and the outcome of its writes is
+   * then unknown. It retries after a refusal.
+   */
+  private static final long MEMORY_TIMEOUT_NANOS = 500_000_000L;
+
   private final KvService service;
   private final ExchangeCalls calls;
   private final ExchangeWatches watches;
@@ -46,7 +52,8 @@ public final class ExchangeApi {
   }
 
   public Route route() {
-    return Route.data("POST", CallFormat.PATH, CallFormat.MAX_BODY_BYTES, this::exchange);
+    return Route.data("POST", CallFormat.PATH, CallFormat.MAX_BODY_BYTES, this::exchange)
+        .withMemoryTimeout(_ -> MEMORY_TIMEOUT_NANOS);
   }
 
   private record Body(ExchangeHeader header, List<Call> calls) {}

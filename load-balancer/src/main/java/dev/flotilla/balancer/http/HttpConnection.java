@@ -28,6 +28,7 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
+import io.netty.util.concurrent.EventExecutor;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -274,8 +275,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
     try {
       RequestSyntax.checkDecoded(part.decoderResult());
-      CompletableFuture<?> reserved =
-          incoming.awaitMemory(part.content().readableBytes(), channel.eventLoop());
+      CompletableFuture<?> reserved = incoming.awaitMemory(part.content().readableBytes());
       if (reserved != null) {
         state = State.HANDLING;
         HttpContent copy = memory.copyWaiting(part);
@@ -491,7 +491,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private void onSent(boolean success, boolean last) {
     streamed = null;
     endsOnDisconnect = false;
-    memory.onRequestEnded();
+    if (fullyReceived) {
+      memory.onRequestEnded(); // otherwise the discarded rest would count as the next head
+    }
     releaseRequest();
     if (!success) {
       channel.close();
@@ -521,8 +523,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   // ---- timeouts and closing ----
 
+  EventExecutor loop() {
+    return channel.eventLoop();
+  }
+
   long now() {
-    return channel.eventLoop().ticker().nanoTime();
+    return loop().ticker().nanoTime();
   }
 
   private void scheduleCheck(long delayNanos) {

@@ -7,6 +7,7 @@ import dev.flotilla.balancer.load.LimitUse;
 import dev.flotilla.control.load.NearlyFullLimits;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.epoll.EpollChannelOption;
@@ -40,6 +41,9 @@ public final class HttpConnections implements AutoCloseable {
   static final int MAX_CALLER_CONNECTIONS = MAX_CONNECTIONS / AdmissionLimits.CALLER_SHARE;
 
   private static final int KEEP_ALIVE_SECONDS = 60;
+
+  /** A body that waits for memory holds one read, so this size decides how many can wait. */
+  private static final int MAX_READ_BYTES = 32 << 10;
 
   private static final int[] REJECTION_STATUSES = {
     400, 401, 403, 405, 408, 411, 413, 414, 415, 417, 421, 429, 431
@@ -128,6 +132,9 @@ public final class HttpConnections implements AutoCloseable {
   /** Sets up a new connection to serve HTTP requests, or closes it if a limit is exceeded. */
   void serve(Channel channel, int maxLineBytes) {
     channel.config().setAutoRead(false);
+    channel
+        .config()
+        .setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(64, 2 << 10, MAX_READ_BYTES));
     // A caller may half-close after the request, as nc does, and still read the response.
     channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
     String address = remoteIp(channel);

@@ -2,6 +2,7 @@ package dev.flotilla.balancer.http;
 
 import dev.flotilla.balancer.access.Privilege;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 
 /** The requirements that admission control checks for an HTTP request before its body is read. */
 public interface RequestPolicy {
@@ -24,5 +25,10 @@ public interface RequestPolicy {
    */
   default Function<WebRequest, String> destination() {
     return WebRequest::path;
+  }
+
+  /** Returns a function for the timeout of a body's wait for memory, which applies if positive. */
+  default ToLongFunction<WebRequest> memoryTimeoutNanos() {
+    return WebRequest::validTimeoutNanos;
   }
 }

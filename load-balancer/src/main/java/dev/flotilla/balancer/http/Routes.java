@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** An immutable routing table of HTTP handlers, keyed by path and method. */
@@ -131,7 +132,8 @@ public final class Routes {
       Privilege level,
       Handler handler,
       Function<HttpProblem, WebResponse> errors,
-      Function<WebRequest, String> destination)
+      Function<WebRequest, String> destination,
+      ToLongFunction<WebRequest> memoryTimeoutNanos)
       implements RequestPolicy {
 
     public Route(
@@ -142,7 +144,16 @@ public final class Routes {
         Privilege level,
         Handler handler,
         Function<HttpProblem, WebResponse> errors) {
-      this(method, path, maxBodyBytes, admitted, level, handler, errors, _ -> path);
+      this(
+          method,
+          path,
+          maxBodyBytes,
+          admitted,
+          level,
+          handler,
+          errors,
+          _ -> path,
+          WebRequest::validTimeoutNanos);
     }
 
     /** A route that reads or changes data. */
@@ -177,15 +188,39 @@ public final class Routes {
     }
 
     public Route withPrivilege(Privilege needed) {
-      return new Route(method, path, maxBodyBytes, admitted, needed, handler, errors, destination);
+      return new Route(
+          method,
+          path,
+          maxBodyBytes,
+          admitted,
+          needed,
+          handler,
+          errors,
+          destination,
+          memoryTimeoutNanos);
     }
 
     public Route withErrors(Function<HttpProblem, WebResponse> format) {
-      return new Route(method, path, maxBodyBytes, admitted, level, handler, format, destination);
+      return new Route(
+          method,
+          path,
+          maxBodyBytes,
+          admitted,
+          level,
+          handler,
+          format,
+          destination,
+          memoryTimeoutNanos);
     }
 
     public Route withDestination(Function<WebRequest, String> name) {
-      return new Route(method, path, maxBodyBytes, admitted, level, handler, errors, name);
+      return new Route(
+          method, path, maxBodyBytes, admitted, level, handler, errors, name, memoryTimeoutNanos);
+    }
+
+    public Route withMemoryTimeout(ToLongFunction<WebRequest> nanos) {
+      return new Route(
+          method, path, maxBodyBytes, admitted, level, handler, errors, destination, nanos);
     }
   }
 }

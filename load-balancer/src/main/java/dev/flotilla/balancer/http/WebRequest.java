@@ -15,7 +15,6 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.util.AsciiString;
-import io.netty.util.concurrent.EventExecutor;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -127,6 +126,16 @@ public final class WebRequest {
   }
 
   /**
+   * Waits for the memory of a response before any operation begins. The wait is taken from {@link
+   * #timeoutNanos}. The future says whether the memory was reserved.
+   */
+  public CompletableFuture<Boolean> reserve(int bytes) {
+    long timeoutNanos = timeoutNanos();
+    CompletableFuture<Boolean> granted = permit.bodyMemory().add((long) Permit.COPIES * bytes);
+    return permit.clientWait().awaitMemory(granted, timeoutNanos, connection.loop());
+  }
+
+  /**
    * Registers an action that ends the request's work. It runs when the response has ended, or as
    * soon as the caller disconnects, which a half-close then counts as. Only a {@link Handler.Async}
    * may call this, before it returns.
@@ -142,9 +151,6 @@ public final class WebRequest {
         Presence.afterClosing(
             isComplete || awaitsMemory ? connection.now() - waitingSinceNanos : 0);
     permit.clientWait().onClientLeft(how);
-    if (how == Presence.GAVE_UP) {
-      memoryWait.complete(false); // otherwise the request could take effect a minute later
-    }
   }
 
   // ---- receiving ----
@@ -187,8 +193,10 @@ public final class WebRequest {
   /**
    * Returns null if the next chunk may be {@linkplain #add added} now. While memory is short, a
    * large body waits in its socket until there is room for all the rest.
+   *
+   * @throws HttpProblem with status 429 if there is no memory even to wait
    */
-  @Nullable CompletableFuture<?> awaitMemory(int chunkBytes, EventExecutor loop) {
+  @Nullable CompletableFuture<?> awaitMemory(int chunkBytes) {
     int needed = received + chunkBytes;
     if (hasAwaitedMemory || needed <= AdmissionControl.SMALL_BYTES || needed > maxBodyBytes) {
       return null;
@@ -202,12 +210,17 @@ public final class WebRequest {
     hasAwaitedMemory = true;
     waitingSinceNanos = connection.now();
     int bytes =
-        contentLength > 0 ? contentLength : Math.min(maxBodyBytes, LargeBody.MAX_ORDINARY_BYTES);
-    memoryWait = largeBody.reserve(Math.max(needed, bytes), validTimeoutNanos(), loop);
-    return memoryWait.isDone() ? null : memoryWait;
+        contentLength > 0 ? contentLength : Math.min(maxBodyBytes, LargeBody.HALF_SHARE_BYTES);
+    long timeoutNanos = policy.memoryTimeoutNanos().applyAsLong(this);
+    memoryWait = largeBody.reserve(Math.max(needed, bytes), timeoutNanos, connection.loop());
+    if (memoryWait.isDone()) {
+      return null;
+    }
+    requireAdmitted(connection.memory.buffers.tryHoldWaiting(chunkBytes));
+    return memoryWait;
   }
 
-  private long validTimeoutNanos() {
+  long validTimeoutNanos() {
     try {
       return timeoutNanos();
     } catch (HttpProblem invalid) {

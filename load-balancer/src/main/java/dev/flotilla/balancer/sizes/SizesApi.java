@@ -86,15 +86,19 @@ public final class SizesApi {
     if (refused != null) {
       throw calls.problem(refused);
     }
-    if (!permit.tryReserve(SizeAccumulator.MAX_BYTES)) {
-      throw HttpProblem.overloaded("there is no memory for one more count of sizes");
-    }
-    CompletableFuture<Optional<KvAnswer.Failed>> scanResult =
-        scheduler.run(call.scan, options, call);
-    request.onDisconnect(
-        () -> scanResult.complete(Optional.of(aborted("the connection was closed"))));
-    var _ = scanResult.whenComplete(call::finish);
-    return call.response;
+    CompletableFuture<Optional<KvAnswer.Failed>> closed = new CompletableFuture<>();
+    request.onDisconnect(() -> closed.complete(Optional.of(aborted("the connection was closed"))));
+    return request
+        .reserve(SizeAccumulator.MAX_BYTES)
+        .thenCompose(reserved -> {
+          if (!reserved) {
+            throw HttpProblem.overloaded("there is no memory for one more count of sizes");
+          }
+          var scanResult = scheduler.run(call.scan, options, call);
+          var _ = closed.thenAccept(scanResult::complete);
+          var _ = scanResult.whenComplete(call::finish);
+          return call.response;
+        });
   }
 
   private ByteString key(QueryString query, String name) {

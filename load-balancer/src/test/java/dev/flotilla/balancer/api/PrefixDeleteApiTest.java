@@ -127,7 +127,8 @@ final class PrefixDeleteApiTest {
   private static void assertFailureIsRecorded(TestApi api, int status, String error) {
     List<String> recorded = new CopyOnWriteArrayList<>();
     api.gate.recorder().addListener(ended -> recorded.add(ended.command() + " " + ended.error()));
-    assertThat(api.call("DELETE", "/v1/kv?prefix=a/", "").statusCode()).isEqualTo(status);
+    assertThat(api.call("DELETE", "/v1/kv?prefix=a/", "", "X-Timeout", "5s").statusCode())
+        .isEqualTo(status);
     assertThat(recorded).containsExactly("delete_prefix " + error);
   }
 

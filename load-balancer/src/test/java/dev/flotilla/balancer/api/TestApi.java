@@ -195,7 +195,7 @@ final class TestApi implements AutoCloseable {
     }
   }
 
-  private URI uri(String path) {
+  URI uri(String path) {
     return URI.create("http://127.0.0.1:" + server.port() + path);
   }
 

@@ -52,6 +52,7 @@ final class JsonGateway {
               Route.data("POST", prefix + path.getKey(), MAX_BODY_BYTES, handler)
                   .withPrivilege(MethodPrivileges.of(path.getValue()))
                   .withDestination(_ -> AdmissionInterceptor.DESTINATION)
+                  .withMemoryTimeout(JsonGateway::timeoutNanos)
                   .withErrors(JsonErrors::of));
         }
       }
@@ -116,7 +117,7 @@ final class JsonGateway {
       });
     }
     call.start(definition.getServerCallHandler());
-    long timeoutNanos = CallTimeouts.parseNanos(request.header("Grpc-Timeout"));
+    long timeoutNanos = timeoutNanos(request);
     if (timeoutNanos >= 0 && method.getType().serverSendsOneMessage()) {
       // Use the same status as for a gRPC call that times out.
       WebResponse timeoutResponse = JsonErrors.response(FastPathCall.DEADLINE_EXCEEDED);
@@ -131,5 +132,11 @@ final class JsonGateway {
           });
     }
     return writer.response;
+  }
+
+  /** Returns what the wait for memory has left of {@code Grpc-Timeout}, or -1 without one. */
+  private static long timeoutNanos(WebRequest request) {
+    long nanos = CallTimeouts.parseNanos(request.header("Grpc-Timeout"));
+    return nanos < 0 ? nanos : Math.max(1, nanos - request.permit().clientWait().memoryNanos());
   }
 }
