@@ -6,7 +6,6 @@ import { integer, size } from './format.js';
 const MEMORY = 'memory_';
 
 const TITLES = {
-  operations: 'Operations in flight',
   queue: 'Milliseconds of waiting for a turn',
   waiting: 'Watches and waiting calls',
   http_connections: 'HTTP connections',
