@@ -36,6 +36,7 @@ final class OverloadSimulationTest {
     return List.of(
         Named.of("three times the capacity", OverloadRuns::tripledLoad),
         Named.of("a patient crowd", OverloadRuns::patientCrowd),
+        Named.of("a crowd at a dead group", OverloadRuns::crowdAtDeadGroup),
         Named.of("a bulk load", OverloadRuns::bulkLoad),
         Named.of("a paused leader", PausedGroupRuns::pauseEachGroup),
         Named.of("one pause after another", RepeatedPauseRuns::pauseAtEachStep),

@@ -534,12 +534,7 @@ public final class BatchProcessor {
     }
     enterPhase(cause.waitCategory);
     batch.onRetry();
-    long backoffNanos = batch.deadline.nextBackoffNanos(cause, context.random);
-    if (backoffNanos == 0) {
-      attempt();
-    } else {
-      context.schedule(backoffNanos, this::start);
-    }
+    batch.backOff(cause, group, this::start);
   }
 
   /** Large jobs run one at a time, so those of a dead group would hold up all others. */

@@ -19,6 +19,7 @@ public abstract class JobBatch implements RetryPolicy {
   public final BatchDeadline deadline;
   final JobMemory memory;
   final KeyReservations reservations;
+  private final BatchContext context;
 
   /** Ends the wait for records, if there is one. */
   Runnable stopReading = () -> {};
@@ -26,6 +27,7 @@ public abstract class JobBatch implements RetryPolicy {
   private volatile Runnable stopAwaitingPrepares = () -> {};
 
   protected JobBatch(BatchContext context, BatchDeadline deadline) {
+    this.context = context;
     this.deadline = deadline;
     this.memory = new JobMemory(context.environment.memory(), /* isLarge= */ false, 0);
     this.reservations = new KeyReservations(context);
@@ -45,6 +47,29 @@ public abstract class JobBatch implements RetryPolicy {
   @Override
   public final void onAwaitingPrepares(Runnable stopWaiting) {
     stopAwaitingPrepares = stopWaiting;
+  }
+
+  /**
+   * Starts the next attempt after a backoff, which goes on while the group's circuit breaker is
+   * open. The vain attempts of thousands of batches would take the event loop from other groups.
+   */
+  final void backOff(RetryCause cause, int group, Runnable attempt) {
+    long backoffNanos = deadline.nextBackoffNanos(cause, context.random);
+    if (backoffNanos == 0) {
+      attempt.run();
+      return;
+    }
+    context.schedule(
+        backoffNanos,
+        () -> {
+          if (context.router.isRefusing(group)
+              && !deadline.isExpired(context.nanoTime())
+              && mayRetry(/* inDoubt= */ false)) {
+            backOff(cause, group, attempt);
+          } else {
+            attempt.run();
+          }
+        });
   }
 
   final @Nullable ByteString anyKey(Predicate<ByteString> test) {

@@ -158,7 +158,7 @@ public final class LargeJob {
 
     private CompletableFuture<?> release(@Nullable Throwable failure) {
       CompletableFuture<?> released = attempt.release();
-      // A second timeout at the same group would only delay the other large jobs.
+      // A second timeout at the same group would only delay the error.
       boolean hasTimedOut =
           failure instanceof AttemptFailure cause && cause.kind() == AttemptFailure.Kind.TIMED_OUT;
       return hasTimedOut ? CompletableFuture.allOf() : released;

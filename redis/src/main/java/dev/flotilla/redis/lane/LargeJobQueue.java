@@ -1,6 +1,5 @@
 package dev.flotilla.redis.lane;
 
-import com.google.protobuf.ByteString;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.TurnQueue;
 import dev.flotilla.redis.batch.BatchContext;
@@ -19,7 +18,6 @@ import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -32,12 +30,16 @@ import org.jspecify.annotations.Nullable;
  * waits for its {@linkplain MemoryPool#largeTurns turn} to reserve all that it may use.
  *
  * <p>A job joins the queue only once the groups of its keys have answered, so that it waits for a
- * dead group without delaying others. Its lane defers later jobs on its keys and its connection.
+ * dead group without delaying others. Its lane defers later jobs on its keys and its connection. If
+ * a group falls silent under the running job, the others go on beside that job.
  */
 final class LargeJobQueue {
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final long FLUSH_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** The time after which a group that has not answered a probe counts as silent. */
+  private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /** A waiting job, whose {@code turn} is null before its first run. */
   private record QueuedJob(
@@ -50,6 +52,11 @@ final class LargeJobQueue {
 
   private final MemoryPool pool;
   private boolean isActive;
+  private @Nullable LaneBatch running;
+  private boolean isProbingRunning;
+
+  /** A job that goes on beside the others. There is at most one, as each takes a worker thread. */
+  private @Nullable LaneBatch stalled;
 
   LargeJobQueue(BatchContext context) {
     this.context = context;
@@ -65,11 +72,14 @@ final class LargeJobQueue {
     probeAndEnqueue(new QueuedJob(batch, batch.jobs().getFirst(), null, context.nanoTime()));
   }
 
+  private CompletableFuture<?> probe(LaneBatch batch) {
+    return GroupProbe.run(
+        context.router, context.environment, batch.silence.sampleKeys(batch.jobs()));
+  }
+
   private void probeAndEnqueue(QueuedJob next) {
-    List<ByteString> keys = next.batch.silence.sampleKeys(next.batch.jobs());
     LoopFutures.thenAccept(
-        GroupProbe.run(context.router, context.environment, keys)
-            .handle((_, failure) -> Optional.ofNullable(failure)),
+        probe(next.batch).handle((_, failure) -> Optional.ofNullable(failure)),
         context.environment.loop(),
         failure -> {
           if (failure.orElse(null) instanceof AttemptFailure cause) {
@@ -91,6 +101,30 @@ final class LargeJobQueue {
       // long and the client disconnects.
       next.batch.deadline.recordFailure();
     }
+    probeRunning();
+  }
+
+  /** Probes the groups of the running job for as long as others wait for it. */
+  private void probeRunning() {
+    LaneBatch batch = running;
+    if (batch == null || queue.isEmpty() || isProbingRunning) {
+      return;
+    }
+    isProbingRunning = true;
+    CompletableFuture<?> answered = probe(batch);
+    context.schedule(
+        SILENCE_NANOS + ClusterTimeouts.latencyAllowanceNanos(context.router),
+        () -> {
+          isProbingRunning = false;
+          if (!answered.isDone() && batch.equals(running) && stalled == null) {
+            stalled = batch;
+            running = null;
+            isActive = false;
+            queue.forEach(this::probeAndEnqueue); // they may need the silent group too
+            queue.clear();
+          }
+          probeRunning();
+        });
   }
 
   private void runNext() {
@@ -117,6 +151,8 @@ final class LargeJobQueue {
   private void run(QueuedJob next) {
     LaneBatch batch = next.batch;
     long startNanos = context.nanoTime();
+    running = batch;
+    probeRunning();
 
     CompletableFuture<?> done =
         batch.dropCancelled() ? CompletableFuture.allOf() : new LargeJob(context, batch).run();
@@ -139,9 +175,9 @@ final class LargeJobQueue {
         });
   }
 
-  private void end(QueuedJob finished, long tookNanos) {
-    JobMemory memory = Objects.requireNonNull(finished.job.largeMemory);
-    memory.release();
+  private void scheduleNext(long tookNanos) {
+    running = null;
+    isActive = true;
     // Until then, a job of this length at another balancer can end, and a flush can try again.
     long deadlineNanos = context.nanoTime() + tookNanos + WaitingFlush.TTL_NANOS;
     // The pause lets the connection reserve the reply before the next job takes the memory.
@@ -150,11 +186,15 @@ final class LargeJobQueue {
         tookNanos < WaitingFlush.LONG_TRANSACTION_NANOS
             ? this::runNext
             : () -> runNextAfterFlush(deadlineNanos));
-    if (finished.job.result.outcome != CommandOutcome.ANSWERED
-        && tookNanos > ClusterTimeouts.timeoutNanos(context.router)) {
-      // A group may have died since the waiting jobs probed it.
-      queue.forEach(this::probeAndEnqueue);
-      queue.clear();
+  }
+
+  private void end(QueuedJob finished, long tookNanos) {
+    JobMemory memory = Objects.requireNonNull(finished.job.largeMemory);
+    memory.release();
+    boolean wasStalled = finished.batch.equals(stalled);
+    stalled = wasStalled ? null : stalled;
+    if (!wasStalled || !isActive) {
+      scheduleNext(tookNanos);
     }
     LimitExceeded exceeded = finished.job.result.exceededLimit;
     if (exceeded != null && exceeded.limit() == RedisLimit.MEMORY && memory.wasShort()) {

@@ -13,6 +13,7 @@ import dev.flotilla.redis.resp.Reply;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -110,6 +111,32 @@ class FailingGroupsTest {
     groups.set(GROUP_OF_A, Trouble.DOWN);
     redis.loop.after(TimeUnit.SECONDS.toNanos(1), () -> groups.set(GROUP_OF_A, Trouble.NONE));
     assertThat(redis.run("INCR " + a)).isEqualTo(integer(1));
+  }
+
+  @Test
+  void commandsAreNotRunAgainAndAgainWhileTheCircuitBreakerIsOpen() {
+    groups.set(GROUP_OF_A, Trouble.ANSWERS_LOST);
+    writeFromNewClients(20).forEach(Client::await);
+    int runsBefore = redis.balancer().runs;
+
+    List<Client> crowd = writeFromNewClients(200);
+    redis.advance(Duration.ofSeconds(2));
+    groups.set(GROUP_OF_A, Trouble.NONE);
+    redis.advance(Duration.ofMillis(300));
+
+    // The probes of the circuit breaker still wait for their lost answers.
+    assertThat(crowd).filteredOn(client -> client.session.pendingCount() > 0).hasSizeLessThan(30);
+    crowd.forEach(Client::await);
+    assertThat(redis.balancer().runs - runsBefore).isLessThan(4 * crowd.size());
+  }
+
+  private List<Client> writeFromNewClients(int count) {
+    List<Client> clients = Stream.generate(redis::connect).limit(count).toList();
+    for (int i = 0; i < count; i++) {
+      clients.get(i).send("MSET " + groups.keyIn(GROUP_OF_A, i + ":") + " 1");
+      redis.advance(Duration.ofMillis(1));
+    }
+    return clients;
   }
 
   @Test

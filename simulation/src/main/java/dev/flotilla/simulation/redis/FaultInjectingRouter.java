@@ -99,6 +99,11 @@ record FaultInjectingRouter(
     return wanRtt.getAsLong();
   }
 
+  @Override
+  public boolean isRefusing(int group) {
+    return router.isRefusing(group);
+  }
+
   /** Returns the router's slot table and group members. */
   @Override
   public Layout layout() {

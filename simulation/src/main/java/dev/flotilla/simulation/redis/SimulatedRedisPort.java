@@ -108,6 +108,8 @@ final class SimulatedRedisPort {
    */
   private boolean hasUnconfirmedReads;
 
+  private long batchRuns;
+
   SimulatedRedisPort(
       World world,
       RouterProcess process,
@@ -474,6 +476,11 @@ final class SimulatedRedisPort {
     }
   }
 
+  /** Returns how often the batches that have ended were executed. */
+  long batchRuns() {
+    return batchRuns;
+  }
+
   private final class EngineObserver implements EngineEvents {
     @Override
     public void largeTransactionEnded(boolean succeeded, long nanos) {
@@ -496,6 +503,11 @@ final class SimulatedRedisPort {
     @Override
     public void batchYielded() {
       world.coverage().hit(CoverageMark.REDIS_YIELDED_TO_CLAIM);
+    }
+
+    @Override
+    public void batchEnded(int jobs, int runs) {
+      batchRuns += runs;
     }
 
     @Override

@@ -468,6 +468,7 @@ enum Focus {
   EXPIRY_WHILE_HELD(new Bounds(BackpressureRuns::expiryWhileHeld)),
   ONE_SLOW_FOLLOWER(new Bounds(FollowerBacklogRuns::oneSlowFollower)),
   SLOW_MAJORITY(new Bounds(FollowerBacklogRuns::slowMajority)),
+  DEAD_GROUP_CROWD(new Bounds(OverloadRuns::crowdAtDeadGroup)),
   NEEDED_FOLLOWER(new Bounds(FollowerBacklogRuns::neededFollower)),
   BACKLOG_FAILOVER(new Bounds(FollowerBacklogRuns::failover));
 

@@ -105,7 +105,16 @@ final class OverloadMutants {
         of("large-job-unprobed", Focus.LARGE_JOB_QUEUE, "a dead group delays all large jobs")
             .edit("LargeJobQueue", "probeAndEnqueue(new QueuedJob(", "enqueue(new QueuedJob("),
         of("large-jobs-probed-once", Focus.LARGE_JOB_QUEUE, "the waiting jobs' timeouts add up")
-            .edit("LargeJobQueue", "outcome != CommandOutcome.ANSWERED", "outcome == null"),
+            .edit(
+                "LargeJobQueue",
+                "queue.forEach(this::probeAndEnqueue);",
+                "new ArrayDeque<>(queue).forEach(next -> context.schedule(1, () -> enqueue(next)));"),
+        of("stalled-job-keeps-turn", Focus.LARGE_JOB_QUEUE, "a group that dies delays the others")
+            .edit("LargeJobQueue", "!answered.isDone()", "false"),
+        of("large-jobs-overlap", Focus.LARGE_JOB_QUEUE, "two jobs compete for the memory")
+            .edit("LargeJobQueue", "!answered.isDone()", "true"),
+        of("open-breaker-ignored", Focus.DEAD_GROUP_CROWD, "vain attempts fill the event loop")
+            .edit("JobBatch", "context.router.isRefusing(group)", "false"),
         of("large-job-awaits-release", Focus.LARGE_JOB_QUEUE, "a failed job times out twice")
             .edit("LargeJob", "return hasTimedOut ?", "return false ?"),
         of("dead-counts-as-overloaded", Focus.ADMISSION_RULES, "a dead group is blamed on load")

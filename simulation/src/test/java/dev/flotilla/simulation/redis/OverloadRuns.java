@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -26,6 +27,7 @@ public final class OverloadRuns {
   private final SimulatedRedisPort port;
   private final List<Call> calls = new ArrayList<>();
   private int keys;
+  private String command = "INCR %s";
 
   /** One command, whose reply is empty until it has arrived. */
   private final class Call {
@@ -91,6 +93,25 @@ public final class OverloadRuns {
     requireLatency("another caller", other, 50, 1_000);
   }
 
+  /** The commands for a dead group fail in the usual time, and cost the balancer few attempts. */
+  public static void crowdAtDeadGroup(long seed) {
+    OverloadRuns run = new OverloadRuns(seed, 50_000);
+    run.command = "MSET %s 1"; // needs no read, which would fail before the command runs
+    run.openLoop(1, SECOND, _ -> {});
+    run.cluster.runFor(SECOND);
+    IntStream.rangeClosed(1, 3).forEach(node -> run.cluster.world.host(node).pause(20 * SECOND));
+    run.openLoop(20, 3 * SECOND, _ -> {}); // opens the circuit breaker
+    run.cluster.runFor(7 * SECOND);
+    long before = run.port.batchRuns();
+    List<Call> crowd = run.openLoop(100, SECOND, _ -> {});
+    run.cluster.runFor(8 * SECOND);
+
+    // A command that becomes the breaker's probe just before its deadline waits for two timeouts.
+    require(crowd.stream().allMatch(call -> call.latencyNanos < 6_500 * MILLI), "an error is late");
+    long each = (run.port.batchRuns() - before) / crowd.size();
+    require(each < 10, "a command for a dead group has run " + each + " times");
+  }
+
   /** One connection sends long pipelines, first beside a bystander and then alone. */
   public static void bulkLoad(long seed) {
     OverloadRuns run = new OverloadRuns(seed, 50_000);
@@ -133,7 +154,7 @@ public final class OverloadRuns {
     Call call = new Call();
     calls.add(call);
     connection.send(
-        List.of("INCR " + call.key),
+        List.of(command.formatted(call.key)),
         1,
         0,
         replies -> {

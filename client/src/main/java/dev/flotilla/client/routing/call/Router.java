@@ -8,6 +8,7 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.LiveLayout;
 import dev.flotilla.client.routing.NodeConnections;
+import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.client.routing.leader.LeaderCache;
@@ -146,6 +147,12 @@ public final class Router implements KvService, MvccService, LiveLayout {
   @Override
   public long wanRttNanos() {
     return wanRtt.nanos(now());
+  }
+
+  @Override
+  public boolean isRefusing(int group) {
+    GroupRoute route = table.route(group);
+    return route != null && route.breaker.isRefusing();
   }
 
   /** Returns the group's leader, or null if it is unknown. */
@@ -301,6 +308,16 @@ public final class Router implements KvService, MvccService, LiveLayout {
     return new RouteCall<>(
             this, route, request, identity, routerAssigned, timeoutNanos(call), call.retryPolicy())
         .start();
+  }
+
+  /** Sends a write with a new sequence number. No earlier attempt may have had an effect. */
+  <A extends GroupAnswer> void executeAgain(
+      GroupRequest<A> request,
+      long deadlineNanos,
+      RetryPolicy policy,
+      CompletableFuture<A> answer) {
+    CallOptions left = new CallOptions(Math.max(1, deadlineNanos - now()), null, policy);
+    var _ = execute(table.route(request), request, left).thenAccept(answer::complete);
   }
 
   private CallOptions withTimeout(CallOptions call) {

@@ -27,6 +27,9 @@ public final class GroupBreaker {
   static final Duration TIMEOUT = Duration.ofSeconds(1);
   static final Duration OPEN_TIME = Duration.ofMillis(100);
 
+  /** How long a refusal stands for later requests, some of which must get through as probes. */
+  private static final long REFUSAL_NANOS = OPEN_TIME.toNanos() / 10;
+
   private static final int PROBES = 4;
   private static final int MIN_CALLS = 8;
 
@@ -37,6 +40,8 @@ public final class GroupBreaker {
 
   /** Time of the newest probe. */
   private final AtomicLong lastProbeNanos = new AtomicLong();
+
+  private volatile long lastRefusalNanos;
 
   public GroupBreaker(String group, RouterEnvironment.Ticker ticker) {
     this.ticker = ticker;
@@ -65,7 +70,17 @@ public final class GroupBreaker {
       }
       return true;
     }
-    return breaker.getState() == CircuitBreaker.State.HALF_OPEN && tryAcquireExtraProbe();
+    if (breaker.getState() == CircuitBreaker.State.HALF_OPEN && tryAcquireExtraProbe()) {
+      return true;
+    }
+    lastRefusalNanos = ticker.nanoTime();
+    return false;
+  }
+
+  /** Returns whether a request was refused just now, so that another is not worth building. */
+  public boolean isRefusing() {
+    return breaker.getState() != CircuitBreaker.State.CLOSED
+        && ticker.nanoTime() - lastRefusalNanos < REFUSAL_NANOS;
   }
 
   private boolean tryAcquireExtraProbe() {

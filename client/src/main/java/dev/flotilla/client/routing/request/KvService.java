@@ -80,6 +80,11 @@ public interface KvService {
     return 0;
   }
 
+  /** Returns whether the group's circuit breaker would reject a request now. */
+  default boolean isRefusing(int group) {
+    return false;
+  }
+
   /** Returns the groups of the layout, with their leaders as far as they are known. */
   List<GroupView> groups();
 
