@@ -23,6 +23,7 @@ final class RetryBudget {
   private static final double EARNED_PER_REQUEST = 0.2;
   private static final long FIRST_BACKOFF_MILLIS = 2;
   private static final long MAX_BACKOFF_MILLIS = 50;
+  private static final long MIN_OVERLOAD_PAUSE_NANOS = 100_000_000L;
   private static final long OVERLOAD_PAUSE_NANOS = 500_000_000L;
 
   private final Retry retry;
@@ -69,10 +70,12 @@ final class RetryBudget {
 
   /**
    * Returns the pause before a retry to an overloaded group that costs no token. The pause is long,
-   * so that the limit on requests in flight bounds the rate of such retries.
+   * so that the limit on requests in flight bounds the rate of such retries, but leaves most of the
+   * remaining time to the retry.
    */
-  long overloadPauseNanos() {
-    return random.nextLong(OVERLOAD_PAUSE_NANOS / 2, OVERLOAD_PAUSE_NANOS);
+  long overloadPauseNanos(long leftNanos) {
+    long longNanos = random.nextLong(OVERLOAD_PAUSE_NANOS / 2, OVERLOAD_PAUSE_NANOS);
+    return Math.clamp(leftNanos / 3, MIN_OVERLOAD_PAUSE_NANOS, longNanos);
   }
 
   /** Returns a counter of attempts, which yields the back-off in ms or {@link #NONE_LEFT}. */

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RetryState {
   /** The state of a request whose first attempt has not ended. */
-  static final RetryState INITIAL = new RetryState(null, "", null);
+  static final RetryState INITIAL = new RetryState(null, "", null, /* isHandover= */ false);
 
   /**
    * The reasons that a healthy group gives when it cannot serve a key at present. Each is waited
@@ -49,6 +49,7 @@ final class RetryState {
 
   private final @Nullable RetryReason reason;
   private final String detail;
+  private final boolean isHandover;
 
   /** Counts the faults at the current group, or is null before the first fault. */
   private final Retry.@Nullable AsyncContext<RetryReason> faults;
@@ -56,7 +57,9 @@ final class RetryState {
   private RetryState(
       @Nullable RetryReason reason,
       String detail,
-      Retry.@Nullable AsyncContext<RetryReason> faults) {
+      Retry.@Nullable AsyncContext<RetryReason> faults,
+      boolean isHandover) {
+    this.isHandover = isHandover;
     this.reason = reason;
     this.detail = detail;
     this.faults = faults;
@@ -85,19 +88,27 @@ final class RetryState {
   }
 
   RetryState forHandover(RetryReason next) {
-    return new RetryState(next, next == reason ? detail : "", faults);
+    return new RetryState(next, next == reason ? detail : "", faults, /* isHandover= */ true);
   }
 
   RetryState afterFault(RetryReason next, String nextDetail, RetryBudget retries) {
     // An overload may have used up the attempts that a failover needs.
     boolean endsOverload = reason == RetryReason.OVERLOADED && next != reason;
     return new RetryState(
-        next, nextDetail, faults == null || endsOverload ? retries.begin() : faults);
+        next,
+        nextDetail,
+        faults == null || endsOverload ? retries.begin() : faults,
+        /* isHandover= */ false);
   }
 
   /** Returns the state for a new group, where the attempt count starts over. */
   RetryState resetAttempts() {
-    return new RetryState(reason, detail, null);
+    return new RetryState(reason, detail, null, isHandover);
+  }
+
+  /** Returns whether the last wait was a long pause, in which many newer commands may pass. */
+  boolean hasPausedForOverload() {
+    return isHandover && reason == RetryReason.OVERLOADED;
   }
 
   /** Returns whether the request waits for its key, which says nothing about the group's health. */
@@ -112,16 +123,17 @@ final class RetryState {
    */
   void pause(
       Router router, GroupRoute group, long startNanos, long deadlineNanos, Runnable resume) {
+    long leftNanos = deadlineNanos - router.now() - 2 * group.wanRtt.nanos(router.now());
     long pauseNanos =
         reason == RetryReason.OVERLOADED
-            ? group.retries.overloadPauseNanos()
+            ? group.retries.overloadPauseNanos(leftNanos)
             : Math.clamp(
                 (router.now() - startNanos) / 8,
                 MIN_HANDOVER_PAUSE_NANOS,
                 MAX_HANDOVER_PAUSE_NANOS);
     // An attempt just before the deadline would time out, turning a definite failure into an
     // unknown outcome.
-    if (deadlineNanos - router.now() > 2 * pauseNanos + 2 * group.wanRtt.nanos(router.now())) {
+    if (leftNanos > 2 * pauseNanos) {
       router.timer.after(pauseNanos, resume);
     }
   }

@@ -29,8 +29,7 @@ import org.jspecify.annotations.Nullable;
  * sequence number, so the request is applied as soon as one attempt is. It is unknown when some
  * attempt is unknown and none is applied; a later "not applied" covers only its own attempt. Reads
  * are never unknown. This holds across a slot migration, because the same bytes are resent and the
- * slot's deduplication sessions migrate too. {@link RetryState} decides what happens between
- * attempts.
+ * slot's deduplication sessions migrate too. {@link RetryState} decides on the waits.
  *
  * <p>Each event (reply, timer, leader found) belongs to a numbered step. The first event to end a
  * step continues the request; others of that step are ignored. The monitor guards the fields and is
@@ -61,6 +60,9 @@ final class RouteCall<A extends GroupAnswer> {
 
   /** Whether the first attempt (step 1) was a stale read sent to a nearby replica. */
   private volatile boolean beganNear;
+
+  /** Whether a new call, with a new sequence number, replaces this one if it has had no effect. */
+  private volatile boolean startsOver;
 
   // Guarded by this.
   private int step;
@@ -281,6 +283,7 @@ final class RouteCall<A extends GroupAnswer> {
     if (toWait != null) {
       awaitHandover(sent, toWait);
     } else if (certainlyExpiredUnapplied(result)) {
+      startsOver = retryState.hasPausedForOverload();
       fail(sent, FailureCode.OVERLOADED, "too many newer commands overtook this one");
     } else {
       complete(result);
@@ -368,8 +371,7 @@ final class RouteCall<A extends GroupAnswer> {
     long termTried;
     synchronized (this) {
       if (done || step != sent) {
-        // The attempt was abandoned before and already counted as unknown.
-        return;
+        return; // the attempt was abandoned before, and already counted as unknown
       }
       wait = retryState.afterFault(reason, detail, retries());
       next = beginWait(wait);
@@ -491,12 +493,9 @@ final class RouteCall<A extends GroupAnswer> {
 
   /** Handles the exhaustion of the attempt limit or the retry budget. */
   private void giveUp(int atStep) {
-    RetryState wait;
-    synchronized (this) {
-      if (done || step != atStep) {
-        return;
-      }
-      wait = retryState;
+    RetryState wait = retryState;
+    if (!isAt(atStep)) {
+      return;
     }
     RetryReason last = wait.reasonToGiveUp();
     if (last == RetryReason.REDIRECTED || last == RetryReason.OVERLOADED) {
@@ -590,7 +589,11 @@ final class RouteCall<A extends GroupAnswer> {
         session.end(sessionSeq);
       }
       group.release(request.bytes());
-      answer.complete(result);
+      if (startsOver && !maybeApplied) {
+        router.executeAgain(request, deadlineNanos, retryPolicy, answer);
+      } else {
+        answer.complete(result);
+      }
     }
   }
 }

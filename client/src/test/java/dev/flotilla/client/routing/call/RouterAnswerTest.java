@@ -188,7 +188,9 @@ final class RouterAnswerTest extends RouterScene {
     int quick = RouterOptions.defaults().maxAttempts();
     assertThat(at.get(quick - 1) - at.get(quick - 2)).isBetween(25L, 52L);
     for (int i = quick; i < at.size(); i++) {
-      assertThat(at.get(i) - at.get(i - 1)).isBetween(250L, 502L);
+      long third = Math.max(100, (at.getFirst() + 5_000 - at.get(i - 1)) / 3);
+      assertThat(at.get(i) - at.get(i - 1))
+          .isBetween(Math.min(250, third - 1), Math.min(500, third) + 2);
     }
     assertThat(router.groups().getFirst().leader()).isEqualTo(new Leader(1, 3));
   }
@@ -202,7 +204,7 @@ final class RouterAnswerTest extends RouterScene {
     }
     List<CompletableFuture<KvAnswer>> answers = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
-      answers.add(put("k" + i, new CallOptions(500_000_000L, null))); // too short for a slow retry
+      answers.add(put("k" + i, new CallOptions(200_000_000L, null))); // too short for a slow retry
     }
     time.pass(Duration.ofSeconds(2));
     assertThat(answers).allMatch(answer -> failed(answer).code() == FailureCode.OVERLOADED);
