@@ -35,8 +35,8 @@ public final class AdmissionQueue {
   /** The time between the starts of a window's requests while {@link BulkLimit} pauses them. */
   private static final long BULK_PAUSE_NANOS = 2 * SWEEP_NANOS;
 
-  /** The wait after which requests start without pauses, so that none reaches the longest wait. */
-  private static final long MAX_PAUSED_WAIT_NANOS = MAX_WAIT_NANOS / 6;
+  /** Pauses end once requests have waited for their longest wait divided by this. */
+  private static final int PAUSED_WAIT_DIVISOR = 6;
 
   /** The silence after which a refusal blames the group rather than the load. */
   private static final long DOWN_NANOS = 500_000_000L;
@@ -271,7 +271,8 @@ public final class AdmissionQueue {
   private void start(Window window, QueuedTicket ticket, long now) {
     long spentNanos = spentNanos(ticket, now);
     admit(window, ticket, now);
-    if (now - ticket.queuedNanos >= MAX_PAUSED_WAIT_NANOS) {
+    long maxWaitNanos = Math.min(MAX_WAIT_NANOS, ticket.deadlineNanos);
+    if (now - ticket.queuedNanos >= maxWaitNanos / PAUSED_WAIT_DIVISOR) {
       window.pauseEndNanos = now;
     }
     callbacks.add(() -> ticket.start(spentNanos));

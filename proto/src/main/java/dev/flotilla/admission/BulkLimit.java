@@ -2,12 +2,13 @@ package dev.flotilla.admission;
 
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the bulk work in each {@link Window} while small requests are late, by halving the limit
  * after an interval with late requests, and raising it slowly. Bulk work keeps a least limit, and
  * has no limit when it is alone. One large value at a time can still be too much, as during a
- * compaction, so bulk work also pauses between its requests while small ones are very late.
+ * compaction, so a group's bulk requests also pause while its own small ones are very late.
  *
  * <p>Groups share nodes and balancers, so late requests of any group count for all. But a group
  * whose own small requests stay on time is not held back for a slow one.
@@ -47,6 +48,7 @@ final class BulkLimit {
     int requests;
     int lateRequests;
     int onTimeIntervals;
+    @Nullable Long veryLateNanos;
 
     Limit(int units) {
       this.units = units;
@@ -80,16 +82,14 @@ final class BulkLimit {
   private final Limit common = new Limit(Window.MAX_UNITS);
   private final Map<Integer, Limit> byGroup = new HashMap<>();
   private long intervalStartNanos;
-  private long pausesUntilNanos;
 
   BulkLimit(long nowNanos) {
     intervalStartNanos = nowNanos;
-    pausesUntilNanos = nowNanos;
   }
 
   boolean pauses(int group, long nowNanos) {
-    return nowNanos - pausesUntilNanos < 0
-        && byGroup.getOrDefault(group, common).onTimeIntervals < ON_TIME_INTERVALS;
+    Long sinceNanos = byGroup.getOrDefault(group, common).veryLateNanos;
+    return sinceNanos != null && nowNanos - sinceNanos < PAUSING_NANOS;
   }
 
   /** Returns the limit for a group, or for {@link Window#NO_SINGLE_GROUP}. */
@@ -111,10 +111,13 @@ final class BulkLimit {
   /** Records how much longer a small request took than without load. */
   void recordDelay(int group, long delayNanos, long nowNanos) {
     boolean isLate = delayNanos > LATE_NANOS;
-    pausesUntilNanos = delayNanos > VERY_LATE_NANOS ? nowNanos + PAUSING_NANOS : pausesUntilNanos;
     common.count(isLate);
     if (group != Window.NO_SINGLE_GROUP) {
-      byGroup.computeIfAbsent(group, unused -> new Limit(common.units)).count(isLate);
+      Limit own = byGroup.computeIfAbsent(group, unused -> new Limit(common.units));
+      own.count(isLate);
+      if (delayNanos > VERY_LATE_NANOS) {
+        own.veryLateNanos = nowNanos;
+      }
     }
     // An interval is longer if it takes that to see enough requests.
     if (nowNanos - intervalStartNanos < Window.INTERVAL_NANOS

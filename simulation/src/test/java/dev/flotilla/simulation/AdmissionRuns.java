@@ -34,6 +34,8 @@ public final class AdmissionRuns {
           AdmissionRuns::batchesKeepALeastSize,
           AdmissionRuns::bulkWorkPausesWhileSmallRequestsAreVeryLate,
           AdmissionRuns::bulkWorkThatHasWaitedLongDoesNotPause,
+          AdmissionRuns::pausesEndLongBeforeADeadline,
+          AdmissionRuns::bulkWorkDoesNotPauseForAnotherGroup,
           AdmissionRuns::aRequestThatHoldsUpOthersStartsOnceItsGroupIsSilent,
           AdmissionRuns::abandonedRequestsStartSlowly,
           AdmissionRuns::fewAbandonedRequestsAreKeptAndOnlyBriefly,
@@ -67,11 +69,11 @@ public final class AdmissionRuns {
     @Nullable Refusal refusal;
 
     Request() {
-      this(WRITE);
+      this(WRITE, NO_DEADLINE);
     }
 
-    Request(Demand demand) {
-      super(demand, "app", TIMEOUT_MILLIS * MILLI, NO_DEADLINE);
+    Request(Demand demand, long deadlineNanos) {
+      super(demand, "app", TIMEOUT_MILLIS * MILLI, deadlineNanos);
     }
 
     Request(long deadlineMillis) {
@@ -189,7 +191,7 @@ public final class AdmissionRuns {
   }
 
   private void bulkWorkPausesWhileSmallRequestsAreVeryLate() {
-    queueLargeWrites();
+    queueLargeWrites(LARGE_WRITE, QueuedTicket.NO_DEADLINE);
     largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 1);
     int paused = largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
     require(paused > 20 && paused < 60, paused + " large writes beside very late requests");
@@ -198,15 +200,28 @@ public final class AdmissionRuns {
   }
 
   private void bulkWorkThatHasWaitedLongDoesNotPause() {
-    queueLargeWrites();
+    queueLargeWrites(LARGE_WRITE, QueuedTicket.NO_DEADLINE);
     largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 10);
     int writes = largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
     require(writes > 200, "only " + writes + " large writes after a long wait");
   }
 
-  private void queueLargeWrites() {
+  private void pausesEndLongBeforeADeadline() {
+    queueLargeWrites(LARGE_WRITE, LONG_DEADLINE_MILLIS * MILLI);
+    largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
+    int writes = largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
+    require(writes > 200, "only " + writes + " large writes with a deadline");
+  }
+
+  private void bulkWorkDoesNotPauseForAnotherGroup() {
+    queueLargeWrites(Demand.ofKey(2, /* writes= */ true, 20_000), QueuedTicket.NO_DEADLINE);
+    int writes = largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
+    require(writes > 200, "only " + writes + " large writes beside a slow group");
+  }
+
+  private void queueLargeWrites(Demand demand, long deadlineNanos) {
     saturate(/* rounds= */ 1, /* latencyMillis= */ 1);
-    IntStream.range(0, 2_000).forEach(_ -> new Request(LARGE_WRITE).submit());
+    IntStream.range(0, 2_000).forEach(_ -> new Request(demand, deadlineNanos).submit());
   }
 
   /** Returns how many large writes start while small ones take so long. Each takes 5 ms. */

@@ -133,6 +133,7 @@ public final class BatchDeadline {
     if (!computeTimeExcluded) {
       computeTimeExcluded = true;
       startNanos += nanos;
+      lastLoadNanos += nanos;
       deadlineNanos += nanos;
     }
   }

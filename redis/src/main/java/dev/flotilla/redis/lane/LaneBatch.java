@@ -13,6 +13,7 @@ import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -80,6 +81,7 @@ final class LaneBatch extends JobBatch {
   private record LockWait(ByteString key, long sinceNanos) {}
 
   private volatile @Nullable LockWait lockWait;
+  private Map<Integer, ByteString> lockedKeyByGroup = Map.of();
 
   /** The key of a {@link LockWait} that has lasted as long as a stall takes, or empty. */
   private volatile ByteString lockedKey = ByteString.EMPTY;
@@ -427,12 +429,23 @@ final class LaneBatch extends JobBatch {
       firstStepNanos = context.nanoTime() - createdNanos;
     } else if (!wait.key.equals(key)) {
       turnNanos = CommitSizing.turnNanos(jobs.size(), firstStepNanos);
-      deadline.recordLoad(context.nanoTime());
     }
+    recordLockInGroup(key);
     if (wait == null || !wait.key.equals(key)) {
       lockWait = new LockWait(key, context.nanoTime());
     } else if (context.nanoTime() - wait.sinceNanos >= STALL_NANOS) {
       lockedKey = key;
+    }
+  }
+
+  /** Another key than in the group's previous rejection shows that its locks come and go. */
+  private synchronized void recordLockInGroup(ByteString key) {
+    if (lockedKeyByGroup.isEmpty()) {
+      lockedKeyByGroup = new HashMap<>();
+    }
+    ByteString previous = lockedKeyByGroup.put(context.groupOf(key), key);
+    if (previous != null && !previous.equals(key)) {
+      deadline.recordLoad(context.nanoTime());
     }
   }
 

@@ -39,7 +39,7 @@ final class LargeJobQueue {
   private static final long FLUSH_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** The time after which a group that has not answered a probe counts as silent. */
-  private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /** A waiting job, whose {@code turn} is null before its first run. */
   private record QueuedJob(
@@ -133,8 +133,10 @@ final class LargeJobQueue {
       long inputBytes = next.job.source.largeInputBytes;
       JobMemory memory =
           new JobMemory(pool, /* isLarge= */ true, Math.min(inputBytes, next.job.heapBytes()));
+      // A job that needs all the memory must wait for the stalled one, which holds some.
       if (next.turn == null
-          || memory.tryCoverAll(next.turn, inputBytes, context.nanoTime() - next.sinceNanos)) {
+          || (stalled == null
+              && memory.tryCoverAll(next.turn, inputBytes, context.nanoTime() - next.sinceNanos))) {
         queue.remove(next);
         // Nobody polls while a job runs, so no waiting job may keep the turn from large input.
         queue.stream().map(QueuedJob::turn).filter(Objects::nonNull).forEach(TurnQueue.Turn::close);

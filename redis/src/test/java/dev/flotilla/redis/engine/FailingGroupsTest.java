@@ -192,6 +192,18 @@ class FailingGroupsTest {
   }
 
   @Test
+  void locksInTwoGroupsThatNeverEndFailACommandAsSoonAsOneDoes() {
+    String c = groups.keyIn(3, "c");
+    groups.lock(GROUP_OF_B, b);
+    groups.lock(3, c);
+    long start = redis.now();
+
+    assertThat(textOf(redis.run("MSET " + a + " 1 " + b + " 1 " + c + " 1")))
+        .startsWith("TRYAGAIN");
+    assertThat(redis.now() - start).isBetween(MIN_LOCK_WAIT_MILLIS, MAX_LOCK_WAIT_MILLIS);
+  }
+
+  @Test
   void aFullDiskRefusesOnlyTheCommandsThatNeedSpaceThere() {
     String old = groups.keyIn(GROUP_OF_A, "old");
     redis.run("SET " + old + " 1");

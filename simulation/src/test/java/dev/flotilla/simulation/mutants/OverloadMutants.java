@@ -97,9 +97,17 @@ final class OverloadMutants {
         of("bulk-pauses-when-late", Focus.ADMISSION_RULES, "bulk work crawls beside any load")
             .edit("BulkLimit", "delayNanos > VERY_LATE_NANOS", "isLate"),
         of("bulk-pauses-for-slow-group", Focus.ADMISSION_RULES, "a slow group pauses the others")
-            .edit("BulkLimit", "onTimeIntervals < ON_TIME_INTERVALS", "onTimeIntervals >= 0"),
+            .edit(
+                "BulkLimit",
+                "own.veryLateNanos = nowNanos;",
+                "own.veryLateNanos = nowNanos; common.veryLateNanos = nowNanos;"),
         of("paused-bulk-starves", Focus.ADMISSION_RULES, "patient clients reach the longest wait")
-            .edit("AdmissionQueue", ">= MAX_PAUSED_WAIT_NANOS", ">= Long.MAX_VALUE"),
+            .edit("AdmissionQueue", ">= maxWaitNanos / PAUSED_WAIT_DIVISOR", ">= Long.MAX_VALUE"),
+        of("pauses-ignore-deadlines", Focus.ADMISSION_RULES, "pauses make requests fail")
+            .edit(
+                "AdmissionQueue",
+                "Math.min(MAX_WAIT_NANOS, ticket.deadlineNanos)",
+                "MAX_WAIT_NANOS"),
         of("batches-without-minimum", Focus.ADMISSION_RULES, "pipelines commit in tiny batches")
             .edit("AdmissionQueue", "BulkLimit.MIN_BATCH_UNITS,", "0,"),
         of("large-job-unprobed", Focus.LARGE_JOB_QUEUE, "a dead group delays all large jobs")

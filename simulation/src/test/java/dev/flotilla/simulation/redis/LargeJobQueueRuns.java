@@ -48,7 +48,7 @@ public final class LargeJobQueueRuns {
   private void aGroupThatDiesDuringAJobDelaysOthersOnlyUntilItIsNoticed() {
     // Both jobs send their probes before the first gets its answer and starts.
     cluster.latencyMillis = 20;
-    expectHealthyJobToStartWithin(/* millis= */ 500);
+    expectHealthyJobToStartWithin(/* millis= */ 1_000);
   }
 
   private void jobsOfGroupsThatAnswerRunOneAtATime() {

@@ -70,12 +70,12 @@ final class RetryBudget {
 
   /**
    * Returns the pause before a retry to an overloaded group that costs no token. The pause is long,
-   * so that the limit on requests in flight bounds the rate of such retries, but leaves most of the
-   * remaining time to the retry.
+   * so that the limit on requests in flight bounds the rate of such retries, but a request with a
+   * short timeout pauses less.
    */
-  long overloadPauseNanos(long leftNanos) {
+  long overloadPauseNanos(long timeoutNanos) {
     long longNanos = random.nextLong(OVERLOAD_PAUSE_NANOS / 2, OVERLOAD_PAUSE_NANOS);
-    return Math.clamp(leftNanos / 3, MIN_OVERLOAD_PAUSE_NANOS, longNanos);
+    return Math.clamp(timeoutNanos / 5, MIN_OVERLOAD_PAUSE_NANOS, longNanos);
   }
 
   /** Returns a counter of attempts, which yields the back-off in ms or {@link #NONE_LEFT}. */

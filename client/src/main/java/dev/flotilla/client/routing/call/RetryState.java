@@ -126,7 +126,7 @@ final class RetryState {
     long leftNanos = deadlineNanos - router.now() - 2 * group.wanRtt.nanos(router.now());
     long pauseNanos =
         reason == RetryReason.OVERLOADED
-            ? group.retries.overloadPauseNanos(leftNanos)
+            ? group.retries.overloadPauseNanos(deadlineNanos - startNanos)
             : Math.clamp(
                 (router.now() - startNanos) / 8,
                 MIN_HANDOVER_PAUSE_NANOS,

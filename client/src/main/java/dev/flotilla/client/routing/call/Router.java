@@ -317,7 +317,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
       RetryPolicy policy,
       CompletableFuture<A> answer) {
     CallOptions left = new CallOptions(Math.max(1, deadlineNanos - now()), null, policy);
-    var _ = execute(table.route(request), request, left).thenAccept(answer::complete);
+    var unused = execute(table.route(request), request, left).thenAccept(answer::complete);
   }
 
   private CallOptions withTimeout(CallOptions call) {

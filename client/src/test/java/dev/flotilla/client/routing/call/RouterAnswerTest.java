@@ -188,9 +188,7 @@ final class RouterAnswerTest extends RouterScene {
     int quick = RouterOptions.defaults().maxAttempts();
     assertThat(at.get(quick - 1) - at.get(quick - 2)).isBetween(25L, 52L);
     for (int i = quick; i < at.size(); i++) {
-      long third = Math.max(100, (at.getFirst() + 5_000 - at.get(i - 1)) / 3);
-      assertThat(at.get(i) - at.get(i - 1))
-          .isBetween(Math.min(250, third - 1), Math.min(500, third) + 2);
+      assertThat(at.get(i) - at.get(i - 1)).isBetween(250L, 502L);
     }
     assertThat(router.groups().getFirst().leader()).isEqualTo(new Leader(1, 3));
   }
