@@ -59,10 +59,12 @@ final class EventReader {
     EventPage read() {
       KeyInterval interval =
           query.getKey().isEmpty() ? null : KeyInterval.of(query.getKey(), query.getRangeEnd());
+      int maxEvents =
+          query.getMaxEvents() > 0 ? Math.min(query.getMaxEvents(), MAX_EVENTS) : MAX_EVENTS;
       state.scanWithinPrefix(
           MvccKeys.event(query.getRevision(), query.getOffset()),
           (key, record) -> {
-            if (++scanned > MAX_SCANNED || changes.size() == MAX_EVENTS) {
+            if (++scanned > MAX_SCANNED || changes.size() == maxEvents) {
               endBefore(MvccKeys.revision(key), MvccKeys.offset(key));
               return false;
             }

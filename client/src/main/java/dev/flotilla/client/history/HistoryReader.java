@@ -41,6 +41,9 @@ public record HistoryReader(
    */
   private static final long MAX_BYTES_WITH_PREVIOUS = 48 << 20;
 
+  /** An old event costs its group a search among past values, for which other requests wait. */
+  private static final int MAX_PAST_EVENTS = 200;
+
   public HistoryReader(MvccService service, int group, CallOptions options) {
     this(service, group, options, EventFilter.NONE);
   }
@@ -116,10 +119,18 @@ public record HistoryReader(
    * requests in flight.
    */
   public CompletableFuture<Result> read(Cursor from, KeyInterval keys, boolean withPrevious) {
+    return read(filter.query(), from, keys, withPrevious);
+  }
+
+  /** Like {@link #read}, but in short pages, for a reader that may be far behind. */
+  public CompletableFuture<Result> readPast(Cursor from, KeyInterval keys, boolean withPrevious) {
+    return read(filter.query().setMaxEvents(MAX_PAST_EVENTS), from, keys, withPrevious);
+  }
+
+  private CompletableFuture<Result> read(
+      ReadEvents.Builder base, Cursor from, KeyInterval keys, boolean withPrevious) {
     ReadEvents query =
-        filter
-            .query()
-            .setRevision(from.next)
+        base.setRevision(from.next)
             .setKey(keys.start())
             .setRangeEnd(keys.end() == null ? KeyInterval.UNBOUNDED : keys.end())
             .setPrevKv(withPrevious)

@@ -23,6 +23,9 @@ import java.util.function.Function;
 
 /** Finds the {@link Demand} of a request, and sends it as a {@link QueuedCall}. */
 public final class QueuedCalls {
+  /** The size of a range's page if its query names none. */
+  private static final int MAX_PAGE_BYTES = 1 << 20;
+
   private QueuedCalls() {}
 
   /**
@@ -38,7 +41,7 @@ public final class QueuedCalls {
           case MvccRequest.Read read
               when read.consistency() != Consistency.STALE
                   && (read.query().hasRange() || read.query().hasTxn()) ->
-              Demand.ofKey(read.group(), /* writes= */ false, 0);
+              Demand.ofKey(read.group(), /* writes= */ false, pageBytesOf(read));
           default -> null;
         };
     if (demand == null) {
@@ -56,6 +59,14 @@ public final class QueuedCalls {
     Reservation cancelled = permit.pool().open(Account.REQUESTS, permit.caller().shareName());
     permit.holdings().onClose(() -> cancelled.resize((long) Permit.COPIES * bytes));
     return answer.whenComplete((_, _) -> cancelled.close());
+  }
+
+  /** Returns the size of a large range's page, which is bulk work, or else 0. */
+  private static int pageBytesOf(MvccRequest.Read read) {
+    if (!read.large() || !read.query().hasRange()) {
+      return 0;
+    }
+    return read.query().getPageBytes() > 0 ? read.query().getPageBytes() : MAX_PAGE_BYTES;
   }
 
   static CompletableFuture<KvAnswer> send(

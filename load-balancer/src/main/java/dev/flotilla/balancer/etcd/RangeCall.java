@@ -28,6 +28,9 @@ final class RangeCall {
   /** Size limit of the first page, which needs no memory reservation. Most ranges fit in it. */
   private static final int FIRST_PAGE_BYTES = 16 << 10;
 
+  /** Reading so many neighbouring keys costs a group about as much as writing one. */
+  private static final int KEYS_PER_BULK_UNIT = 4;
+
   /** A JSON response needs this much more memory, because of base64 and growing buffers. */
   private static final int JSON_FACTOR = 4;
 
@@ -51,6 +54,7 @@ final class RangeCall {
   private @Nullable ResponseHeader header;
 
   private long firstPageIndex;
+  private int bytesPerKey;
 
   private RangeCall(EtcdStore store, EtcdCall call, RangeRequest range) {
     this.store = store;
@@ -114,14 +118,23 @@ final class RangeCall {
     Query query =
         Query.newBuilder()
             .setRange(request)
-            .setPageBytes(large ? PAGE_BYTES : FIRST_PAGE_BYTES)
+            .setPageBytes(large ? pageBytes() : FIRST_PAGE_BYTES)
             .build();
     return store
         .read(new MvccRequest.Read(store.group(), query, consistency, minIndex, large), call)
         .thenCompose(this::onPage);
   }
 
+  /** Returns a size at which a page has few keys while small requests wait for their group. */
+  private int pageBytes() {
+    long keys = (long) KEYS_PER_BULK_UNIT * call.permit().admission().queue().bulkUnits();
+    return Math.clamp(keys * bytesPerKey, FIRST_PAGE_BYTES, PAGE_BYTES);
+  }
+
   private CompletableFuture<RangeResponse> onPage(MvccAnswer.Read answer) {
+    RangeResponse page = answer.result().getRange().getResponse();
+    bytesPerKey =
+        page.getKvsCount() == 0 ? PAGE_BYTES : page.getSerializedSize() / page.getKvsCount();
     if (header == null) {
       header = store.header(answer);
       firstPageIndex = answer.index();

@@ -39,8 +39,8 @@ public final class EventFeed {
   /** Maximum number of concurrent catch-up reads. Each holds a page of about 1 MiB. */
   private static final int MAX_CATCH_UP_READS = 16;
 
-  /** Time slice for catch-up work before it yields to other tasks of the loop. */
-  private static final long TIME_SLICE_NANOS = 1_000_000L;
+  /** The time for which events are delivered before the loop serves its other clients. */
+  private static final long TIME_SLICE_NANOS = 3_000_000L;
 
   private static final KeyInterval EVERYTHING = KeyInterval.ofPrefix(ByteString.EMPTY);
 
@@ -341,8 +341,12 @@ public final class EventFeed {
     }
   }
 
-  /** Delivers events, which begin at the position {@code from}, to the matching live watchers. */
+  /**
+   * Delivers events, which begin at the position {@code from}, to the matching live watchers. Those
+   * that the time slice does not reach catch up from {@link #recent}.
+   */
   private void distribute(List<Event> events, long from, boolean hasPrevValues) {
+    long startNanos = loop.nanoTime();
     Set<WatcherSet> interested = new LinkedHashSet<>();
     for (Event event : events) {
       Consumer<WatcherSet> add =
@@ -362,8 +366,10 @@ public final class EventFeed {
       set.events = new ArrayList<>();
       for (Watcher watcher : List.copyOf(set.watchers)) {
         if (watcher.state == Watcher.State.LIVE) {
-          boolean complete = hasPrevValues || !watcher.wantsPrevValues;
-          deliverOrPause(watcher, watcher.wantsPrevValues ? full : plain, from, complete);
+          boolean mayDeliver =
+              (hasPrevValues || !watcher.wantsPrevValues)
+                  && loop.nanoTime() - startNanos < TIME_SLICE_NANOS;
+          deliverOrPause(watcher, watcher.wantsPrevValues ? full : plain, from, mayDeliver);
         }
       }
     }
@@ -373,7 +379,7 @@ public final class EventFeed {
     return events.stream().map(event -> event.toBuilder().clearPrevKv().build()).toList();
   }
 
-  private void deliverOrPause(Watcher watcher, List<Event> events, long from, boolean complete) {
+  private void deliverOrPause(Watcher watcher, List<Event> events, long from, boolean mayDeliver) {
     List<Event> unseen = events;
     if (events.getFirst().getKv().getModRevision() < watcher.next) {
       unseen =
@@ -382,7 +388,7 @@ public final class EventFeed {
     if (unseen.isEmpty()) {
       return;
     }
-    if (complete && watcher.isReady() && deliver(watcher, unseen, nextRevision() - 1)) {
+    if (mayDeliver && watcher.isReady() && deliver(watcher, unseen, nextRevision() - 1)) {
       return;
     }
     pause(watcher, from);
@@ -447,8 +453,12 @@ public final class EventFeed {
         }
       }
     }
-    catchingUp = false;
-    scheduleCatchUp();
+    if (loop.nanoTime() - startNanos >= TIME_SLICE_NANOS) {
+      // A task would run before the loop has read its sockets again, but a timer does not.
+      loop.after(/* delayNanos= */ 1, () -> runOrFailWatchers(this::catchUp));
+    } else {
+      catchingUp = false;
+    }
   }
 
   private void catchUp(Watcher watcher) {
@@ -463,7 +473,8 @@ public final class EventFeed {
   }
 
   private void readForCatchUp(Watcher watcher) {
-    var answer = history.read(cursor.at(watcher.next), watcher.interval, watcher.wantsPrevValues);
+    var answer =
+        history.readPast(cursor.at(watcher.next), watcher.interval, watcher.wantsPrevValues);
     catchUpReads++;
     whenRead(
         answer,

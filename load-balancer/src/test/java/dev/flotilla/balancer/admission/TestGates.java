@@ -29,14 +29,22 @@ public final class TestGates {
 
   public static AdmissionControl open(
       KvService service, AdmissionLimits limits, MeterRegistry registry) {
-    return gate(service, limits, AccessSource.OPEN, registry);
+    return gate(service, limits, queue(), AccessSource.OPEN, registry);
+  }
+
+  public static AdmissionControl open(KvService service, AdmissionQueue queue) {
+    return gate(service, LIMITS, queue, AccessSource.OPEN, new SimpleMeterRegistry());
   }
 
   private static AdmissionControl gate(
-      KvService service, AdmissionLimits limits, AccessSource access, MeterRegistry registry) {
+      KvService service,
+      AdmissionLimits limits,
+      AdmissionQueue queue,
+      AccessSource access,
+      MeterRegistry registry) {
     AuditTrail audit = new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, registry);
     return new AdmissionControl(
-        service, limits, queue(), new AccessControl(access, null), audit, registry);
+        service, limits, queue, new AccessControl(access, null), audit, registry);
   }
 
   /** Leaves no memory for operations beyond those that are only counted. */
@@ -55,7 +63,8 @@ public final class TestGates {
    * enabled.
    */
   public static Permit permit(AccessSource access) {
-    AdmissionControl gate = gate(new NoGroups(), LIMITS, access, new SimpleMeterRegistry());
+    AdmissionControl gate =
+        gate(new NoGroups(), LIMITS, queue(), access, new SimpleMeterRegistry());
     return gate.tryAdmit(gate.connect("somebody"));
   }
 }

@@ -23,6 +23,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,6 +53,7 @@ final class EventFeedTest {
     boolean slow;
     boolean breaks;
     boolean broken;
+    long costNanos;
     long lostBefore;
 
     Recorder(KeyInterval interval, boolean previous, long start) {
@@ -70,6 +73,7 @@ final class EventFeedTest {
       }
       assertThat(slow).as("only who is ready gets events").isFalse();
       assertThat(events.getLast().getKv().getModRevision()).isLessThanOrEqualTo(upTo);
+      world.spend(costNanos);
       seen.addAll(events);
       if (!seen.isEmpty() && seen.size() > events.size()) {
         assertThat(events.getFirst().getKv().getModRevision())
@@ -236,6 +240,35 @@ final class EventFeedTest {
     CompletableFuture<?> never = feed.awaitRevision(newest + 5);
     world.pass(2 * SECOND);
     assertThat(never.isDone()).as("it does not wait for ever").isTrue();
+  }
+
+  @Test
+  void aWideFanOutLetsTheLoopReadItsSocketsInBetween() {
+    List<Recorder> watchers = Stream.generate(() -> watch(key("a"), false, 0)).limit(100).toList();
+    world.run();
+    watchers.forEach(watcher -> watcher.costNanos = SECOND / 1_000);
+
+    write(put("a", "1"));
+    world.run();
+    assertThat(watchers).filteredOn(watcher -> !watcher.seen.isEmpty()).hasSizeBetween(1, 10);
+
+    write(put("a", "2"));
+    world.pass(SECOND);
+    assertThat(watchers).allSatisfy(watcher -> assertThat(watcher.seen).hasSize(2));
+  }
+
+  @Test
+  void aWatcherThatIsFarBehindReadsShortPages() {
+    IntStream.range(0, 1_000).forEach(i -> write(put("a", "v" + i)));
+
+    Recorder watcher = watch(key("a"), false, 1);
+    while (watcher.seen.isEmpty()) {
+      assertThat(world.runOne()).isTrue();
+    }
+    assertThat(watcher.seen).hasSize(200);
+
+    world.run();
+    assertThat(watcher.seen).hasSize(1_000);
   }
 
   @Test

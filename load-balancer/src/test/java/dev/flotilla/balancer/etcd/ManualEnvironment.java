@@ -52,6 +52,11 @@ public final class ManualEnvironment {
     while (runOne()) {}
   }
 
+  /** Lets the running task take time. */
+  public void spend(long nanos) {
+    nowNanos += nanos;
+  }
+
   /** Advances the clock, running all timers and tasks that become due. */
   public void pass(long nanos) {
     long untilNanos = nowNanos + nanos;

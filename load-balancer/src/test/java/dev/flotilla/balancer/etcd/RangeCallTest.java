@@ -3,11 +3,15 @@ package dev.flotilla.balancer.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.admission.AdmissionQueue;
+import dev.flotilla.admission.Demand;
+import dev.flotilla.admission.Ticket;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.balancer.admission.NoGroups;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.TestGates;
+import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.memory.MemoryPlan;
@@ -26,6 +30,8 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -78,6 +84,45 @@ final class RangeCallTest {
     assertThat(gate.memoryBytes()).isGreaterThan(14 * MEGABYTE);
     permit.close();
     assertThat(gate.memoryBytes()).isZero();
+  }
+
+  @Test
+  void aLongRangeYieldsToSmallRequests() {
+    for (int from = 0; from < 5_000; from += 100) {
+      TxnRequest.Builder txn = TxnRequest.newBuilder();
+      for (int i = from; i < from + 100; i++) {
+        txn.addSuccess(LockKeys.put(ByteString.copyFromUtf8("k%040d".formatted(i)), PREFIX, 0));
+      }
+      store.execute(txn.build(), CallOptions.DEFAULT).join();
+    }
+    ManualEnvironment clock = new ManualEnvironment();
+    TaskLoop loop = clock.loop(1);
+    AdmissionQueue queue = new AdmissionQueue(loop::nanoTime, loop::after, () -> 0);
+    AdmissionControl busy = TestGates.open(new NoGroups(), queue);
+    Supplier<CompletableFuture<RangeResponse>> readAll =
+        () ->
+            RangeCall.read(
+                store,
+                new EtcdCall(busy.tryAdmit(busy.connect("somebody")), null, false),
+                RangeCall.prefix(PREFIX).build());
+    assertThat(countRequests(readAll)).isEqualTo(2);
+
+    // The first request shows the latency without load, and the others are late.
+    for (int i = 0; i < 20; i++) {
+      Ticket small = queue.tryStart(Demand.ofKey(LocalKeyspace.GROUP, /* writes= */ false, 0));
+      clock.pass(TimeUnit.MILLISECONDS.toNanos(i == 0 ? 1 : 15));
+      queue.finish(small, /* isAnswered= */ true);
+    }
+    assertThat(countRequests(readAll)).isGreaterThan(10);
+
+    queue.tryStart(Demand.ofKey(LocalKeyspace.GROUP, /* writes= */ true, MEGABYTE));
+    assertThat(readAll.get()).as("a range behind other bulk work").isNotDone();
+  }
+
+  private int countRequests(Supplier<CompletableFuture<RangeResponse>> read) {
+    int before = keyspace.requests().size();
+    assertThat(read.get().resultNow().getKvsCount()).isEqualTo(5_000);
+    return keyspace.requests().size() - before;
   }
 
   private CompletableFuture<TxnResponse> readInTransaction(RangeRequest.Builder range) {
