@@ -29,7 +29,7 @@ final class RangeCall {
   private static final int FIRST_PAGE_BYTES = 16 << 10;
 
   /** Reading so many neighbouring keys costs a group about as much as writing one. */
-  private static final int KEYS_PER_BULK_UNIT = 4;
+  private static final int KEYS_PER_BULK_UNIT = 16;
 
   /** A JSON response needs this much more memory, because of base64 and growing buffers. */
   private static final int JSON_FACTOR = 4;
