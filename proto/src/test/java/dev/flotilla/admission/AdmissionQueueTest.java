@@ -150,10 +150,15 @@ class AdmissionQueueTest {
 
     for (int i = 0; i < 30; i++) {
       submit(2, WRITE);
-      answerInRounds(1, 40);
+      answerInRounds(1, 20);
     }
     assertThat(queue.bulkUnits()).isEqualTo(BulkLimit.MIN_BATCH_UNITS);
     assertThat(running).hasSize(1);
+
+    submit(2, WRITE);
+    answerInRounds(3, 40);
+    pass(200);
+    assertThat(running).as("what starts after a pause for very late requests").isNotEmpty();
 
     answerInRounds(30, 40);
     assertThat(running.size()).isGreaterThan(20);
