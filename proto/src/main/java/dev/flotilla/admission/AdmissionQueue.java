@@ -236,8 +236,9 @@ public final class AdmissionQueue {
   }
 
   private boolean needsDownGroup(QueuedTicket ticket, long now) {
+    long downNanos = Math.max(DOWN_NANOS, ticket.timeoutNanos);
     return ticket.demand.groups().stream()
-        .anyMatch(group -> now - lastAnswerOf(group, ticket.queuedNanos)[0] >= DOWN_NANOS);
+        .anyMatch(group -> now - lastAnswerOf(group, ticket.queuedNanos)[0] >= downNanos);
   }
 
   /** Returns the part of a waiting request's timeout that is used up. */

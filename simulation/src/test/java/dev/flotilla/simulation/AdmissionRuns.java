@@ -167,7 +167,8 @@ public final class AdmissionRuns {
   private void aSilentGroupIsNotReportedAsOverload() {
     fillBeyondProbes();
     submit(1, Presence.WAITING);
-    pass(1_000);
+    pass(TIMEOUT_MILLIS);
+    submit(1, Presence.WAITING);
     submit(1, Presence.GAVE_UP);
     pass(1_000);
     require(queue.backlog().longestWaitNanos() == 0, "the wait for a silent group counts as load");

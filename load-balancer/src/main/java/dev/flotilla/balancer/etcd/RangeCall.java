@@ -28,7 +28,7 @@ final class RangeCall {
   /** Size limit of the first page, which needs no memory reservation. Most ranges fit in it. */
   private static final int FIRST_PAGE_BYTES = 16 << 10;
 
-  /** Reading so many neighbouring keys costs a group about as much as writing one. */
+  /** The keys of a page that count as one unit of bulk work, because a scan reads them cheaply. */
   private static final int KEYS_PER_BULK_UNIT = 16;
 
   /** A JSON response needs this much more memory, because of base64 and growing buffers. */

@@ -113,7 +113,7 @@ final class RangeCallTest {
       clock.pass(TimeUnit.MILLISECONDS.toNanos(i == 0 ? 1 : 15));
       queue.finish(small, /* isAnswered= */ true);
     }
-    assertThat(countRequests(readAll)).isGreaterThan(4);
+    assertThat(countRequests(readAll)).isEqualTo(4);
 
     queue.tryStart(Demand.ofKey(LocalKeyspace.GROUP, /* writes= */ true, MEGABYTE));
     assertThat(readAll.get()).as("a range behind other bulk work").isNotDone();

@@ -13,7 +13,6 @@ import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -441,7 +440,7 @@ final class LaneBatch extends JobBatch {
   /** Another key than in the group's previous rejection shows that its locks come and go. */
   private synchronized void recordLockInGroup(ByteString key) {
     if (lockedKeyByGroup.isEmpty()) {
-      lockedKeyByGroup = new HashMap<>();
+      lockedKeyByGroup = new LinkedHashMap<>();
     }
     ByteString previous = lockedKeyByGroup.put(context.groupOf(key), key);
     if (previous != null && !previous.equals(key)) {

@@ -15,6 +15,7 @@ import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -211,7 +212,10 @@ class BatchingTest {
         task -> {
           throw new RejectedExecutionException();
         };
-    assertThat(textOf(redis.run("CALLS 'SET a 1'"))).startsWith("TRYAGAIN").contains("scripts");
+    RedisFixture.Client client = redis.connect();
+    client.send("CALLS 'SET a 1'");
+    redis.advance(Duration.ofMinutes(1));
+    assertThat(textOf(client.await().getFirst())).startsWith("TRYAGAIN").contains("scripts");
     assertThat(redis.run("GET a")).isEqualTo(NULL);
   }
 

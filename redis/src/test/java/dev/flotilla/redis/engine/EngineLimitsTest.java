@@ -157,7 +157,9 @@ class EngineLimitsTest {
 
     try (MemoryPool.Reservation others = redis.balancer().memory.open(Account.COMMANDS)) {
       others.resize(redis.heapBytes);
-      assertThat(textOf(client.run("KEYS *"))).startsWith("TRYAGAIN").contains("no memory");
+      client.send("KEYS *");
+      redis.advance(Duration.ofMinutes(1));
+      assertThat(textOf(client.await().getFirst())).startsWith("TRYAGAIN").contains("no memory");
     }
   }
 
