@@ -7,13 +7,11 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespEncoder;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.view.Channels;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,11 +33,10 @@ final class Subscriptions implements Channels {
    */
   private static final int MAX_BATCHED_BYTES = 4 << 10;
 
-  private record SubscriberSet(Predicate<ByteString> matcher, Set<Subscriber> subscribers) {}
-
-  private final Map<ByteString, SubscriberSet> channels = new LinkedHashMap<>();
-  private final Map<ByteString, SubscriberSet> patterns = new LinkedHashMap<>();
-  private final Map<ByteString, SubscriberSet> sharded = new LinkedHashMap<>();
+  private final Map<ByteString, Set<Subscriber>> channels = new LinkedHashMap<>();
+  private final Map<ByteString, Set<Subscriber>> patterns = new LinkedHashMap<>();
+  private final Map<ByteString, Set<Subscriber>> sharded = new LinkedHashMap<>();
+  private final PatternIndex patternIndex = new PatternIndex();
 
   /** The number of subscriptions per head of a {@link MessageLog}. */
   private final Map<ByteString, Integer> countByHead = new LinkedHashMap<>();
@@ -63,7 +60,7 @@ final class Subscriptions implements Channels {
     Map<Topic, Integer> counts = new LinkedHashMap<>();
     for (Topic.Kind kind : List.of(Topic.Kind.CHANNEL, Topic.Kind.SHARDED_CHANNEL)) {
       int remainingBytes = maxBytes / 2;
-      for (Map.Entry<ByteString, SubscriberSet> entry :
+      for (Map.Entry<ByteString, Set<Subscriber>> entry :
           (kind == Topic.Kind.CHANNEL ? channels : sharded).entrySet()) {
         if (entry.getKey().size() > maxBytes / 8) {
           continue; // such a long name would displace many other channels
@@ -72,7 +69,7 @@ final class Subscriptions implements Channels {
         if (remainingBytes < 0) {
           break;
         }
-        counts.put(new Topic(entry.getKey(), kind), entry.getValue().subscribers.size());
+        counts.put(new Topic(entry.getKey(), kind), entry.getValue().size());
       }
     }
     return counts;
@@ -91,29 +88,31 @@ final class Subscriptions implements Channels {
   }
 
   synchronized void add(Topic topic, Subscriber subscriber) {
-    mapOf(topic)
-        .computeIfAbsent(
-            topic.name(), _ -> new SubscriberSet(topic.matcher(), new LinkedHashSet<>()))
-        .subscribers
-        .add(subscriber);
+    if (topic.isPattern() && !patterns.containsKey(topic.name())) {
+      patternIndex.add(topic.name());
+    }
+    mapOf(topic).computeIfAbsent(topic.name(), _ -> new LinkedHashSet<>()).add(subscriber);
 
     keyEventSubscriptions += KeyEvents.canMatch(topic) ? 1 : 0;
     countByHead.merge(topic.head(), 1, Integer::sum);
   }
 
   synchronized void remove(Topic topic, Subscriber subscriber) {
-    SubscriberSet subscriberSet = mapOf(topic).get(topic.name());
-    if (subscriberSet != null && subscriberSet.subscribers.remove(subscriber)) {
+    Set<Subscriber> subscribers = mapOf(topic).get(topic.name());
+    if (subscribers != null && subscribers.remove(subscriber)) {
 
       keyEventSubscriptions -= KeyEvents.canMatch(topic) ? 1 : 0;
       countByHead.computeIfPresent(topic.head(), (_, count) -> count == 1 ? null : count - 1);
-      if (subscriberSet.subscribers.isEmpty()) {
+      if (subscribers.isEmpty()) {
         mapOf(topic).remove(topic.name());
+        if (topic.isPattern()) {
+          patternIndex.remove(topic.name());
+        }
       }
     }
   }
 
-  private Map<ByteString, SubscriberSet> mapOf(Topic topic) {
+  private Map<ByteString, Set<Subscriber>> mapOf(Topic topic) {
     return switch (topic.kind()) {
       case CHANNEL -> channels;
       case PATTERN -> patterns;
@@ -137,22 +136,19 @@ final class Subscriptions implements Channels {
   List<Subscriber> all(boolean isSharded) {
     Set<Subscriber> all = new LinkedHashSet<>();
     (isSharded ? List.of(sharded) : List.of(channels, patterns))
-        .forEach(
-            map -> map.values().forEach(subscriberSet -> all.addAll(subscriberSet.subscribers)));
+        .forEach(map -> map.values().forEach(all::addAll));
     return List.copyOf(all);
   }
 
   /** Returns the subscribers whom a message to this channel reaches. */
   Set<Subscriber> receiversOf(ByteString channel, boolean isSharded) {
     Set<Subscriber> receivers = new LinkedHashSet<>();
-    SubscriberSet direct = (isSharded ? sharded : channels).get(channel);
+    Set<Subscriber> direct = (isSharded ? sharded : channels).get(channel);
     if (direct != null) {
-      receivers.addAll(direct.subscribers);
+      receivers.addAll(direct);
     }
-    for (SubscriberSet pattern : patterns.values()) {
-      if (!isSharded && pattern.matcher.test(channel)) {
-        receivers.addAll(pattern.subscribers);
-      }
+    if (!isSharded) {
+      patternIndex.matching(channel).forEach(pattern -> receivers.addAll(subscribersOf(pattern)));
     }
     return receivers;
   }
@@ -162,34 +158,28 @@ final class Subscriptions implements Channels {
    * permitted to read the {@code revealedKey} of a keyspace notification, unless it is null.
    */
   void deliver(ByteString channel, ByteString message, @Nullable ByteString revealedKey) {
-    SubscriberSet direct = channels.get(channel);
+    Set<Subscriber> direct = channels.get(channel);
     if (direct != null) {
       send(
           direct, channel, revealedKey, List.of(MESSAGE, Reply.bulk(channel), Reply.bulk(message)));
     }
-    // Collect the matches first: delivery may disconnect a subscriber, which modifies the maps.
-    List<Map.Entry<ByteString, SubscriberSet>> matches = new ArrayList<>(0);
-    for (Map.Entry<ByteString, SubscriberSet> pattern : patterns.entrySet()) {
-      if (pattern.getValue().matcher.test(channel)) {
-        matches.add(Map.entry(pattern.getKey(), pattern.getValue()));
-      }
-    }
-    for (Map.Entry<ByteString, SubscriberSet> match : matches) {
+    for (ByteString pattern : patternIndex.matching(channel)) {
       List<Reply> items =
-          List.of(
-              PATTERN_MESSAGE,
-              Reply.bulk(match.getKey()),
-              Reply.bulk(channel),
-              Reply.bulk(message));
-      send(match.getValue(), channel, revealedKey, items);
+          List.of(PATTERN_MESSAGE, Reply.bulk(pattern), Reply.bulk(channel), Reply.bulk(message));
+      send(subscribersOf(pattern), channel, revealedKey, items);
     }
   }
 
+  /** A matched pattern may have none left, because a delivery can disconnect a subscriber. */
+  private Set<Subscriber> subscribersOf(ByteString pattern) {
+    return patterns.getOrDefault(pattern, Set.of());
+  }
+
   void deliverSharded(ByteString channel, ByteString message) {
-    SubscriberSet subscriberSet = sharded.get(channel);
-    if (subscriberSet != null) {
+    Set<Subscriber> subscribers = sharded.get(channel);
+    if (subscribers != null) {
       send(
-          subscriberSet,
+          subscribers,
           channel,
           null,
           List.of(SHARDED_MESSAGE, Reply.bulk(channel), Reply.bulk(message)));
@@ -197,7 +187,7 @@ final class Subscriptions implements Channels {
   }
 
   private void send(
-      SubscriberSet subscriberSet,
+      Set<Subscriber> subscribers,
       ByteString channel,
       @Nullable ByteString revealedKey,
       List<Reply> items) {
@@ -208,7 +198,7 @@ final class Subscriptions implements Channels {
     if (isLarge) {
       flush();
     }
-    for (Subscriber subscriber : List.copyOf(subscriberSet.subscribers)) {
+    for (Subscriber subscriber : List.copyOf(subscribers)) {
       subscriber.receive(push, permissionKey, revealedKey, batch);
     }
     if (isLarge) {
@@ -224,15 +214,15 @@ final class Subscriptions implements Channels {
   @Override
   public synchronized long receivers(ByteString channel) {
     long count = subscribers(channel);
-    for (SubscriberSet subscriberSet : patterns.values()) {
-      count += subscriberSet.matcher.test(channel) ? subscriberSet.subscribers.size() : 0;
+    for (ByteString pattern : patternIndex.matching(channel)) {
+      count += subscribersOf(pattern).size();
     }
     return count;
   }
 
   private synchronized long subscribers(ByteString channel) {
-    SubscriberSet subscriberSet = channels.get(channel);
-    return subscriberSet == null ? 0 : subscriberSet.subscribers.size();
+    Set<Subscriber> subscribers = channels.get(channel);
+    return subscribers == null ? 0 : subscribers.size();
   }
 
   @Override
@@ -247,8 +237,8 @@ final class Subscriptions implements Channels {
 
   @Override
   public synchronized long shardedSubscribers(ByteString channel) {
-    SubscriberSet subscriberSet = sharded.get(channel);
-    return subscriberSet == null ? 0 : subscriberSet.subscribers.size();
+    Set<Subscriber> subscribers = sharded.get(channel);
+    return subscribers == null ? 0 : subscribers.size();
   }
 
   @Override
