@@ -32,7 +32,7 @@ public final class AdmissionQueue {
   static final long SWEEP_NANOS = 25_000_000L;
   private static final int ABANDONED_PER_SWEEP = 2;
 
-  /** The time between the starts of a window's requests while {@link BulkLimit} pauses them. */
+  /** The time from the start of a bulk write to the next start, while {@link BulkLimit} pauses. */
   private static final long BULK_PAUSE_NANOS = 2 * SWEEP_NANOS;
 
   /** Pauses end once requests have waited for their longest wait divided by this. */
@@ -147,6 +147,16 @@ public final class AdmissionQueue {
     runCallbacks();
   }
 
+  /** Like {@link #finish}, for a request that has failed because a group is down. */
+  public void finishInOutage(Ticket ticket) {
+    synchronized (this) {
+      if (ticket.window != null) {
+        ticket.window.outageErrors++;
+      }
+    }
+    finish(ticket, /* isAnswered= */ false);
+  }
+
   /** Records that a group has answered a request that does not finish yet, as for a locked key. */
   public synchronized void recordProgress(int group) {
     long now = nanoTime.getAsLong();
@@ -199,7 +209,7 @@ public final class AdmissionQueue {
     window.add(ticket, now);
     if (window.kind == Kind.BULK) {
       bulkLimit.recordUse(window.group, window.unitsInFlight());
-      window.pauseEndNanos = now + BULK_PAUSE_NANOS;
+      window.pauseEndNanos = now + (ticket.demand.writes() ? BULK_PAUSE_NANOS : 0);
     }
   }
 

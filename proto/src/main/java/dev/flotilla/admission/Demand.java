@@ -8,7 +8,7 @@ import java.util.BitSet;
  * @param groups the ids of the groups that it needs, as far as they are known. Never modified
  * @param units its cost: one for each key, or for each {@value #UNIT_BYTES} bytes if that is more
  */
-public record Demand(BitSet groups, Kind kind, int units) {
+public record Demand(BitSet groups, Kind kind, boolean writes, int units) {
   /** The most keys of a request that is not bulk work. */
   public static final int MAX_SMALL_KEYS = 16;
 
@@ -26,7 +26,7 @@ public record Demand(BitSet groups, Kind kind, int units) {
   /** Returns the demand of a request with so many distinct keys, bytes and commands. */
   public static Demand of(BitSet groups, boolean writes, int keys, long bytes, int commands) {
     Kind kind = isBulk(keys, bytes, commands) ? Kind.BULK : writes ? Kind.WRITE : Kind.READ;
-    return new Demand(groups, kind, unitsOf(keys, bytes));
+    return new Demand(groups, kind, writes, unitsOf(keys, bytes));
   }
 
   /** Returns the demand of a request for one key. */
@@ -45,6 +45,6 @@ public record Demand(BitSet groups, Kind kind, int units) {
   }
 
   public Demand asBulk() {
-    return new Demand(groups, Kind.BULK, units);
+    return new Demand(groups, Kind.BULK, writes, units);
   }
 }

@@ -8,6 +8,7 @@ package dev.flotilla.admission;
  * <p>A request that waits for a lock or for another group must not keep others out. So only the
  * requests of the last two <i>generations</i> count, each of which lasts a few usual latencies. If
  * none of them is answered, they may be slow rather than stuck, so only a few more start as probes.
+ * That also holds below the limit, because a request for a dead group costs retries once it starts.
  */
 final class Window {
   /** The least size, which is enough for group commit. */
@@ -22,6 +23,13 @@ final class Window {
 
   private static final int MAX_FEW_GROUPS = 6;
   private static final int PROBE_UNITS = 16;
+
+  /**
+   * The errors of a dead group in one generation, after which further requests wait. An open
+   * circuit breaker fails requests at once, and clients that retry at once would fill the balancer.
+   */
+  private static final int MAX_OUTAGE_ERRORS = 100;
+
   private static final long SMALL_TARGET_NANOS = 50_000_000L;
   private static final long BULK_TARGET_NANOS = 250_000_000L;
   private static final long MAX_GENERATION_NANOS = 1_000_000_000L;
@@ -43,6 +51,12 @@ final class Window {
   private int currentUnits;
   private int previousUnits;
   private int probeUnits;
+
+  /** The units in flight that have started since {@link #generationStartNanos}. */
+  private int newestUnits;
+
+  /** The requests that have failed since then because a group was down. */
+  int outageErrors;
 
   /** The least recent latency, which is due to disks and distance rather than to load. */
   private long baseNanos = MAX_BASE_NANOS;
@@ -85,9 +99,14 @@ final class Window {
     if (nowNanos - generationStartNanos >= generationNanos) {
       endGeneration();
       generationStartNanos = nowNanos;
+      newestUnits = 0;
+      outageErrors = 0;
     }
     wasFull |= unitsInFlight() >= limit;
-    return unitsInFlight() < Math.min(limit, otherLimit) + probeUnits;
+    boolean hasProbedEnough =
+        (probeUnits > 0 && newestUnits >= PROBE_UNITS) || outageErrors >= MAX_OUTAGE_ERRORS;
+    return unitsInFlight() < Math.min(limit, otherLimit) + probeUnits
+        && (generationHasAnswer || !hasProbedEnough);
   }
 
   private void endGeneration() {
@@ -107,10 +126,16 @@ final class Window {
     ticket.generation = generation;
     ticket.startedNanos = nowNanos;
     currentUnits += ticket.demand.units();
+    newestUnits += newestUnitsOf(ticket);
+  }
+
+  private int newestUnitsOf(Ticket ticket) {
+    return ticket.startedNanos - generationStartNanos >= 0 ? ticket.demand.units() : 0;
   }
 
   void remove(Ticket ticket) {
     ticket.window = null;
+    newestUnits -= newestUnitsOf(ticket);
     currentUnits -= ticket.generation == generation ? ticket.demand.units() : 0;
     previousUnits -= ticket.generation == generation - 1 ? ticket.demand.units() : 0;
   }

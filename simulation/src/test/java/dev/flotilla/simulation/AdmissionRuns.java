@@ -36,6 +36,7 @@ public final class AdmissionRuns {
           AdmissionRuns::bulkWorkThatHasWaitedLongDoesNotPause,
           AdmissionRuns::pausesEndLongBeforeADeadline,
           AdmissionRuns::bulkWorkDoesNotPauseForAnotherGroup,
+          AdmissionRuns::largeReadsDoNotPause,
           AdmissionRuns::aRequestThatHoldsUpOthersStartsOnceItsGroupIsSilent,
           AdmissionRuns::abandonedRequestsStartSlowly,
           AdmissionRuns::fewAbandonedRequestsAreKeptAndOnlyBriefly,
@@ -45,6 +46,8 @@ public final class AdmissionRuns {
           AdmissionRuns::distanceIsNotLoad,
           AdmissionRuns::aLastingLatencyStopsCountingAsLoad,
           AdmissionRuns::aWindowWithoutAnswersAdmitsAFewProbes,
+          AdmissionRuns::aWindowWithRoomAdmitsOnlyProbesUntilOneIsAnswered,
+          AdmissionRuns::aDeadGroupFailsOnlySoManyRequestsAtOnce,
           AdmissionRuns::stuckRequestsStopCountingWhileOthersAreAnswered);
 
   private static final long TIMEOUT_MILLIS = 3_000;
@@ -192,41 +195,47 @@ public final class AdmissionRuns {
   }
 
   private void bulkWorkPausesWhileSmallRequestsAreVeryLate() {
-    queueLargeWrites(LARGE_WRITE, QueuedTicket.NO_DEADLINE);
-    largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 1);
-    int paused = largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
+    queueBulkWork(LARGE_WRITE, QueuedTicket.NO_DEADLINE);
+    bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 1);
+    int paused = bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
     require(paused > 20 && paused < 60, paused + " large writes beside very late requests");
-    int unpaused = largeWritesBeside(/* latencyMillis= */ 20, /* seconds= */ 2);
+    int unpaused = bulkStartsBeside(/* latencyMillis= */ 20, /* seconds= */ 2);
     require(unpaused > 200, unpaused + " large writes beside requests that are only late");
   }
 
   private void bulkWorkThatHasWaitedLongDoesNotPause() {
-    queueLargeWrites(LARGE_WRITE, QueuedTicket.NO_DEADLINE);
-    largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 10);
-    int writes = largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
+    queueBulkWork(LARGE_WRITE, QueuedTicket.NO_DEADLINE);
+    bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 10);
+    int writes = bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
     require(writes > 200, "only " + writes + " large writes after a long wait");
   }
 
   private void pausesEndLongBeforeADeadline() {
-    queueLargeWrites(LARGE_WRITE, LONG_DEADLINE_MILLIS * MILLI);
-    largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
-    int writes = largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
+    queueBulkWork(LARGE_WRITE, LONG_DEADLINE_MILLIS * MILLI);
+    bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
+    int writes = bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
     require(writes > 200, "only " + writes + " large writes with a deadline");
   }
 
   private void bulkWorkDoesNotPauseForAnotherGroup() {
-    queueLargeWrites(Demand.ofKey(2, /* writes= */ true, 20_000), QueuedTicket.NO_DEADLINE);
-    int writes = largeWritesBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
+    queueBulkWork(Demand.ofKey(2, /* writes= */ true, 20_000), QueuedTicket.NO_DEADLINE);
+    int writes = bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
     require(writes > 200, "only " + writes + " large writes beside a slow group");
   }
 
-  private void queueLargeWrites(Demand demand, long deadlineNanos) {
+  private void largeReadsDoNotPause() {
+    queueBulkWork(Demand.ofKey(1, /* writes= */ false, 20_000), QueuedTicket.NO_DEADLINE);
+    int reads = bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
+    require(reads > 200, "only " + reads + " large reads beside very late requests");
+  }
+
+  private void queueBulkWork(Demand demand, long deadlineNanos) {
     saturate(/* rounds= */ 1, /* latencyMillis= */ 1);
     IntStream.range(0, 2_000).forEach(_ -> new Request(demand, deadlineNanos).submit());
   }
 
-  /** Returns how many large writes start while small ones take so long. Each takes 5 ms. */
-  private int largeWritesBeside(long latencyMillis, int seconds) {
+  /** Returns how many bulk requests start while small writes take so long. Each takes 5 ms. */
+  private int bulkStartsBeside(long latencyMillis, int seconds) {
     started.clear();
     for (long end = now + seconds * 1_000 * MILLI; now < end; ) {
       Ticket small = queue.tryStart(WRITE);
@@ -344,6 +353,29 @@ public final class AdmissionRuns {
     require(probes > 0 && probes < size / 4, probes + " probes have started");
   }
 
+  private void aWindowWithRoomAdmitsOnlyProbesUntilOneIsAnswered() {
+    submit(1, Presence.WAITING);
+    pass(150);
+    int probes = fill(WRITE);
+    require(probes <= 16, probes + " requests have started at a silent group");
+
+    queue.finish(running.removeLast(), /* isAnswered= */ false);
+    require(fill(WRITE) == 1, "a probe that has ended keeps its place");
+    answer(1);
+    require(fill(WRITE) > 100, "an answer has not opened the window");
+  }
+
+  private void aDeadGroupFailsOnlySoManyRequestsAtOnce() {
+    for (int generation = 0; generation < 2; generation++) {
+      int errors = 0;
+      for (Ticket next; errors < 1_000 && (next = queue.tryStart(WRITE)) != null; errors++) {
+        queue.finishInOutage(next);
+      }
+      require(errors == 100, errors + " requests have failed at once");
+      pass(100);
+    }
+  }
+
   private void stuckRequestsStopCountingWhileOthersAreAnswered() {
     int size = fill(WRITE);
     answer(1);
@@ -381,7 +413,7 @@ public final class AdmissionRuns {
   }
 
   private void fillBeyondProbes() {
-    fill(new Demand(WRITE.groups(), WRITE.kind(), /* units= */ 1_000_000));
+    fill(new Demand(WRITE.groups(), WRITE.kind(), /* writes= */ true, /* units= */ 1_000_000));
   }
 
   /** Fills the window and answers it in each round, and returns its size in the last one. */

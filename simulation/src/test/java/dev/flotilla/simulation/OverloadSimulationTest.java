@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import dev.flotilla.net.ReconnectStormRun;
 import dev.flotilla.simulation.redis.BatchingRuns;
 import dev.flotilla.simulation.redis.HotKeyPauseRuns;
 import dev.flotilla.simulation.redis.LargeJobQueueRuns;
+import dev.flotilla.simulation.redis.LateFailureRuns;
 import dev.flotilla.simulation.redis.LockWaitRuns;
 import dev.flotilla.simulation.redis.OverloadRuns;
 import dev.flotilla.simulation.redis.PausedGroupRuns;
@@ -46,6 +48,8 @@ final class OverloadSimulationTest {
         Named.of("waits for locks", _ -> LockWaitRuns.checkEachRule()),
         Named.of("shared commits", _ -> SharingRuns.checkEachRule()),
         Named.of("the admission queue", _ -> AdmissionRuns.checkEachRule()),
+        Named.of("a storm of reconnects", _ -> ReconnectStormRun.check()),
+        Named.of("failures after the timeout", _ -> LateFailureRuns.checkEachRule()),
         Named.of("large jobs for a dead group", _ -> LargeJobQueueRuns.checkEachRule()),
         Named.of("a slow leader", BackpressureRuns::slowLeader),
         Named.of("slow followers", BackpressureRuns::slowFollowers),

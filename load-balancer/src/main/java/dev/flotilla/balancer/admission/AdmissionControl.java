@@ -52,8 +52,6 @@ public final class AdmissionControl {
   /** The number of open connections on all ports. */
   final AtomicInteger connections = new AtomicInteger();
 
-  final BulkReadThrottle bulkThrottle = new BulkReadThrottle(System::nanoTime);
-
   private final OperationRecorder recorder = new OperationRecorder();
   private final LimitMonitor limitMonitor;
   private final AdmissionLimits limits;

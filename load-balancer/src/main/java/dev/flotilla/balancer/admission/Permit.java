@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.admission;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.admission.Demand;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.load.CallerProtocol;
 import dev.flotilla.balancer.load.OperationRecorder;
@@ -24,7 +25,6 @@ import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -39,8 +39,6 @@ import org.jspecify.annotations.Nullable;
 public final class Permit implements AutoCloseable {
   /** Data is in memory twice: as received and as forwarded. */
   public static final int COPIES = 2;
-
-  private static final int UNTHROTTLED_BYTES = 1 << 20;
 
   /** The estimated heap of an operation that waits, without its request and response. */
   private static final int OPERATION_BYTES = 4 << 10;
@@ -65,7 +63,6 @@ public final class Permit implements AutoCloseable {
 
   volatile @Nullable LargeBody largeBody;
   private int chargedChildren;
-  private long bulkBytes;
   private volatile @Nullable Object context;
   private volatile boolean wasLastRefused;
 
@@ -81,10 +78,6 @@ public final class Permit implements AutoCloseable {
    * Returns false, and changes nothing, if too many are in flight or this permit is closed.
    */
   public boolean countAs(RequestKind kind) {
-    if (kind == RequestKind.OPERATION || kind == RequestKind.REDIS_COMMANDS) {
-      // This count tells throttleBulk whether the balancer is busy.
-      admission.bulkThrottle.countRequest();
-    }
     synchronized (this) {
       if (closed || !admission.requests.tryReserve(caller.usage, kind)) {
         return false;
@@ -417,21 +410,15 @@ public final class Permit implements AutoCloseable {
             AdmissionControl.refused(FailureCode.FORBIDDEN, "permission denied"));
   }
 
-  /** Reads a value that {@link #execute} found too large for its answer {@code seen}. */
+  /** Reads, as bulk work, a value that {@link #execute} found too large for its answer. */
   public CompletableFuture<KvAnswer> readLarge(
       KvRequest.Read get, KvAnswer.Found seen, CallOptions options) {
-    return admission.valueReader.readLarge(get, seen, options, this::reserve);
-  }
-
-  /**
-   * Sleeps if necessary before a batch reads its next large value. The first MiB of a batch is
-   * never throttled. This method must be called on the batch's permit, from the batch's thread.
-   */
-  public void throttleBulk(int bytes) throws InterruptedException {
-    bulkBytes += bytes;
-    if (bulkBytes > UNTHROTTLED_BYTES) {
-      TimeUnit.NANOSECONDS.sleep(admission.bulkThrottle.delayNanos(caller.usage, bytes));
-    }
+    return QueuedCall.run(
+        this,
+        Demand.ofKey(seen.group(), /* writes= */ false, seen.valueBytes()),
+        options,
+        sent -> admission.valueReader.readLarge(get, seen, sent, quotaOf(sent)),
+        refusal -> refusal);
   }
 
   // ---- permissions ----

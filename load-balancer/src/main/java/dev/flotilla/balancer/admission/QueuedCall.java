@@ -100,7 +100,11 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
               !(result instanceof KvAnswer.Failed failed
                   && (failed.code() == FailureCode.NO_LEADER
                       || failed.code() == FailureCode.TIMEOUT));
-          permit.admission.queue().finish(this, isAnswered);
+          if (hasReply) {
+            permit.admission.queue().finish(this, isAnswered);
+          } else {
+            permit.admission.queue().finishInOutage(this);
+          }
           var _ = failure == null ? answer.complete(result) : answer.completeExceptionally(failure);
         });
   }

@@ -14,9 +14,6 @@ final class Usage {
   /** Limits how many of the caller's denied requests are written to the audit log. */
   final RateLimit denials = new RateLimit();
 
-  /** When the caller may next read a large value. Guarded by the {@link BulkReadThrottle}. */
-  long nextBulkReadNanos;
-
   /** The open connections. Guarded by the lock on {@link AdmissionControl}'s map of usages. */
   int connections;
 

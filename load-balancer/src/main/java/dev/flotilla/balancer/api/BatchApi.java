@@ -85,7 +85,7 @@ final class BatchApi {
           appendResult(
               json.raw(written == 0 ? "" : ","),
               next.operation(),
-              withFullValue(batch, next, answer),
+              withFullValue(next, answer),
               KvCalls.await(next.millisLeft()));
           json.drainTo(out);
         } finally {
@@ -152,18 +152,12 @@ final class BatchApi {
    * each reserves memory until its result is written, and results are written in order. If a later
    * read held the memory that an earlier one waits for, the batch would deadlock.
    */
-  private static KvAnswer withFullValue(Permit batch, RunningOperation running, KvAnswer answer)
+  private static KvAnswer withFullValue(RunningOperation running, KvAnswer answer)
       throws IOException {
     if (!(answer instanceof KvAnswer.Found found
         && !found.complete()
         && running.operation() instanceof KvRequest.Read get)) {
       return answer;
-    }
-    try {
-      batch.throttleBulk(found.valueBytes());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("the server is closing", e);
     }
     return KvCalls.await(running.permit().readLarge(get, found, running.options()));
   }

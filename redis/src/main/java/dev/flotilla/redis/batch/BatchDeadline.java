@@ -6,6 +6,7 @@ import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.net.Backoff;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
+import java.util.BitSet;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
@@ -38,6 +39,10 @@ public final class BatchDeadline {
 
   private long deadlineNanos;
   private long spentNanos;
+
+  /** When the batch began to need answers: at its start, or after its first computations. */
+  private long waitingSinceNanos;
+
   private boolean computeTimeExcluded;
   private int backoffs;
 
@@ -57,6 +62,7 @@ public final class BatchDeadline {
     this.startNanos = startNanos;
     this.lastContentionNanos = startNanos;
     this.lastLoadNanos = startNanos;
+    this.waitingSinceNanos = startNanos;
     this.deadlineNanos = startNanos + ClusterTimeouts.timeoutNanos(router);
   }
 
@@ -66,6 +72,7 @@ public final class BatchDeadline {
     deadlineNanos -= nanos;
     startNanos -= nanos;
     lastContentionNanos = startNanos;
+    waitingSinceNanos = startNanos;
     hasFailed = nanos >= PERSISTENT_FAILURE_NANOS;
   }
 
@@ -81,6 +88,7 @@ public final class BatchDeadline {
     copy.deadlineNanos = deadlineNanos;
     copy.lastContentionNanos = lastContentionNanos;
     copy.lastLoadNanos = lastLoadNanos;
+    copy.waitingSinceNanos = waitingSinceNanos;
     copy.hasFailed = hasFailed;
     copy.spentNanos = spentNanos;
     return copy;
@@ -136,6 +144,27 @@ public final class BatchDeadline {
       lastLoadNanos += nanos;
       deadlineNanos += nanos;
     }
+  }
+
+  /** Records a run on a worker. Once an attempt has failed, such runs would prolong an outage. */
+  void recordComputation(long nowNanos) {
+    waitingSinceNanos = hasFailed ? waitingSinceNanos : nowNanos;
+  }
+
+  /**
+   * Extends the deadline if a group that has failed a request was answering until recently. Work or
+   * load has then used up the time, so the timeout counts from the group's last answer.
+   */
+  boolean extendIfAnswering(int group, AdmissionQueue admission, long nowNanos) {
+    BitSet groups = new BitSet();
+    groups.set(group);
+    long silentNanos = admission.silentNanos(groups, waitingSinceNanos);
+    long timeoutNanos = ClusterTimeouts.timeoutNanos(router);
+    if (silentNanos >= timeoutNanos / 2 || ageNanos(nowNanos) >= AdmissionQueue.MAX_WAIT_NANOS) {
+      return false;
+    }
+    deadlineNanos = nowNanos - silentNanos + timeoutNanos;
+    return true;
   }
 
   public long ageNanos(long nowNanos) {

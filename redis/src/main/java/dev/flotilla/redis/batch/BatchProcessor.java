@@ -271,6 +271,7 @@ public final class BatchProcessor {
             if (lengthy) {
               batch.deadline.excludeComputeTime(context.nanoTime() - startNanos);
             }
+            batch.deadline.recordComputation(context.nanoTime());
             afterRun(reader, run);
           });
     } catch (RejectedExecutionException e) {
@@ -512,7 +513,7 @@ public final class BatchProcessor {
     long now = context.nanoTime();
     batch.deadline.recordFailure();
     batch.onWait(cause.waitCategory, group, now, now);
-    if (batch.deadline.isExpired(now)) {
+    if (batch.hasTimedOut(cause, group, now)) {
       // With a single key, splitting does not help: all connections would fail in the same way.
       boolean hasOneKey = lastReads != null && lastReads.keys().size() == 1;
       if (!hasOneKey && replaceWith(batch.splitBy(connection -> connection))) {

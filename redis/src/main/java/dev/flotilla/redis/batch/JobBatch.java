@@ -72,6 +72,14 @@ public abstract class JobBatch implements RetryPolicy {
         });
   }
 
+  /** Returns whether no time is left to retry after a failure, as far as its cause can tell. */
+  final boolean hasTimedOut(RetryCause cause, int group, long nowNanos) {
+    return deadline.isExpired(nowNanos)
+        && !(cause == RetryCause.GROUP_DOWN
+            && group != 0
+            && deadline.extendIfAnswering(group, context.environment.admission(), nowNanos));
+  }
+
   final @Nullable ByteString anyKey(Predicate<ByteString> test) {
     return jobs().stream().flatMap(job -> job.keys.stream()).filter(test).findFirst().orElse(null);
   }

@@ -104,12 +104,12 @@ public final class DirectSets {
       ByteString key = command.keys().getFirst();
       int database = RedisKeys.databaseOf(key);
       lanes.keysInUse.release(key);
-      context.environment.admission().finish(ticket, !(answer instanceof Failed));
       if (answer instanceof Failed failed) {
         // A lane takes over the failed SET, and handles the failure like that of its own batches.
         Job job = new Job(source, List.of(command), database, null, link.onLoop(onResult));
-        link.toEngine().execute(() -> lanes.addFailed(job, failed, deadline));
+        link.toEngine().execute(() -> lanes.addFailed(job, failed, deadline, ticket));
       } else {
+        context.environment.admission().finish(ticket, /* isAnswered= */ true);
         link.toEngine().execute(() -> notifyKeyWritten(key));
         JobResult success = new JobResult(database);
         success.reply = Reply.OK;

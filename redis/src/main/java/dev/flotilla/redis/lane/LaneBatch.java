@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.admission.Ticket;
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.batch.BatchDeadline;
@@ -68,7 +69,7 @@ final class LaneBatch extends JobBatch {
   private int blockedForGroup;
 
   /** The batch's part of the work in flight, or null if it does not count. */
-  @Nullable BatchTicket ticket;
+  @Nullable Ticket ticket;
 
   /** Whether this batch has become a large job, which locks all its keys. */
   private boolean isLargeJob;

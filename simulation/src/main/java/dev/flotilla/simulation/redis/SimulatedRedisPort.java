@@ -83,8 +83,15 @@ final class SimulatedRedisPort {
   /** The balancer's simulated process, with its connections and timers. */
   final RouterProcess process;
 
+  final AdmissionQueue admission;
+
   /** The round trip to other sites that the engine is told of. */
   long wanRttNanos;
+
+  /** How long a script waits for a worker thread. */
+  long workerQueueNanos;
+
+  long endedBatches;
 
   private final boolean hasFaults;
   private final boolean usesLargeValues;
@@ -135,20 +142,23 @@ final class SimulatedRedisPort {
             new DirectFeeds(router, loop, CallOptions.DEFAULT),
             loop,
             CallOptions.DEFAULT);
+    this.admission =
+        new AdmissionQueue(
+            process.environment().ticker()::nanoTime,
+            process.environment().timer()::after,
+            router::wanRttNanos);
     EngineEnvironment environment =
         new EngineEnvironment(
             process.environment(),
             () -> HostClock.wallMillisAt(world.timeline().nowNanos()) + skewMillis,
             loops.all.getFirst(),
             new SingleThreadWorkers(
-                world, task -> process.after(random.nextInt(MAX_SCRIPT_NANOS), task)),
+                world,
+                task -> process.after(workerQueueNanos + random.nextInt(MAX_SCRIPT_NANOS), task)),
             watches::watch,
             () -> RedisRelease.V7_4,
             new MemoryPool(MemoryPlan.forHeap(384 << 20)),
-            new AdmissionQueue(
-                process.environment().ticker()::nanoTime,
-                process.environment().timer()::after,
-                router::wanRttNanos));
+            admission);
     // The balancer's read cache, named after the requests (roll calls) with which it asks the
     // groups which keys have changed.
     RollCalls cache = process.openCache();
@@ -508,6 +518,7 @@ final class SimulatedRedisPort {
     @Override
     public void batchEnded(int jobs, int runs) {
       batchRuns += runs;
+      endedBatches++;
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import static dev.flotilla.simulation.mutants.Sketch.Recurrence.every;
 
+import dev.flotilla.net.ReconnectStormRun;
 import dev.flotilla.simulation.AdminWorkRuns;
 import dev.flotilla.simulation.AdmissionRuns;
 import dev.flotilla.simulation.BackpressureRuns;
@@ -25,6 +26,7 @@ import dev.flotilla.simulation.redis.BatchingRuns;
 import dev.flotilla.simulation.redis.HotKeyPauseRuns;
 import dev.flotilla.simulation.redis.LargeJobQueueRuns;
 import dev.flotilla.simulation.redis.LargeValueRuns;
+import dev.flotilla.simulation.redis.LateFailureRuns;
 import dev.flotilla.simulation.redis.LockWaitRuns;
 import dev.flotilla.simulation.redis.OverloadRuns;
 import dev.flotilla.simulation.redis.PausedGroupRuns;
@@ -460,6 +462,8 @@ enum Focus {
   LOCK_WAIT_RULES(new Bounds(LockWaitRuns::checkOneRule)),
   SHARING_RULES(new Bounds(SharingRuns::checkOneRule)),
   ADMISSION_RULES(new Bounds(_ -> AdmissionRuns.checkEachRule())),
+  RECONNECT_STORM(new Bounds(_ -> ReconnectStormRun.check())),
+  LATE_FAILURES(new Bounds(_ -> LateFailureRuns.checkEachRule())),
   LARGE_JOB_QUEUE(new Bounds(_ -> LargeJobQueueRuns.checkEachRule())),
   SHARED_QUEUE(new Bounds(SharedQueueRuns::setFromAllLoops)),
   SLOW_LEADER(new Bounds(BackpressureRuns::slowLeader)),

@@ -93,7 +93,9 @@ final class OverloadMutants {
         of("idle-counts-as-on-time", Focus.ADMISSION_RULES, "bulk work ignores other groups")
             .edit("BulkLimit", "own.requests > 0 ?", "true ?"),
         of("bulk-never-pauses", Focus.ADMISSION_RULES, "large values slow very late requests")
-            .edit("AdmissionQueue", "now + BULK_PAUSE_NANOS", "now"),
+            .edit("AdmissionQueue", "ticket.demand.writes()", "false"),
+        of("bulk-reads-pause", Focus.ADMISSION_RULES, "a long range takes minutes")
+            .edit("AdmissionQueue", "ticket.demand.writes()", "true"),
         of("bulk-pauses-when-late", Focus.ADMISSION_RULES, "bulk work crawls beside any load")
             .edit("BulkLimit", "delayNanos > VERY_LATE_NANOS", "isLate"),
         of("bulk-pauses-for-slow-group", Focus.ADMISSION_RULES, "a slow group pauses the others")
@@ -166,6 +168,51 @@ final class OverloadMutants {
             .edit("WaitingLine", "abandoned.size() > MAX_ABANDONED", "false"),
         of("abandoned-never-expire", Focus.ADMISSION_RULES, "an old write overwrites newer ones")
             .edit("WaitingLine", ">= ABANDONED_NANOS", ">= Long.MAX_VALUE"),
+        of("silent-window-fills", Focus.ADMISSION_RULES, "a dead group's commands all start")
+            .edit("Window", "probeUnits > 0 && newestUnits >= PROBE_UNITS", "false"),
+        of("ended-probe-keeps-place", Focus.ADMISSION_RULES, "an open breaker fails few requests")
+            .edit("Window", "newestUnits -= newestUnitsOf(ticket);", ""),
+        of("answer-keeps-probing", Focus.ADMISSION_RULES, "a group that is back stays underused")
+            .edit("Window", "generationHasAnswer || !hasProbedEnough", "!hasProbedEnough"),
+        of("errors-without-limit", Focus.ADMISSION_RULES, "retries at a dead group fill the loop")
+            .edit("Window", "outageErrors >= MAX_OUTAGE_ERRORS", "false"),
+        of("failed-set-leaves-window", Focus.DEAD_GROUP_CROWD, "a dead group's SETs all retry")
+            .edit(
+                "LaneScheduler",
+                "batch.ticket = ticket; newProcessor(batch).resume",
+                "context.environment.admission().finish(ticket, false); newProcessor(batch).resume"),
+        of("errors-hold-the-loop", Focus.DEAD_GROUP_CROWD, "a crowd's errors delay other groups")
+            .edit(
+                "LaneScheduler",
+                "if (refusal == null) { onTurn(ticket, spentNanos, null);",
+                "if (true) { onTurn(ticket, spentNanos, refusal);"),
+        of("answers-to-others-ignored", Focus.LATE_FAILURES, "one slow request causes an error")
+            .edit(
+                "BatchDeadline",
+                "admission.silentNanos(groups, waitingSinceNanos)",
+                "nowNanos - waitingSinceNanos"),
+        of("computing-is-silence", Focus.LATE_FAILURES, "a wait for a worker uses the timeout")
+            .edit("BatchDeadline", "hasFailed ? waitingSinceNanos : nowNanos", "waitingSinceNanos"),
+        of("computing-hides-outage", Focus.DEAD_GROUP_CROWD, "a script's error comes late")
+            .edit("BatchDeadline", "hasFailed ? waitingSinceNanos : nowNanos", "nowNanos"),
+        of("silence-extends-deadline", Focus.DEAD_GROUP_CROWD, "a dead group's error comes late")
+            .edit("BatchDeadline", "= admission.silentNanos(groups, waitingSinceNanos)", "= 0"),
+        of("accepts-without-limit", Focus.RECONNECT_STORM, "new connections fill the event loop")
+            .edit("AcceptQueue", "passedOn < PER_ITERATION && length > 0", "length > 0"),
+        of("addresses-share-a-line", Focus.RECONNECT_STORM, "one machine's storm delays others")
+            .edit("AcceptQueue", "connection.address().hashCode()", "0"),
+        of("departed-are-accepted", Focus.RECONNECT_STORM, "the loop reads for nobody")
+            .edit("AcceptQueue", "isSwept &= line.sweep(now);", ""),
+        of("oldest-accepted-first", Focus.RECONNECT_STORM, "clients time out after their turn")
+            .edit("AcceptLine", "if (takesNewest &&", "if (false &&"),
+        of("newest-accepted-for-good", Focus.RECONNECT_STORM, "arrival order never returns")
+            .edit("AcceptLine", ">= NEWEST_FIRST_NANOS", ">= Long.MAX_VALUE"),
+        of("patient-never-accepted", Focus.RECONNECT_STORM, "patient clients starve")
+            .edit("AcceptLine", "entries == waiting && hasOutwaited", "false"),
+        of("closed-never-accepted", Focus.RECONNECT_STORM, "a program that closes loses its write")
+            .edit("AcceptLine", "== Presence.SENT_AND_CLOSED", "== null"),
+        of("reset-is-no-timeout", Focus.RECONNECT_STORM, "a storm of Jedis clients is not noticed")
+            .edit("AcceptLine", "oldest.openForNanos = ageNanos;", ""),
         of("bytes-cost-nothing", Focus.ADMISSION_RULES, "large values fill the heaps")
             .edit("Demand", "bytes / UNIT_BYTES", "0"),
         of("large-values-are-small", Focus.ADMISSION_RULES, "small writes wait behind large ones")

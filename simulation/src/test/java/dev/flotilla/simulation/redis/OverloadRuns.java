@@ -95,21 +95,53 @@ public final class OverloadRuns {
 
   /** The commands for a dead group fail in the usual time, and cost the balancer few attempts. */
   public static void crowdAtDeadGroup(long seed) {
-    OverloadRuns run = new OverloadRuns(seed, 50_000);
-    run.command = "MSET %s 1"; // needs no read, which would fail before the command runs
-    run.openLoop(1, SECOND, _ -> {});
-    run.cluster.runFor(SECOND);
-    IntStream.rangeClosed(1, 3).forEach(node -> run.cluster.world.host(node).pause(20 * SECOND));
-    run.openLoop(20, 3 * SECOND, _ -> {}); // opens the circuit breaker
-    run.cluster.runFor(7 * SECOND);
-    long before = run.port.batchRuns();
-    List<Call> crowd = run.openLoop(100, SECOND, _ -> {});
-    run.cluster.runFor(8 * SECOND);
+    // The writes need no read, so each of their attempts runs before it fails.
+    for (String command :
+        List.of(
+            "MSET {a}%s 1",
+            "SET {a}%s 1", "EVAL redis.call('SET',ARGV[1],1) 0 {a}%s", "GET {a}%s")) {
+      new OverloadRuns(seed, 50_000).floodDeadGroup(command);
+    }
+  }
 
-    // A command that becomes the breaker's probe just before its deadline waits for two timeouts.
-    require(crowd.stream().allMatch(call -> call.latencyNanos < 6_500 * MILLI), "an error is late");
-    long each = (run.port.batchRuns() - before) / crowd.size();
+  private void floodDeadGroup(String template) {
+    command = template;
+    openLoop(1, SECOND, _ -> {});
+    cluster.runFor(SECOND);
+    IntStream.rangeClosed(1, 3).forEach(node -> cluster.world.host(node).pause(40 * SECOND));
+    openLoop(20, 3 * SECOND, _ -> {}); // opens the circuit breaker
+    cluster.runFor(7 * SECOND);
+    long before = port.batchRuns();
+    List<Call> few = openLoop(100, SECOND, _ -> {});
+    cluster.runFor(8 * SECOND);
+    long each = (port.batchRuns() - before) / few.size();
     require(each < 10, "a command for a dead group has run " + each + " times");
+
+    List<Call> crowd = openLoop(1_000, 3 * SECOND, _ -> {});
+    cluster.runFor(3 * SECOND);
+    int waiting = port.admission.backlog().requests();
+    require(waiting >= 2_000, "only " + waiting + " commands wait at no cost in the queue");
+
+    List<Call> burst = openLoop(20_000, SECOND / 10, _ -> {});
+    long endedTogether = mostBatchesEndedAtOnce(8 * SECOND);
+    require(endedTogether <= 150, endedTogether + " errors have held the event loop together");
+    // A command that becomes the breaker's probe just before its deadline waits for two timeouts.
+    require(
+        Stream.of(few, crowd, burst)
+            .flatMap(List::stream)
+            .allMatch(call -> call.latencyNanos < 6_500 * MILLI),
+        "an error is late");
+  }
+
+  private long mostBatchesEndedAtOnce(long nanos) {
+    long most = 0;
+    long endNanos = cluster.now() + nanos;
+    for (long before = port.endedBatches;
+        cluster.world.timeline().step(endNanos);
+        before = port.endedBatches) {
+      most = Math.max(most, port.endedBatches - before);
+    }
+    return most;
   }
 
   /** One connection sends long pipelines, first beside a bystander and then alone. */
