@@ -32,7 +32,7 @@ public final class AdmissionQueue {
   static final long SWEEP_NANOS = 25_000_000L;
   private static final int ABANDONED_PER_SWEEP = 2;
 
-  /** The time from the start of a bulk write to the next start, while {@link BulkLimit} pauses. */
+  /** The time between the starts of a window's requests while {@link BulkLimit} pauses them. */
   private static final long BULK_PAUSE_NANOS = 2 * SWEEP_NANOS;
 
   /** Pauses end once requests have waited for their longest wait divided by this. */
@@ -45,6 +45,8 @@ public final class AdmissionQueue {
   private static final int MAX_GROUP_SETS = 32;
 
   private static final int SHARED_WINDOWS = 13;
+  private static final long NANOS_PER_ERROR = 500_000L;
+  private static final long MAX_ERROR_DELAY_NANOS = 1_000_000_000L;
   private static final int KINDS = Kind.values().length;
 
   /** Runs a task once after a delay, on any thread. */
@@ -73,6 +75,7 @@ public final class AdmissionQueue {
   private final BulkLimit bulkLimit;
   private boolean isSweepScheduled;
   private long refused;
+  private long lastErrorNanos;
 
   /** Supplies the caller whose work was shed last, or is null after {@link #takeShedCaller}. */
   private final AtomicReference<@Nullable Supplier<String>> shedCaller = new AtomicReference<>();
@@ -91,6 +94,7 @@ public final class AdmissionQueue {
     this.nanoTime = nanoTime;
     this.timer = timer;
     this.bulkLimit = new BulkLimit(nanoTime.getAsLong());
+    this.lastErrorNanos = nanoTime.getAsLong() - Window.INTERVAL_NANOS;
   }
 
   /** Returns a ticket to {@link #finish} if the request may start now, and otherwise null. */
@@ -147,14 +151,26 @@ public final class AdmissionQueue {
     runCallbacks();
   }
 
-  /** Like {@link #finish}, for a request that has failed because a group is down. */
-  public void finishInOutage(Ticket ticket) {
+  /**
+   * Reports a dead group's error, after a delay if there are many. An open circuit breaker fails
+   * requests at once, so clients that retry at once would take the balancer from other groups.
+   */
+  public void paceError(long maxDelayNanos, Runnable report) {
+    long now = nanoTime.getAsLong();
+    long delayNanos;
     synchronized (this) {
-      if (ticket.window != null) {
-        ticket.window.outageErrors++;
-      }
+      delayNanos =
+          Math.clamp(
+              lastErrorNanos + NANOS_PER_ERROR - now,
+              -Window.INTERVAL_NANOS,
+              MAX_ERROR_DELAY_NANOS);
+      lastErrorNanos = now + delayNanos;
     }
-    finish(ticket, /* isAnswered= */ false);
+    if (Math.min(delayNanos, maxDelayNanos) > 0) {
+      timer.after(Math.min(delayNanos, maxDelayNanos), report);
+    } else {
+      report.run();
+    }
   }
 
   /** Records that a group has answered a request that does not finish yet, as for a locked key. */
@@ -209,8 +225,14 @@ public final class AdmissionQueue {
     window.add(ticket, now);
     if (window.kind == Kind.BULK) {
       bulkLimit.recordUse(window.group, window.unitsInFlight());
-      window.pauseEndNanos = now + (ticket.demand.writes() ? BULK_PAUSE_NANOS : 0);
+      window.pauseEndNanos = now + pauseNanos(ticket.demand);
     }
+  }
+
+  /** A read leaves no compaction behind, so only one of 1 MiB pauses for as long as a write. */
+  private static long pauseNanos(Demand bulk) {
+    int fullUnits = bulk.writes() ? 1 : Demand.unitsOf(/* keys= */ 1, /* bytes= */ 1 << 20);
+    return BULK_PAUSE_NANOS * Math.min(bulk.units(), fullUnits) / fullUnits;
   }
 
   private void recordAnswer(Window window, Ticket ticket, long rttNanos, long now) {

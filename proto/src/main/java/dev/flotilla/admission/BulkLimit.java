@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the bulk work in each {@link Window} while small requests are late, by halving the limit
  * after an interval with late requests, and raising it slowly. Bulk work keeps a least limit, and
- * has no limit when it is alone. One large write at a time can still be too much, as during a
- * compaction, so a group's bulk writes also pause while its own small requests are very late.
+ * has no limit when it is alone. One large value at a time can still be too much, as during a
+ * compaction, so a group's bulk requests also pause while its own small ones are very late.
  *
  * <p>Groups share nodes and balancers, so late requests of any group count for all. But a group
  * whose own small requests stay on time is not held back for a slow one.

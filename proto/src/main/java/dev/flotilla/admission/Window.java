@@ -23,13 +23,6 @@ final class Window {
 
   private static final int MAX_FEW_GROUPS = 6;
   private static final int PROBE_UNITS = 16;
-
-  /**
-   * The errors of a dead group in one generation, after which further requests wait. An open
-   * circuit breaker fails requests at once, and clients that retry at once would fill the balancer.
-   */
-  private static final int MAX_OUTAGE_ERRORS = 100;
-
   private static final long SMALL_TARGET_NANOS = 50_000_000L;
   private static final long BULK_TARGET_NANOS = 250_000_000L;
   private static final long MAX_GENERATION_NANOS = 1_000_000_000L;
@@ -54,9 +47,6 @@ final class Window {
 
   /** The units in flight that have started since {@link #generationStartNanos}. */
   private int newestUnits;
-
-  /** The requests that have failed since then because a group was down. */
-  int outageErrors;
 
   /** The least recent latency, which is due to disks and distance rather than to load. */
   private long baseNanos = MAX_BASE_NANOS;
@@ -100,11 +90,9 @@ final class Window {
       endGeneration();
       generationStartNanos = nowNanos;
       newestUnits = 0;
-      outageErrors = 0;
     }
     wasFull |= unitsInFlight() >= limit;
-    boolean hasProbedEnough =
-        (probeUnits > 0 && newestUnits >= PROBE_UNITS) || outageErrors >= MAX_OUTAGE_ERRORS;
+    boolean hasProbedEnough = probeUnits > 0 && newestUnits >= PROBE_UNITS;
     return unitsInFlight() < Math.min(limit, otherLimit) + probeUnits
         && (generationHasAnswer || !hasProbedEnough);
   }

@@ -36,7 +36,8 @@ public final class AdmissionRuns {
           AdmissionRuns::bulkWorkThatHasWaitedLongDoesNotPause,
           AdmissionRuns::pausesEndLongBeforeADeadline,
           AdmissionRuns::bulkWorkDoesNotPauseForAnotherGroup,
-          AdmissionRuns::largeReadsDoNotPause,
+          AdmissionRuns::smallBulkReadsHardlyPause,
+          AdmissionRuns::theLargestReadsPauseLikeWrites,
           AdmissionRuns::aRequestThatHoldsUpOthersStartsOnceItsGroupIsSilent,
           AdmissionRuns::abandonedRequestsStartSlowly,
           AdmissionRuns::fewAbandonedRequestsAreKeptAndOnlyBriefly,
@@ -47,7 +48,7 @@ public final class AdmissionRuns {
           AdmissionRuns::aLastingLatencyStopsCountingAsLoad,
           AdmissionRuns::aWindowWithoutAnswersAdmitsAFewProbes,
           AdmissionRuns::aWindowWithRoomAdmitsOnlyProbesUntilOneIsAnswered,
-          AdmissionRuns::aDeadGroupFailsOnlySoManyRequestsAtOnce,
+          AdmissionRuns::manyErrorsOfADeadGroupAreDelayedWithinBounds,
           AdmissionRuns::stuckRequestsStopCountingWhileOthersAreAnswered);
 
   private static final long TIMEOUT_MILLIS = 3_000;
@@ -223,10 +224,16 @@ public final class AdmissionRuns {
     require(writes > 200, "only " + writes + " large writes beside a slow group");
   }
 
-  private void largeReadsDoNotPause() {
+  private void smallBulkReadsHardlyPause() {
     queueBulkWork(Demand.ofKey(1, /* writes= */ false, 20_000), QueuedTicket.NO_DEADLINE);
     int reads = bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
-    require(reads > 200, "only " + reads + " large reads beside very late requests");
+    require(reads > 200, "only " + reads + " reads of 20 kB beside very late requests");
+  }
+
+  private void theLargestReadsPauseLikeWrites() {
+    queueBulkWork(Demand.ofKey(1, /* writes= */ false, 1 << 20), QueuedTicket.NO_DEADLINE);
+    int reads = bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
+    require(reads < 60, reads + " reads of 1 MiB beside very late requests");
   }
 
   private void queueBulkWork(Demand demand, long deadlineNanos) {
@@ -365,15 +372,17 @@ public final class AdmissionRuns {
     require(fill(WRITE) > 100, "an answer has not opened the window");
   }
 
-  private void aDeadGroupFailsOnlySoManyRequestsAtOnce() {
-    for (int generation = 0; generation < 2; generation++) {
-      int errors = 0;
-      for (Ticket next; errors < 1_000 && (next = queue.tryStart(WRITE)) != null; errors++) {
-        queue.finishInOutage(next);
-      }
-      require(errors == 100, errors + " requests have failed at once");
-      pass(100);
-    }
+  private void manyErrorsOfADeadGroupAreDelayedWithinBounds() {
+    pass(10_000);
+    int[] reported = {0};
+    IntStream.range(0, 10_000).forEach(_ -> queue.paceError(Long.MAX_VALUE, () -> reported[0]++));
+    require(reported[0] >= 100 && reported[0] <= 250, reported[0] + " errors have come at once");
+    pass(1_000);
+    require(reported[0] == 10_000, "an error has waited for over a second");
+
+    IntStream.range(0, 1_000).forEach(_ -> queue.paceError(10 * MILLI, () -> reported[0]++));
+    pass(10);
+    require(reported[0] == 11_000, "an error has missed its deadline");
   }
 
   private void stuckRequestsStopCountingWhileOthersAreAnswered() {

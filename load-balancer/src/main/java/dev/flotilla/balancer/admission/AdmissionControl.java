@@ -245,6 +245,11 @@ public final class AdmissionControl {
     return (mayGrow || bytes <= held.bytes()) && held.tryResize(bytes, 0);
   }
 
+  /** Returns whether under half of the memory for {@link #tryHoldWaiting} is in use. */
+  boolean hasSpareWaitingMemory() {
+    return memory.usedBytes(Account.CONNECTIONS) < memory.plan().limit(Account.CONNECTIONS) / 4;
+  }
+
   /** Returns a permit that does not count as in flight until {@link Permit#countAs} is called. */
   public Permit newUncountedPermit(Caller caller) {
     return new Permit(this, caller);

@@ -100,12 +100,15 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
               !(result instanceof KvAnswer.Failed failed
                   && (failed.code() == FailureCode.NO_LEADER
                       || failed.code() == FailureCode.TIMEOUT));
-          if (hasReply) {
-            permit.admission.queue().finish(this, isAnswered);
+          permit.admission.queue().finish(this, isAnswered);
+          if (failure != null) {
+            answer.completeExceptionally(failure);
+          } else if (hasReply || !permit.admission.hasSpareWaitingMemory()) {
+            answer.complete(result);
           } else {
-            permit.admission.queue().finishInOutage(this);
+            long leftNanos = timeoutNanos - (System.nanoTime() - arrivedNanos);
+            permit.admission.queue().paceError(leftNanos / 2, () -> answer.complete(result));
           }
-          var _ = failure == null ? answer.complete(result) : answer.completeExceptionally(failure);
         });
   }
 
@@ -156,10 +159,15 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
       return;
     }
     recordWait();
-    send(
-        options.timeoutNanos() == 0 && spentNanos < NEGLIGIBLE_NANOS
-            ? 0
-            : Math.max(1, timeoutNanos - spentNanos));
+    if (options.timeoutNanos() > 0) {
+      send(Math.max(1, timeoutNanos - spentNanos));
+    } else {
+      // A probe with too little time could not show that its group is back.
+      send(
+          spentNanos < NEGLIGIBLE_NANOS
+              ? 0
+              : Math.max(timeoutNanos / 10, timeoutNanos - spentNanos));
+    }
   }
 
   @Override

@@ -343,7 +343,8 @@ public final class EventFeed {
 
   /**
    * Delivers events, which begin at the position {@code from}, to the matching live watchers. Those
-   * that the time slice does not reach catch up from {@link #recent}.
+   * that the time slice does not reach catch up from {@link #recent}. If that had no room for the
+   * events, there is no time slice, because each of those watchers would read them again.
    */
   private void distribute(List<Event> events, long from, boolean hasPrevValues) {
     long startNanos = loop.nanoTime();
@@ -368,7 +369,7 @@ public final class EventFeed {
         if (watcher.state == Watcher.State.LIVE) {
           boolean mayDeliver =
               (hasPrevValues || !watcher.wantsPrevValues)
-                  && loop.nanoTime() - startNanos < TIME_SLICE_NANOS;
+                  && (recent.isEmpty() || loop.nanoTime() - startNanos < TIME_SLICE_NANOS);
           deliverOrPause(watcher, watcher.wantsPrevValues ? full : plain, from, mayDeliver);
         }
       }
@@ -413,6 +414,7 @@ public final class EventFeed {
     }
     set.watchers.add(watcher);
     watcher.state = Watcher.State.LIVE;
+    watcher.leastLag = Long.MAX_VALUE;
     if (!listeners.isEmpty()) {
       loop.execute(this::notifyListeners);
     }
@@ -473,8 +475,14 @@ public final class EventFeed {
   }
 
   private void readForCatchUp(Watcher watcher) {
+    // Short pages delay other requests less, but a distant replica's may not keep up with writes.
+    long lag = nextRevision() - watcher.next;
+    Cursor from = cursor.at(watcher.next);
     var answer =
-        history.readPast(cursor.at(watcher.next), watcher.interval, watcher.wantsPrevValues);
+        lag <= watcher.leastLag
+            ? history.readPast(from, watcher.interval, watcher.wantsPrevValues)
+            : history.read(from, watcher.interval, watcher.wantsPrevValues);
+    watcher.leastLag = Math.min(lag, watcher.leastLag);
     catchUpReads++;
     whenRead(
         answer,

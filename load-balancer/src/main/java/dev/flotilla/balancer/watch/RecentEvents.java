@@ -79,6 +79,10 @@ final class RecentEvents {
     memory.setBytes(bytes);
   }
 
+  boolean isEmpty() {
+    return batches.isEmpty();
+  }
+
   void close() {
     batches.clear();
     bytes = 0;

@@ -29,6 +29,9 @@ public abstract class Watcher {
   /** The first undelivered revision. Not updated while the watcher is live. */
   long next;
 
+  /** The fewest revisions by which a catch-up read was behind the feed, since this was live. */
+  long leastLag = Long.MAX_VALUE;
+
   State state = State.PAUSED;
 
   protected Watcher(KeyInterval interval, boolean wantsPrevValues, long next) {

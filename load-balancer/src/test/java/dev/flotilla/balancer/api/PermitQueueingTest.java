@@ -13,10 +13,14 @@ import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Which requests of a {@link Permit} wait in the {@link AdmissionQueue}, whose clock is frozen. */
+/** Which requests of a {@link Permit} wait in the {@link AdmissionQueue}. */
 final class PermitQueueingTest {
   private static final int LARGE_BYTES = 1 << 20;
   private static final KvRequest.Read GET =
@@ -24,26 +28,58 @@ final class PermitQueueingTest {
           "key".getBytes(US_ASCII), AdmissionControl.SMALL_BYTES, KvRequest.Consistency.LEASE);
 
   private final FakeKv kv = new FakeKv(1);
-  private final AdmissionQueue queue = new AdmissionQueue(() -> 0, (_, _) -> {}, () -> 0);
+  private final List<Runnable> timers = new ArrayList<>();
+  private long nowNanos;
+  private final AdmissionQueue queue =
+      new AdmissionQueue(() -> nowNanos, (_, task) -> timers.add(task), () -> 0);
   private final AdmissionControl gate = TestGates.open(kv, queue);
   private final Permit permit = gate.tryAdmit(gate.connect("app"));
 
   @Test
-  void requestsWaitOnceManyHaveFailedAtADeadGroup() {
+  void errorsAreDelayedOnceManyHaveComeFromADeadGroup() {
     kv.loseLeader(1);
-    for (int i = 0; i < 100; i++) {
-      assertThat(permit.read(GET, CallOptions.DEFAULT)).isDone();
-    }
+    failAtOnce(200);
 
-    assertThat(permit.read(GET, CallOptions.DEFAULT)).isNotDone();
+    CompletableFuture<KvAnswer> delayed = permit.read(GET, CallOptions.DEFAULT);
+    assertThat(delayed).isNotDone();
+    timers.forEach(Runnable::run);
+    assertThat(delayed).isCompletedWithValueMatching(KvAnswer.Failed.class::isInstance);
   }
 
   @Test
-  void otherErrorsKeepNoRequestWaiting() {
-    kv.failWith(KvAnswer.FailureCode.QUOTA_EXCEEDED, KvAnswer.OutcomeCode.NOT_APPLIED);
-    for (int i = 0; i < 200; i++) {
-      assertThat(permit.read(GET, CallOptions.DEFAULT)).isDone();
+  void errorsAreNotDelayedWhileOtherRequestsNeedTheMemory() {
+    kv.loseLeader(1);
+    TestGates.fillConnectionMemory(gate);
+
+    failAtOnce(400);
+  }
+
+  private void failAtOnce(int requests) {
+    for (int i = 0; i < requests; i++) {
+      assertThat(permit.read(GET, CallOptions.DEFAULT))
+          .isCompletedWithValueMatching(KvAnswer.Failed.class::isInstance);
     }
+  }
+
+  @Test
+  void aRequestThatStartsJustBeforeItsTimeoutHasTimeToBeAnswered() {
+    BitSet groups = Demand.ofKey(1, /* writes= */ false, 0).groups();
+    Ticket stuck =
+        queue.tryStart(
+            new Demand(groups, Demand.Kind.READ, /* writes= */ false, /* units= */ 100_000));
+    CompletableFuture<KvAnswer> answer = permit.read(GET, CallOptions.DEFAULT);
+    nowNanos = TestGates.LIMITS.maxTimeout().minusMillis(1).toNanos();
+    queue.finish(stuck, /* isAnswered= */ false);
+
+    assertThat(answer).isDone();
+    assertThat(kv.lastOptions.timeoutNanos()).isEqualTo(Duration.ofMillis(500).toNanos());
+  }
+
+  @Test
+  void otherErrorsAreNotDelayed() {
+    kv.failWith(KvAnswer.FailureCode.QUOTA_EXCEEDED, KvAnswer.OutcomeCode.NOT_APPLIED);
+
+    failAtOnce(400);
   }
 
   @Test

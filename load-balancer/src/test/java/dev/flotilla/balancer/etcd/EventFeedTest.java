@@ -9,6 +9,7 @@ import dev.flotilla.balancer.watch.Watcher;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccRequest;
+import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.mvcc.v1.Command;
@@ -37,9 +38,9 @@ final class EventFeedTest {
   private final ManualEnvironment world = new ManualEnvironment();
   private final EtcdStore store =
       new EtcdStore(keyspace, LocalKeyspace.GROUP, EtcdIdentity.of("test", 1, "http://here"));
+  private final MemoryPool memory = new MemoryPool(MemoryPlan.SMALLEST);
   private final EventFeed feed =
-      new EventFeed(
-          keyspace, LocalKeyspace.GROUP, world.loop(1), new MemoryPool(MemoryPlan.SMALLEST));
+      new EventFeed(keyspace, LocalKeyspace.GROUP, world.loop(1), memory);
   private final List<Event> history = new ArrayList<>();
 
   @AfterEach
@@ -262,13 +263,48 @@ final class EventFeedTest {
     IntStream.range(0, 1_000).forEach(i -> write(put("a", "v" + i)));
 
     Recorder watcher = watch(key("a"), false, 1);
-    while (watcher.seen.isEmpty()) {
-      assertThat(world.runOne()).isTrue();
-    }
+    runUntilMoreThan(0, watcher);
     assertThat(watcher.seen).hasSize(200);
 
     world.run();
     assertThat(watcher.seen).hasSize(1_000);
+  }
+
+  @Test
+  void aWatcherThatFallsFurtherBehindReadsWholePages() {
+    IntStream.range(0, 1_000).forEach(i -> write(put("a", "v" + i)));
+    Recorder watcher = watch(key("a"), false, 1);
+    runUntilMoreThan(0, watcher);
+    watcher.slow = true;
+    IntStream.range(0, 500).forEach(i -> write(put("a", "w" + i)));
+    world.run();
+
+    watcher.slow = false;
+    feed.resume(watcher);
+    runUntilMoreThan(200, watcher);
+
+    assertThat(watcher.seen).hasSizeGreaterThan(1_000);
+  }
+
+  private void runUntilMoreThan(int events, Recorder watcher) {
+    while (watcher.seen.size() <= events) {
+      assertThat(world.runOne()).isTrue();
+    }
+  }
+
+  @Test
+  void aWideFanOutIsNotInterruptedIfTheCacheHasNoRoomForItsEvents() {
+    for (int i = 0; i < 1_000; i++) {
+      memory.caches().open(Account.EVENT_CACHE, _ -> {}, () -> {}).setBytes(1 << 20);
+    }
+    List<Recorder> watchers = Stream.generate(() -> watch(key("a"), false, 0)).limit(100).toList();
+    world.run();
+    watchers.forEach(watcher -> watcher.costNanos = SECOND / 1_000);
+
+    write(put("a", "x".repeat(100_000)));
+    runUntilMoreThan(0, watchers.getFirst());
+
+    assertThat(watchers).allSatisfy(watcher -> assertThat(watcher.seen).hasSize(1));
   }
 
   @Test

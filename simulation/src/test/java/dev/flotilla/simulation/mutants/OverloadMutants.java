@@ -93,9 +93,11 @@ final class OverloadMutants {
         of("idle-counts-as-on-time", Focus.ADMISSION_RULES, "bulk work ignores other groups")
             .edit("BulkLimit", "own.requests > 0 ?", "true ?"),
         of("bulk-never-pauses", Focus.ADMISSION_RULES, "large values slow very late requests")
-            .edit("AdmissionQueue", "ticket.demand.writes()", "false"),
+            .edit("AdmissionQueue", "now + pauseNanos(ticket.demand)", "now"),
+        of("large-reads-never-pause", Focus.ADMISSION_RULES, "one reader takes a group's time")
+            .edit("AdmissionQueue", "/* bytes= */ 1 << 20", "1L << 36"),
         of("bulk-reads-pause", Focus.ADMISSION_RULES, "a long range takes minutes")
-            .edit("AdmissionQueue", "ticket.demand.writes()", "true"),
+            .edit("AdmissionQueue", "bulk.writes() ?", "true ?"),
         of("bulk-pauses-when-late", Focus.ADMISSION_RULES, "bulk work crawls beside any load")
             .edit("BulkLimit", "delayNanos > VERY_LATE_NANOS", "isLate"),
         of("bulk-pauses-for-slow-group", Focus.ADMISSION_RULES, "a slow group pauses the others")
@@ -175,7 +177,12 @@ final class OverloadMutants {
         of("answer-keeps-probing", Focus.ADMISSION_RULES, "a group that is back stays underused")
             .edit("Window", "generationHasAnswer || !hasProbedEnough", "!hasProbedEnough"),
         of("errors-without-limit", Focus.ADMISSION_RULES, "retries at a dead group fill the loop")
-            .edit("Window", "outageErrors >= MAX_OUTAGE_ERRORS", "false"),
+            .edit("AdmissionQueue", "lastErrorNanos = now + delayNanos;", ""),
+        of("error-delay-without-bound", Focus.ADMISSION_RULES, "delayed errors fill the memory")
+            .edit("AdmissionQueue", "NANOS = 1_000_000_000L", "NANOS = Long.MAX_VALUE"),
+        of("error-delay-past-deadline", Focus.ADMISSION_RULES, "an error comes after X-Timeout")
+            .edit(
+                "AdmissionQueue", "after(Math.min(delayNanos, maxDelayNanos)", "after(delayNanos"),
         of("failed-set-leaves-window", Focus.DEAD_GROUP_CROWD, "a dead group's SETs all retry")
             .edit(
                 "LaneScheduler",
