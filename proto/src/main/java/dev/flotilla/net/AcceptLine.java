@@ -8,11 +8,11 @@ import java.util.function.Consumer;
 
 /**
  * The connections of some addresses in an {@link AcceptQueue}, which normally leave in arrival
- * order. A connection whose client gives up meanwhile is closed unread, which is cheap.
+ * order. A connection whose client gives up meanwhile is dropped unread, which is cheap.
  *
  * <p>While clients give up, the newest go first, because in arrival order every client would time
  * out just after its turn. A client that outwaits those that gave up is patient. Such clients and
- * those that sent and closed get every other turn, so that they do not starve.
+ * those that sent and closed get half of the line's time, so that they do not starve.
  */
 final class AcceptLine {
   /** A line of this length is served soon, so its clients are not checked. */
@@ -22,6 +22,15 @@ final class AcceptLine {
   static final int REMOVALS_PER_SWEEP = 256;
 
   static final long NEWEST_FIRST_NANOS = 1_000_000_000L;
+
+  /**
+   * The turns that a connection uses up by going first. More such connections would not get more
+   * answers: they would make established ones time out and reconnect.
+   */
+  static final int TURNS_PER_NEWEST = 8;
+
+  /** A connection that leaves the line, and the number of turns that it uses up. */
+  record Turn(AcceptedConnection connection, int cost) {}
 
   /** The number of timeouts in their moving average. */
   private static final int AVERAGED_TIMEOUTS = 256;
@@ -106,24 +115,23 @@ final class AcceptLine {
     } else {
       timeoutNanos += (closedAfterNanos - timeoutNanos) / (hasTimeouts() ? AVERAGED_TIMEOUTS : 1);
       lastTimeoutNanos = nowNanos;
-      oldest.connection.close();
       onGaveUp.accept(oldest.connection);
     }
     return true;
   }
 
   /** Removes the connection whose turn it is. The line must not be empty. */
-  AcceptedConnection next() {
+  Turn next() {
     boolean isClosedOlder =
         patient.isEmpty()
             || (!closed.isEmpty()
                 && closed.getFirst().acceptedNanos - patient.getFirst().acceptedNanos < 0);
     Deque<Entry> older = isClosedOlder ? closed : patient;
     boolean takesNewest = hasTimeouts() && waiting.size() > SHORT_LENGTH;
-    if (takesNewest && (older.isEmpty() || ++turns % 2 == 0)) {
-      return waiting.removeLast().connection;
+    if (takesNewest && (older.isEmpty() || ++turns % (TURNS_PER_NEWEST + 1) == 0)) {
+      return new Turn(waiting.removeLast().connection, TURNS_PER_NEWEST);
     }
-    return (older.isEmpty() ? waiting : older).removeFirst().connection;
+    return new Turn((older.isEmpty() ? waiting : older).removeFirst().connection, 1);
   }
 
   void closeAll() {

@@ -3,9 +3,11 @@ package dev.flotilla.net;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -29,13 +31,21 @@ final class AcceptQueue extends ChannelInboundHandlerAdapter {
   private static final int LINES = 31;
 
   private final Executor nextIteration;
+  private final Executor closer;
   private final Function<Channel, AcceptedConnection> asConnection;
   private final int maxLength;
   private final List<AcceptLine> lines;
+
+  /** The connections that the current sweep has dropped. */
+  private final List<AcceptedConnection> dropped = new ArrayList<>();
+
+  /** The dropped connections that still have their descriptors. */
+  private final AtomicInteger unclosed = new AtomicInteger();
+
   private int length;
   private int nextLine;
 
-  /** The connections passed on in the serving loop's current iteration. */
+  /** The turns used up in the serving loop's current iteration. */
   private int passedOn;
 
   private boolean isPolling;
@@ -44,21 +54,23 @@ final class AcceptQueue extends ChannelInboundHandlerAdapter {
    * Creates an empty queue.
    *
    * @param nextIteration runs a task once the serving loop has polled its sockets again
+   * @param closer closes dropped connections. On busy cores, one thread that did that too would
+   *     accept too slowly, and the kernel's backlog would overflow
    * @param maxLength the length above which new connections stay in the kernel's backlog
    * @param onGaveUp is told of each connection that is closed unread
    */
   AcceptQueue(
       Executor nextIteration,
+      Executor closer,
       Function<Channel, AcceptedConnection> asConnection,
       int maxLength,
       Consumer<AcceptedConnection> onGaveUp) {
     this.nextIteration = nextIteration;
+    this.closer = closer;
     this.asConnection = asConnection;
     this.maxLength = maxLength;
     this.lines =
-        Stream.generate(() -> new AcceptLine(onGaveUp.andThen(unused -> length--)))
-            .limit(LINES)
-            .toList();
+        Stream.generate(() -> new AcceptLine(onGaveUp.andThen(dropped::add))).limit(LINES).toList();
   }
 
   private static long now(ChannelHandlerContext context) {
@@ -68,7 +80,7 @@ final class AcceptQueue extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext context, Object accepted) {
     add(asConnection.apply((Channel) accepted), now(context));
-    if (length > POLLING_LENGTH) {
+    if (length + unclosed.get() > POLLING_LENGTH) {
       context.channel().config().setAutoRead(false);
       if (!isPolling) {
         schedulePoll(context, 0);
@@ -95,7 +107,7 @@ final class AcceptQueue extends ChannelInboundHandlerAdapter {
   private void poll(ChannelHandlerContext context) {
     boolean isSwept = true;
     try {
-      for (int i = 0; i < Listeners.QUEUED_ACCEPTS && length < maxLength; i++) {
+      for (int i = 0; i < Listeners.QUEUED_ACCEPTS && length + unclosed.get() < maxLength; i++) {
         AcceptedConnection connection = AcceptedSocket.accept(context.channel());
         if (connection == null) {
           break;
@@ -105,7 +117,7 @@ final class AcceptQueue extends ChannelInboundHandlerAdapter {
       isSwept = passOn(context);
     } finally {
       isPolling = false;
-      if (length > POLLING_LENGTH) {
+      if (length + unclosed.get() > POLLING_LENGTH) {
         schedulePoll(context, isSwept ? POLL_NANOS : 0);
       } else if (context.channel().isOpen()) {
         context.channel().config().setAutoRead(true);
@@ -120,18 +132,34 @@ final class AcceptQueue extends ChannelInboundHandlerAdapter {
     for (AcceptLine line : lines) {
       isSwept &= line.sweep(now);
     }
+    if (!dropped.isEmpty()) {
+      closeDropped();
+    }
     while (passedOn < PER_ITERATION && length > 0) {
       AcceptLine line = lines.get(nextLine);
       nextLine = (nextLine + 1) % LINES;
       if (line.size() > 0) {
-        if (++passedOn == PER_ITERATION) {
+        AcceptLine.Turn turn = line.next();
+        passedOn += turn.cost();
+        if (passedOn >= PER_ITERATION) {
           nextIteration.execute(() -> context.executor().execute(() -> beginIteration(context)));
         }
         length--;
-        context.fireChannelRead(line.next().toChannel());
+        context.fireChannelRead(turn.connection().toChannel());
       }
     }
     return isSwept;
+  }
+
+  private void closeDropped() {
+    List<AcceptedConnection> connections = List.copyOf(dropped);
+    dropped.clear();
+    length -= connections.size();
+    unclosed.addAndGet(connections.size());
+    closer.execute(() -> {
+      connections.forEach(AcceptedConnection::close);
+      unclosed.addAndGet(-connections.size());
+    });
   }
 
   private void beginIteration(ChannelHandlerContext context) {

@@ -18,6 +18,9 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -80,6 +83,7 @@ public final class Listeners {
     AcceptQueue queue =
         new AcceptQueue(
             task -> afterNextPoll(loop, task),
+            newCloser(),
             AcceptedSocket::of,
             (int) Math.min(MAX_QUEUED, Network.maxDescriptors() * 2 / 5),
             dropped -> admission.recordShed(dropped.address()::getHostAddress));
@@ -87,6 +91,17 @@ public final class Listeners {
     listener.closeFuture().addListener(unused -> stop.run());
     listener.config().setAutoRead(true);
     return listener;
+  }
+
+  /** Returns an executor that needs no shutdown, because its thread ends when it is idle. */
+  private static Executor newCloser() {
+    return new ThreadPoolExecutor(
+        /* corePoolSize= */ 0,
+        /* maximumPoolSize= */ 1,
+        /* keepAliveTime= */ 1,
+        TimeUnit.SECONDS,
+        new LinkedBlockingQueue<>(),
+        new DefaultThreadFactory("accept-close", /* daemon= */ true));
   }
 
   /** A task that is scheduled from within a loop runs only after its next poll of the sockets. */

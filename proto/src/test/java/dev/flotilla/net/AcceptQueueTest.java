@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,9 +25,15 @@ class AcceptQueueTest {
   private final Queue<Runnable> nextIteration = new ArrayDeque<>();
   private final Map<Object, Client> clients = new HashMap<>();
   private final List<AcceptedConnection> dropped = new ArrayList<>();
+  private Executor closer = Runnable::run;
   private final EmbeddedChannel listener =
       new EmbeddedChannel(
-          new AcceptQueue(nextIteration::add, clients::get, /* maxLength= */ 8_192, dropped::add));
+          new AcceptQueue(
+              nextIteration::add,
+              task -> closer.execute(task),
+              clients::get,
+              /* maxLength= */ 8_192,
+              dropped::add));
 
   private final class Client implements AcceptedConnection {
     final Channel channel = new EmbeddedChannel();
@@ -187,6 +194,25 @@ class AcceptQueueTest {
 
     assertThat(dropped).hasSize(AcceptLine.REMOVALS_PER_SWEEP);
     assertThat(listener.inboundMessages()).isEmpty();
+  }
+
+  @Test
+  void nothingIsAcceptedWhileManyDroppedConnectionsAreStillOpen() {
+    List<Runnable> closes = new ArrayList<>();
+    closer = closes::add;
+    List<Client> burst = connect(1_000);
+    burst.forEach(Client::giveUp);
+    serveAll();
+    listener.advanceTimeBy(1, TimeUnit.SECONDS);
+    listener.runPendingTasks();
+    assertThat(burst).noneMatch(client -> client.isClosedUnread);
+    assertThat(listener.config().isAutoRead()).isFalse();
+
+    closes.forEach(Runnable::run);
+    listener.advanceTimeBy(1, TimeUnit.SECONDS);
+    listener.runPendingTasks();
+    assertThat(dropped).isNotEmpty().allMatch(client -> ((Client) client).isClosedUnread);
+    assertThat(listener.config().isAutoRead()).isTrue();
   }
 
   @Test

@@ -20,7 +20,7 @@ import java.util.function.LongUnaryOperator;
 public final class ReconnectStormRun {
   private static final int ITERATION_MILLIS = 2 * AcceptQueue.PER_ITERATION;
   private static final int STORM_MILLIS = 10_000;
-  private static final int CAPACITY = STORM_MILLIS / 2;
+  private static final int ITERATIONS = STORM_MILLIS / ITERATION_MILLIS;
   private static final int TIMEOUT_MILLIS = 250;
   private static final String STORM_ADDRESS = "10.0.0.1";
   private static final long NEVER = Long.MAX_VALUE;
@@ -30,7 +30,11 @@ public final class ReconnectStormRun {
   private final EmbeddedChannel listener =
       new EmbeddedChannel(
           new AcceptQueue(
-              nextIteration::add, _ -> arriving.remove(), /* maxLength= */ 8_192, _ -> {}));
+              nextIteration::add,
+              Runnable::run,
+              _ -> arriving.remove(),
+              /* maxLength= */ 8_192,
+              _ -> {}));
   private final List<Client> served = new ArrayList<>();
   private long now;
 
@@ -100,8 +104,8 @@ public final class ReconnectStormRun {
     pass(2_000);
 
     long inTime = impatient.stream().filter(client -> client.waited < TIMEOUT_MILLIS / 2).count();
-    require(inTime >= CAPACITY * 7 / 10, "only " + inTime + " clients had time for a request");
-    require(served.size() <= CAPACITY * 11 / 10, "the loop got " + served.size() + " connections");
+    require(inTime >= ITERATIONS, "only " + inTime + " clients had time for a request");
+    require(served.size() <= 4 * ITERATIONS, served.size() + " connections have taken the loop");
     requireWait("a patient client", patient, 2 * TIMEOUT_MILLIS);
     requireWait("a client that sent and closed", closing, 2 * TIMEOUT_MILLIS);
     requireWait("a client at another address", elsewhere, ITERATION_MILLIS);

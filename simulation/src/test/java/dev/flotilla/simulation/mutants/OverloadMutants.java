@@ -212,6 +212,8 @@ final class OverloadMutants {
             .edit("AcceptQueue", "isSwept &= line.sweep(now);", ""),
         of("oldest-accepted-first", Focus.RECONNECT_STORM, "clients time out after their turn")
             .edit("AcceptLine", "if (takesNewest &&", "if (false &&"),
+        of("storm-takes-all-turns", Focus.RECONNECT_STORM, "established connections time out")
+            .edit("AcceptQueue", "passedOn += turn.cost();", "passedOn++;"),
         of("newest-accepted-for-good", Focus.RECONNECT_STORM, "arrival order never returns")
             .edit("AcceptLine", ">= NEWEST_FIRST_NANOS", ">= Long.MAX_VALUE"),
         of("patient-never-accepted", Focus.RECONNECT_STORM, "patient clients starve")
