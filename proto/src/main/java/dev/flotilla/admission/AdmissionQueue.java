@@ -152,8 +152,8 @@ public final class AdmissionQueue {
   }
 
   /**
-   * Reports a dead group's error, after a delay if there are many. An open circuit breaker fails
-   * requests at once, so clients that retry at once would take the balancer from other groups.
+   * Reports a dead group's error, after a delay if there are many. Otherwise other groups would
+   * wait while a crowd times out together, or keeps retrying at an open circuit breaker.
    */
   public void paceError(long maxDelayNanos, Runnable report) {
     long now = nanoTime.getAsLong();
@@ -336,7 +336,10 @@ public final class AdmissionQueue {
     if (!needsDownGroup(ticket, nanoTime.getAsLong())) {
       recordShed(ticket.caller::toString);
     }
-    callbacks.add(() -> ticket.refuse(refusal));
+    Runnable report = () -> ticket.refuse(refusal);
+    boolean isPaced =
+        refusal == Refusal.NO_PROGRESS && ticket.deadlineNanos == QueuedTicket.NO_DEADLINE;
+    callbacks.add(isPaced ? () -> paceError(MAX_ERROR_DELAY_NANOS, report) : report);
   }
 
   private void sweep() {

@@ -189,10 +189,7 @@ final class OverloadMutants {
                 "batch.ticket = ticket; newProcessor(batch).resume",
                 "context.environment.admission().finish(ticket, false); newProcessor(batch).resume"),
         of("errors-hold-the-loop", Focus.DEAD_GROUP_CROWD, "a crowd's errors delay other groups")
-            .edit(
-                "LaneScheduler",
-                "if (refusal == null) { onTurn(ticket, spentNanos, null);",
-                "if (true) { onTurn(ticket, spentNanos, refusal);"),
+            .edit("AdmissionQueue", "isPaced ?", "false ?"),
         of("answers-to-others-ignored", Focus.LATE_FAILURES, "one slow request causes an error")
             .edit(
                 "BatchDeadline",
