@@ -45,6 +45,7 @@ public final class AdmissionQueue {
   private static final int MAX_GROUP_SETS = 32;
 
   private static final int SHARED_WINDOWS = 13;
+  private static final int MIN_PAUSED_READ_UNITS = Demand.unitsOf(/* keys= */ 1, 512 << 10);
   private static final long NANOS_PER_ERROR = 500_000L;
   private static final long MAX_ERROR_DELAY_NANOS = 1_000_000_000L;
   private static final int KINDS = Kind.values().length;
@@ -159,11 +160,10 @@ public final class AdmissionQueue {
     long now = nanoTime.getAsLong();
     long delayNanos;
     synchronized (this) {
+      // The remainder spreads a larger crowd over the same time, where a cap would end it at once.
       delayNanos =
-          Math.clamp(
-              lastErrorNanos + NANOS_PER_ERROR - now,
-              -Window.INTERVAL_NANOS,
-              MAX_ERROR_DELAY_NANOS);
+          Math.max(lastErrorNanos + NANOS_PER_ERROR - now, -Window.INTERVAL_NANOS)
+              % MAX_ERROR_DELAY_NANOS;
       lastErrorNanos = now + delayNanos;
     }
     if (Math.min(delayNanos, maxDelayNanos) > 0) {
@@ -229,10 +229,9 @@ public final class AdmissionQueue {
     }
   }
 
-  /** A read leaves no compaction behind, so only one of 1 MiB pauses for as long as a write. */
+  /** A read leaves no compaction behind, so only a very large one pauses. */
   private static long pauseNanos(Demand bulk) {
-    int fullUnits = bulk.writes() ? 1 : Demand.unitsOf(/* keys= */ 1, /* bytes= */ 1 << 20);
-    return BULK_PAUSE_NANOS * Math.min(bulk.units(), fullUnits) / fullUnits;
+    return bulk.writes() || bulk.units() >= MIN_PAUSED_READ_UNITS ? BULK_PAUSE_NANOS : 0;
   }
 
   private void recordAnswer(Window window, Ticket ticket, long rttNanos, long now) {
@@ -337,8 +336,11 @@ public final class AdmissionQueue {
       recordShed(ticket.caller::toString);
     }
     Runnable report = () -> ticket.refuse(refusal);
+    // Bulk work is not delayed, because it holds memory that other groups' requests need.
     boolean isPaced =
-        refusal == Refusal.NO_PROGRESS && ticket.deadlineNanos == QueuedTicket.NO_DEADLINE;
+        refusal == Refusal.NO_PROGRESS
+            && ticket.deadlineNanos == QueuedTicket.NO_DEADLINE
+            && ticket.demand.kind() != Kind.BULK;
     callbacks.add(isPaced ? () -> paceError(MAX_ERROR_DELAY_NANOS, report) : report);
   }
 

@@ -64,6 +64,9 @@ final class AcceptLine {
   private long lastTimeoutNanos;
   private int turns;
 
+  /** The next turns that this line skips, so that its costly connections delay no other line. */
+  int turnsOwed;
+
   AcceptLine(Consumer<AcceptedConnection> onGaveUp) {
     this.onGaveUp = onGaveUp;
   }

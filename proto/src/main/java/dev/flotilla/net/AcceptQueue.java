@@ -138,8 +138,11 @@ final class AcceptQueue extends ChannelInboundHandlerAdapter {
     while (passedOn < PER_ITERATION && length > 0) {
       AcceptLine line = lines.get(nextLine);
       nextLine = (nextLine + 1) % LINES;
-      if (line.size() > 0) {
+      if (line.turnsOwed > 0) {
+        line.turnsOwed--;
+      } else if (line.size() > 0) {
         AcceptLine.Turn turn = line.next();
+        line.turnsOwed = turn.cost() - 1;
         passedOn += turn.cost();
         if (passedOn >= PER_ITERATION) {
           nextIteration.execute(() -> context.executor().execute(() -> beginIteration(context)));

@@ -197,7 +197,7 @@ class AcceptQueueTest {
   }
 
   @Test
-  void nothingIsAcceptedWhileManyDroppedConnectionsAreStillOpen() {
+  void droppedConnectionsCountAsQueuedUntilTheyAreClosed() {
     List<Runnable> closes = new ArrayList<>();
     closer = closes::add;
     List<Client> burst = connect(1_000);

@@ -88,6 +88,7 @@ public final class ReconnectStormRun {
     List<Client> patient = new ArrayList<>();
     List<Client> closing = new ArrayList<>();
     List<Client> elsewhere = new ArrayList<>();
+    List<Client> pool = new ArrayList<>();
     while (now < STORM_MILLIS) {
       for (long i = now % 2; i < 2; i++) {
         impatient.add(
@@ -99,16 +100,20 @@ public final class ReconnectStormRun {
         closing.add(connect(STORM_ADDRESS, _ -> 0));
         elsewhere.add(connect("10.0.0.2", _ -> AcceptedConnection.OPEN));
       }
+      while (now == STORM_MILLIS / 2 + 50 && pool.size() < 80) {
+        pool.add(connect("10.0.0.3", _ -> AcceptedConnection.OPEN));
+      }
       pass(1);
     }
     pass(2_000);
 
     long inTime = impatient.stream().filter(client -> client.waited < TIMEOUT_MILLIS / 2).count();
-    require(inTime >= ITERATIONS, "only " + inTime + " clients had time for a request");
+    require(inTime >= ITERATIONS * 5 / 4, "only " + inTime + " clients had time for a request");
     require(served.size() <= 4 * ITERATIONS, served.size() + " connections have taken the loop");
     requireWait("a patient client", patient, 2 * TIMEOUT_MILLIS);
     requireWait("a client that sent and closed", closing, 2 * TIMEOUT_MILLIS);
-    requireWait("a client at another address", elsewhere, ITERATION_MILLIS);
+    requireWait("a client at another address", elsewhere, 2 * ITERATION_MILLIS);
+    requireWait("a pool at a third address", pool, 12 * ITERATION_MILLIS);
     requireArrivalOrder();
   }
 

@@ -12,8 +12,11 @@ import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +52,7 @@ public final class AdmissionRuns {
           AdmissionRuns::aWindowWithoutAnswersAdmitsAFewProbes,
           AdmissionRuns::aWindowWithRoomAdmitsOnlyProbesUntilOneIsAnswered,
           AdmissionRuns::manyErrorsOfADeadGroupAreDelayedWithinBounds,
+          AdmissionRuns::onlySmallRequestsWithoutADeadlineWaitForTheirErrors,
           AdmissionRuns::stuckRequestsStopCountingWhileOthersAreAnswered);
 
   private static final long TIMEOUT_MILLIS = 3_000;
@@ -60,7 +64,8 @@ public final class AdmissionRuns {
 
   private long now;
   private long wanRttNanos;
-  private final Deque<Timer> timers = new ArrayDeque<>();
+  private final Queue<Timer> timers =
+      new PriorityQueue<>(Comparator.comparingLong(Timer::dueNanos));
   private final AdmissionQueue queue =
       new AdmissionQueue(
           () -> now, (nanos, task) -> timers.add(new Timer(now + nanos, task)), () -> wanRttNanos);
@@ -377,12 +382,28 @@ public final class AdmissionRuns {
     int[] reported = {0};
     IntStream.range(0, 10_000).forEach(_ -> queue.paceError(Long.MAX_VALUE, () -> reported[0]++));
     require(reported[0] >= 100 && reported[0] <= 250, reported[0] + " errors have come at once");
-    pass(1_000);
+    for (int step = 0; step < 100; step++) {
+      int before = reported[0];
+      pass(10);
+      require(reported[0] - before <= 250, (reported[0] - before) + " errors have come together");
+    }
     require(reported[0] == 10_000, "an error has waited for over a second");
 
     IntStream.range(0, 1_000).forEach(_ -> queue.paceError(10 * MILLI, () -> reported[0]++));
     pass(10);
     require(reported[0] == 11_000, "an error has missed its deadline");
+  }
+
+  private void onlySmallRequestsWithoutADeadlineWaitForTheirErrors() {
+    fillBeyondProbes();
+    fill(new Demand(WRITE.groups(), Demand.Kind.BULK, /* writes= */ true, /* units= */ 1_000_000));
+    List<Request> crowd = submit(1_000, Presence.WAITING);
+    Request hasty = new Request(TIMEOUT_MILLIS).submit();
+    Request large = new Request(LARGE_WRITE, QueuedTicket.NO_DEADLINE).submit();
+    pass(TIMEOUT_MILLIS + 25);
+    require(crowd.getLast().refusal == null, "a crowd's errors have come at once");
+    require(hasty.refusal != null, "an error has missed its deadline");
+    require(large.refusal != null, "a large request has kept its memory");
   }
 
   private void stuckRequestsStopCountingWhileOthersAreAnswered() {
@@ -448,9 +469,9 @@ public final class AdmissionRuns {
 
   private void pass(long millis) {
     long endNanos = now + millis * MILLI;
-    while (!timers.isEmpty() && timers.getFirst().dueNanos <= endNanos) {
-      now = timers.getFirst().dueNanos;
-      timers.removeFirst().task.run();
+    while (!timers.isEmpty() && timers.element().dueNanos <= endNanos) {
+      now = timers.element().dueNanos;
+      timers.remove().task.run();
     }
     now = endNanos;
   }

@@ -12,6 +12,7 @@ import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import java.util.BitSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes a request of HTTP or of etcd's protocol through the {@link AdmissionQueue}. A timeout that
@@ -96,20 +97,24 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
     var _ =
         sent.whenComplete((result, failure) -> {
           boolean isAnswered = failure == null && !(result instanceof KvAnswer.Failed);
-          hasReply =
-              !(result instanceof KvAnswer.Failed failed
-                  && (failed.code() == FailureCode.NO_LEADER
-                      || failed.code() == FailureCode.TIMEOUT));
+          hasReply = !isOutage(result);
           permit.admission.queue().finish(this, isAnswered);
           if (failure != null) {
             answer.completeExceptionally(failure);
-          } else if (hasReply || !permit.admission.hasSpareWaitingMemory()) {
+          } else if (hasReply
+              || permit.hasLargeBody()
+              || !permit.admission.hasSpareWaitingMemory()) {
             answer.complete(result);
           } else {
             long leftNanos = timeoutNanos - (System.nanoTime() - arrivedNanos);
             permit.admission.queue().paceError(leftNanos / 2, () -> answer.complete(result));
           }
         });
+  }
+
+  static boolean isOutage(@Nullable Object answer) {
+    return answer instanceof KvAnswer.Failed failed
+        && (failed.code() == FailureCode.NO_LEADER || failed.code() == FailureCode.TIMEOUT);
   }
 
   /** A request that waits long for a lock is no load on its group, so it gives up its place. */

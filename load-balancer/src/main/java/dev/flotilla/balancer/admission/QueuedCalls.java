@@ -18,7 +18,9 @@ import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
 
 /** Finds the {@link Demand} of a request, and sends it as a {@link QueuedCall}. */
@@ -105,6 +107,10 @@ public final class QueuedCalls {
     private final int firstIndex;
     private final List<KvRequest> requests = new ArrayList<>();
     private final List<CompletableFuture<KvAnswer>> answers = new ArrayList<>();
+
+    /** Completes the requests that met a dead group, whose errors {@link QueuedCall} paces. */
+    private final Queue<Runnable> heldErrors = new ConcurrentLinkedQueue<>();
+
     private int units;
 
     Part(int firstIndex) {
@@ -127,21 +133,32 @@ public final class QueuedCalls {
                   options.withSeqOffset(firstIndex),
                   left -> execute(permit, left),
                   refusal -> refusal)
-              .whenComplete((refusal, failure) ->
-                  answers.forEach(answer -> {
-                    var _ =
-                        failure == null
-                            ? answer.complete(refusal)
-                            : answer.completeExceptionally(failure);
-                  }));
+              .whenComplete((refusal, failure) -> {
+                heldErrors.forEach(Runnable::run);
+                for (CompletableFuture<KvAnswer> answer : answers) {
+                  var _ =
+                      failure == null
+                          ? answer.complete(refusal)
+                          : answer.completeExceptionally(failure);
+                }
+              });
     }
 
-    /** Completes each request's answer, and then returns a failed one, or else the first. */
+    private void passOn(KvAnswer answer, CompletableFuture<KvAnswer> to) {
+      if (QueuedCall.isOutage(answer)) {
+        heldErrors.add(() -> to.complete(answer));
+      } else {
+        to.complete(answer);
+      }
+    }
+
+    /** Passes on each request's answer, and then returns a failed one, or else the first. */
     private CompletableFuture<KvAnswer> execute(Permit permit, CallOptions options) {
       var sent = permit.admission.service.executeAll(requests, options);
       CompletableFuture<?>[] passedOn = new CompletableFuture<?>[sent.size()];
       for (int i = 0; i < passedOn.length; i++) {
-        passedOn[i] = sent.get(i).thenAccept(answers.get(i)::complete);
+        CompletableFuture<KvAnswer> to = answers.get(i);
+        passedOn[i] = sent.get(i).thenAccept(answer -> passOn(answer, to));
       }
       return CompletableFuture.allOf(passedOn)
           .thenApply(_ ->

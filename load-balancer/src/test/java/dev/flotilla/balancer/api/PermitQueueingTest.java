@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -28,10 +29,11 @@ final class PermitQueueingTest {
           "key".getBytes(US_ASCII), AdmissionControl.SMALL_BYTES, KvRequest.Consistency.LEASE);
 
   private final FakeKv kv = new FakeKv(1);
-  private final List<Runnable> timers = new ArrayList<>();
+  private final List<Map.Entry<Long, Runnable>> timers = new ArrayList<>();
   private long nowNanos;
   private final AdmissionQueue queue =
-      new AdmissionQueue(() -> nowNanos, (_, task) -> timers.add(task), () -> 0);
+      new AdmissionQueue(
+          () -> nowNanos, (nanos, task) -> timers.add(Map.entry(nanos, task)), () -> 0);
   private final AdmissionControl gate = TestGates.open(kv, queue);
   private final Permit permit = gate.tryAdmit(gate.connect("app"));
 
@@ -42,8 +44,30 @@ final class PermitQueueingTest {
 
     CompletableFuture<KvAnswer> delayed = permit.read(GET, CallOptions.DEFAULT);
     assertThat(delayed).isNotDone();
-    timers.forEach(Runnable::run);
+    timers.forEach(timer -> timer.getValue().run());
     assertThat(delayed).isCompletedWithValueMatching(KvAnswer.Failed.class::isInstance);
+  }
+
+  @Test
+  void theErrorsOfABatchAreDelayedToo() {
+    kv.loseLeader(1);
+    failAtOnce(200);
+
+    var answers = permit.executeAll(List.of(GET, GET), CallOptions.DEFAULT);
+    assertThat(answers).noneMatch(CompletableFuture::isDone);
+    timers.forEach(timer -> timer.getValue().run());
+    assertThat(answers).allMatch(answer -> answer.resultNow() instanceof KvAnswer.Failed);
+  }
+
+  @Test
+  void anErrorIsDelayedForAtMostHalfOfItsDeadline() {
+    kv.loseLeader(1);
+    long deadlineNanos = Duration.ofMillis(600).toNanos();
+    for (int i = 0; i < 2_000; i++) {
+      var _ = permit.read(GET, new CallOptions(deadlineNanos, null));
+    }
+
+    assertThat(timers).isNotEmpty().allMatch(timer -> timer.getKey() <= deadlineNanos / 2);
   }
 
   @Test

@@ -95,9 +95,9 @@ final class OverloadMutants {
         of("bulk-never-pauses", Focus.ADMISSION_RULES, "large values slow very late requests")
             .edit("AdmissionQueue", "now + pauseNanos(ticket.demand)", "now"),
         of("large-reads-never-pause", Focus.ADMISSION_RULES, "one reader takes a group's time")
-            .edit("AdmissionQueue", "/* bytes= */ 1 << 20", "1L << 36"),
+            .edit("AdmissionQueue", "|| bulk.units() >= MIN_PAUSED_READ_UNITS", ""),
         of("bulk-reads-pause", Focus.ADMISSION_RULES, "a long range takes minutes")
-            .edit("AdmissionQueue", "bulk.writes() ?", "true ?"),
+            .edit("AdmissionQueue", "bulk.writes() ||", "true ||"),
         of("bulk-pauses-when-late", Focus.ADMISSION_RULES, "bulk work crawls beside any load")
             .edit("BulkLimit", "delayNanos > VERY_LATE_NANOS", "isLate"),
         of("bulk-pauses-for-slow-group", Focus.ADMISSION_RULES, "a slow group pauses the others")
@@ -180,6 +180,17 @@ final class OverloadMutants {
             .edit("AdmissionQueue", "lastErrorNanos = now + delayNanos;", ""),
         of("error-delay-without-bound", Focus.ADMISSION_RULES, "delayed errors fill the memory")
             .edit("AdmissionQueue", "NANOS = 1_000_000_000L", "NANOS = Long.MAX_VALUE"),
+        of("delayed-errors-end-together", Focus.ADMISSION_RULES, "a large crowd holds the loop")
+            .edit(
+                "AdmissionQueue",
+                "% MAX_ERROR_DELAY_NANOS;",
+                "; delayNanos = Math.min(delayNanos, MAX_ERROR_DELAY_NANOS);"),
+        of("refusal-past-deadline", Focus.ADMISSION_RULES, "a refusal comes after X-Timeout")
+            .edit("AdmissionQueue", "&& ticket.deadlineNanos == QueuedTicket.NO_DEADLINE", ""),
+        of("bulk-errors-delayed", Focus.ADMISSION_RULES, "failed requests keep the memory")
+            .edit("AdmissionQueue", "&& ticket.demand.kind() != Kind.BULK", ""),
+        of("storm-costs-other-lines", Focus.RECONNECT_STORM, "other addresses connect slowly")
+            .edit("AcceptQueue", "line.turnsOwed = turn.cost() - 1;", ""),
         of("error-delay-past-deadline", Focus.ADMISSION_RULES, "an error comes after X-Timeout")
             .edit(
                 "AdmissionQueue", "after(Math.min(delayNanos, maxDelayNanos)", "after(delayNanos"),
