@@ -153,8 +153,8 @@ public final class AdmissionQueue {
   }
 
   /**
-   * Reports a dead group's error, after a delay if there are many. Otherwise other groups would
-   * wait while a crowd times out together, or keeps retrying at an open circuit breaker.
+   * Reports a dead group's error, after a delay if there are many. An open circuit breaker fails
+   * requests at once, so clients that retry at once would take the balancer from other groups.
    */
   public void paceError(long maxDelayNanos, Runnable report) {
     long now = nanoTime.getAsLong();
@@ -335,13 +335,7 @@ public final class AdmissionQueue {
     if (!needsDownGroup(ticket, nanoTime.getAsLong())) {
       recordShed(ticket.caller::toString);
     }
-    Runnable report = () -> ticket.refuse(refusal);
-    // Bulk work is not delayed, because it holds memory that other groups' requests need.
-    boolean isPaced =
-        refusal == Refusal.NO_PROGRESS
-            && ticket.deadlineNanos == QueuedTicket.NO_DEADLINE
-            && ticket.demand.kind() != Kind.BULK;
-    callbacks.add(isPaced ? () -> paceError(MAX_ERROR_DELAY_NANOS, report) : report);
+    callbacks.add(() -> ticket.refuse(refusal));
   }
 
   private void sweep() {

@@ -52,7 +52,6 @@ public final class AdmissionRuns {
           AdmissionRuns::aWindowWithoutAnswersAdmitsAFewProbes,
           AdmissionRuns::aWindowWithRoomAdmitsOnlyProbesUntilOneIsAnswered,
           AdmissionRuns::manyErrorsOfADeadGroupAreDelayedWithinBounds,
-          AdmissionRuns::onlySmallRequestsWithoutADeadlineWaitForTheirErrors,
           AdmissionRuns::stuckRequestsStopCountingWhileOthersAreAnswered);
 
   private static final long TIMEOUT_MILLIS = 3_000;
@@ -392,18 +391,6 @@ public final class AdmissionRuns {
     IntStream.range(0, 1_000).forEach(_ -> queue.paceError(10 * MILLI, () -> reported[0]++));
     pass(10);
     require(reported[0] == 11_000, "an error has missed its deadline");
-  }
-
-  private void onlySmallRequestsWithoutADeadlineWaitForTheirErrors() {
-    fillBeyondProbes();
-    fill(new Demand(WRITE.groups(), Demand.Kind.BULK, /* writes= */ true, /* units= */ 1_000_000));
-    List<Request> crowd = submit(1_000, Presence.WAITING);
-    Request hasty = new Request(TIMEOUT_MILLIS).submit();
-    Request large = new Request(LARGE_WRITE, QueuedTicket.NO_DEADLINE).submit();
-    pass(TIMEOUT_MILLIS + 25);
-    require(crowd.getLast().refusal == null, "a crowd's errors have come at once");
-    require(hasty.refusal != null, "an error has missed its deadline");
-    require(large.refusal != null, "a large request has kept its memory");
   }
 
   private void stuckRequestsStopCountingWhileOthersAreAnswered() {

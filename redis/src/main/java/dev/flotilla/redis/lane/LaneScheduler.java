@@ -14,8 +14,10 @@ import dev.flotilla.redis.batch.RecentKeys;
 import dev.flotilla.redis.batch.RetryCause;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.runtime.LoopFutures;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -28,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LaneScheduler {
   private static final long STALL_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+  private static final int REFUSALS_PER_STEP = 16;
 
   final KeysInUse keysInUse = new KeysInUse();
 
@@ -42,6 +45,9 @@ public final class LaneScheduler {
   private final RecentKeys sharedKeys = new RecentKeys(/* maxGapMillis= */ 250);
   private final List<LaneBatch> started = new ArrayList<>();
   private List<Lane> ready = new ArrayList<>();
+
+  /** The steps that fail refused batches. Each batch blocks a connection, which bounds them. */
+  private final Queue<Runnable> refusals = new ArrayDeque<>();
 
   public LaneScheduler(BatchContext context) {
     this.context = context;
@@ -105,7 +111,7 @@ public final class LaneScheduler {
               : List.of();
       if (jobs.stream().anyMatch(Job::needsCluster)) {
         lane.current().activeBatches++;
-        BatchTicket ticket = new BatchTicket(context, lane, jobs, this::onTurn);
+        BatchTicket ticket = new BatchTicket(context, lane, jobs, this::onWaitEnded);
         if (admission.startOrQueue(ticket)) {
           onTurn(ticket, 0, null);
         } else {
@@ -120,6 +126,27 @@ public final class LaneScheduler {
   private LaneBatch newBatch(Lane lane, List<Job> jobs) {
     BatchDeadline deadline = new BatchDeadline(context.router, context.nanoTime());
     return new LaneBatch(context, lanes, lane, jobs, deadline);
+  }
+
+  /** A dead group's batches time out by the thousand, so their errors take turns with input. */
+  private void onWaitEnded(BatchTicket ticket, long spentNanos, @Nullable Refusal refusal) {
+    if (refusal == null) {
+      onTurn(ticket, spentNanos, null);
+      return;
+    }
+    if (refusals.isEmpty()) {
+      context.environment.loop().afterPendingInput(this::refuseSome);
+    }
+    refusals.add(() -> onTurn(ticket, spentNanos, refusal));
+  }
+
+  private void refuseSome() {
+    if (refusals.size() > REFUSALS_PER_STEP) {
+      context.environment.loop().afterPendingInput(this::refuseSome);
+    }
+    for (int i = Math.min(refusals.size(), REFUSALS_PER_STEP); i > 0; i--) {
+      refusals.remove().run();
+    }
   }
 
   /** Starts a batch that has been admitted, or fails one that has been refused. */

@@ -185,10 +185,6 @@ final class OverloadMutants {
                 "AdmissionQueue",
                 "% MAX_ERROR_DELAY_NANOS;",
                 "; delayNanos = Math.min(delayNanos, MAX_ERROR_DELAY_NANOS);"),
-        of("refusal-past-deadline", Focus.ADMISSION_RULES, "a refusal comes after X-Timeout")
-            .edit("AdmissionQueue", "&& ticket.deadlineNanos == QueuedTicket.NO_DEADLINE", ""),
-        of("bulk-errors-delayed", Focus.ADMISSION_RULES, "failed requests keep the memory")
-            .edit("AdmissionQueue", "&& ticket.demand.kind() != Kind.BULK", ""),
         of("storm-costs-other-lines", Focus.RECONNECT_STORM, "other addresses connect slowly")
             .edit("AcceptQueue", "line.turnsOwed = turn.cost() - 1;", ""),
         of("error-delay-past-deadline", Focus.ADMISSION_RULES, "an error comes after X-Timeout")
@@ -200,7 +196,7 @@ final class OverloadMutants {
                 "batch.ticket = ticket; newProcessor(batch).resume",
                 "context.environment.admission().finish(ticket, false); newProcessor(batch).resume"),
         of("errors-hold-the-loop", Focus.DEAD_GROUP_CROWD, "a crowd's errors delay other groups")
-            .edit("AdmissionQueue", "isPaced ?", "false ?"),
+            .edit("LaneScheduler", "this::onWaitEnded", "this::onTurn"),
         of("answers-to-others-ignored", Focus.LATE_FAILURES, "one slow request causes an error")
             .edit(
                 "BatchDeadline",

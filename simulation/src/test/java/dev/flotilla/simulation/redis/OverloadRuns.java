@@ -124,7 +124,7 @@ public final class OverloadRuns {
 
     List<Call> burst = openLoop(20_000, SECOND / 10, _ -> {});
     long endedTogether = mostBatchesEndedAtOnce(8 * SECOND);
-    require(endedTogether <= 250, endedTogether + " errors have held the event loop together");
+    require(endedTogether <= 150, endedTogether + " errors have held the event loop together");
     // A command that becomes the breaker's probe just before its deadline waits for two timeouts.
     require(
         Stream.of(few, crowd, burst)
