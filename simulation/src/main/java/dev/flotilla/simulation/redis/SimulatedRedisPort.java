@@ -13,7 +13,6 @@ import dev.flotilla.client.routing.request.StepRequest;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.kv.v1.LargeStep;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
@@ -108,13 +107,7 @@ final class SimulatedRedisPort {
   private final List<Runnable> largeStepTasks = new ArrayList<>();
   private boolean isEnablingNotifications;
   private boolean isReclaiming;
-
-  /**
-   * Whether the running large job has read data since its last Commit or lease renewal, either of
-   * which proves that the job still held its locks.
-   */
-  private boolean hasUnconfirmedReads;
-
+  private final LockConfirmations confirmations = new LockConfirmations();
   private long batchRuns;
 
   SimulatedRedisPort(
@@ -205,13 +198,13 @@ final class SimulatedRedisPort {
 
   private void onLargeStep(StepRequest step) {
     if (step.isWrite()) {
-      Command command = Protobufs.parse(Command.parser(), step.body());
-      hasUnconfirmedReads &=
-          !command.hasCommit() && command.getLargeStep().getKind() != LargeStep.Kind.KIND_RENEW;
-    } else if (Protobufs.parse(Query.parser(), step.body()).getSnapshot().hasOwner()) {
-      hasUnconfirmedReads = true;
+      confirmations.onCommand(Protobufs.parse(Command.parser(), step.body()));
     } else {
-      return; // a probe belongs to no transaction
+      var read = Protobufs.parse(Query.parser(), step.body()).getSnapshot();
+      if (!read.hasOwner()) {
+        return; // a probe belongs to no transaction
+      }
+      confirmations.onRead(read.getOwner());
     }
 
     largeStepTasks.forEach(process::execute);
@@ -494,7 +487,7 @@ final class SimulatedRedisPort {
   private final class EngineObserver implements EngineEvents {
     @Override
     public void largeTransactionEnded(boolean succeeded, long nanos) {
-      if (succeeded && hasUnconfirmedReads) {
+      if (!confirmations.end() && succeeded) {
         world.report(
             new Violation(
                 "a large job confirms its locks", "no Commit or Renew followed its reads"));
