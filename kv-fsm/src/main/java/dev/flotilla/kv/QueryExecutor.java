@@ -38,8 +38,11 @@ final class QueryExecutor {
   private static final String OUTDATED_CLIENT_MESSAGE =
       "slots have moved between groups, which this client cannot follow; update the client jar";
 
-  /** How long a group counts as busy after a request other than a listing. */
+  /** How long a group counts as busy after two other requests have come within this time. */
   private static final long BUSY_MILLIS = 200;
+
+  /** The same after a lone request, which may be old, or one of the cluster's own. */
+  private static final long BRIEFLY_BUSY_MILLIS = 25;
 
   private final KvEngine engine;
   private final KvState state;
@@ -51,6 +54,7 @@ final class QueryExecutor {
   private final CountQueries counts;
 
   private long requestsAfterListing;
+  private long otherRequestMillis;
   private long busyUntilMillis;
 
   QueryExecutor(
@@ -126,11 +130,7 @@ final class QueryExecutor {
 
   /** Lists a page of keys: slot by slot if the query names slots, and otherwise in key order. */
   private QueryResult list(Query query, long nowMillis) {
-    if (state.requestCount() != requestsAfterListing) {
-      busyUntilMillis = nowMillis + BUSY_MILLIS;
-    }
-    state.countRequest();
-    requestsAfterListing = state.requestCount();
+    boolean isBusy = countListing(nowMillis);
     ByteString end = query.getList().getTo();
     KeyLock flush =
         records
@@ -146,8 +146,19 @@ final class QueryExecutor {
     }
     return state.slotMigrations().hasEverMoved() && !query.getList().getFollowsMoves()
         ? invalid(nowMillis, OUTDATED_CLIENT_MESSAGE)
-        : new KeyListing(engine, state, records, query, nowMillis, nowMillis < busyUntilMillis)
-            .run();
+        : new KeyListing(engine, state, records, query, nowMillis, isBusy).run();
+  }
+
+  /** Counts a listing as a request, and returns whether others are likely to wait behind it. */
+  private boolean countListing(long nowMillis) {
+    if (state.requestCount() != requestsAfterListing) {
+      boolean isLone = nowMillis - otherRequestMillis >= BUSY_MILLIS;
+      busyUntilMillis = nowMillis + (isLone ? BRIEFLY_BUSY_MILLIS : BUSY_MILLIS);
+      otherRequestMillis = nowMillis;
+    }
+    state.countRequest();
+    requestsAfterListing = state.requestCount();
+    return nowMillis < busyUntilMillis;
   }
 
   private dev.flotilla.proto.mvcc.v1.QueryResult.Builder events(ReadEvents query, long nowMillis) {

@@ -10,6 +10,7 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.WriteBackEngine;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.KeyInfo;
+import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.raft.env.SimulatedDisk;
@@ -37,6 +38,31 @@ class ListingTest {
 
   private void putAll(Stream<String> keys, String value) {
     replica.applyEntry(keys.map(key -> put(key, value)).toArray(Command[]::new));
+  }
+
+  /** Returns how many keys a page examines in its search for an infix that none of them has. */
+  private int examinedKeys() {
+    Query.Builder query = list("", 10).toBuilder();
+    query.getListBuilder().setInfix(utf8("absent"));
+    return Integer.parseInt(replica.query(query.build()).getNextKey().toStringUtf8());
+  }
+
+  @Test
+  void aLoneRequestShortensPagesOnlyBriefly() {
+    putAll(IntStream.range(0, 5_000).mapToObj("%04d"::formatted), "v");
+    replica.tickAfter(1_000);
+    int shortPage = examinedKeys();
+    replica.tickAfter(50);
+    int longPage = examinedKeys();
+    assertThat(shortPage).isLessThan(longPage);
+
+    var _ = replica.get("other");
+    assertThat(examinedKeys()).isEqualTo(shortPage);
+    replica.tickAfter(150);
+    assertThat(examinedKeys()).isEqualTo(shortPage);
+
+    replica.tickAfter(50);
+    assertThat(examinedKeys()).isEqualTo(longPage);
   }
 
   @Test
