@@ -137,6 +137,16 @@ public final class NodeBudget {
     return Math.max(floor, share);
   }
 
+  /** Returns the share as nodes report it to each other: in percent, and 0 if it sets no limit. */
+  public int reportedPercent() {
+    return (int) Math.round(100 * share()) % 100;
+  }
+
+  /** Returns the share that a {@link #reportedPercent} stands for. */
+  public static double shareOf(int reportedPercent) {
+    return reportedPercent <= 0 ? 1 : reportedPercent / 100.0;
+  }
+
   private void endIntervals(long now) {
     if (now - intervalEndNanos < 0) {
       return;
@@ -224,6 +234,11 @@ public final class NodeBudget {
   public synchronized long spend(long workNanos, long sentBytes) {
     long cost = workNanos + Math.round(sentBytes * 1e9 / SENT_BYTES_PER_SECOND);
     return reserve(work(BackgroundKind.FILE_COPY), cost, share());
+  }
+
+  /** Returns how long to wait after sending bytes to a node that has this share. */
+  public static long receiverWaitNanos(long sentBytes, double share) {
+    return share < 1 ? Math.round(sentBytes * 1e9 / SENT_BYTES_PER_SECOND / share) : 0;
   }
 
   private long reserve(Work work, long costNanos, double allowedShare) {

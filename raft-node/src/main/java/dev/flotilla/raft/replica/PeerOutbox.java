@@ -135,7 +135,7 @@ public final class PeerOutbox {
     return batch
         .setWallMillis(clock.wallMillis())
         .setUptimeMillis(uptimeMillis())
-        .setBackgroundPercent((int) Math.round(100 * budget.share()) % 100)
+        .setBackgroundPercent(budget.reportedPercent())
         .addAllLaggingGroups(laggingGroups)
         .setDiskLow(disk.isLow(clock.nanoTime()))
         .build();

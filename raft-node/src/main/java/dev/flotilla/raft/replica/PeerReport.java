@@ -1,6 +1,7 @@
 package dev.flotilla.raft.replica;
 
 import dev.flotilla.proto.raft.v1.MessageBatch;
+import dev.flotilla.proto.task.NodeBudget;
 import java.util.List;
 
 /**
@@ -36,7 +37,7 @@ public record PeerReport(
         batch.getDiskLow(),
         batch.getKeepAlive(),
         Math.clamp(batch.getUptimeMillis(), 0, MAX_UPTIME_MILLIS),
-        batch.getBackgroundPercent() <= 0 ? 1 : batch.getBackgroundPercent() / 100.0,
+        NodeBudget.shareOf(batch.getBackgroundPercent()),
         batch.getLaggingGroupsList());
   }
 

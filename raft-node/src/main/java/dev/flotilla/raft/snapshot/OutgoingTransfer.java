@@ -9,6 +9,7 @@ import dev.flotilla.proto.raft.v1.SnapshotFile;
 import dev.flotilla.proto.raft.v1.SnapshotManifest;
 import dev.flotilla.proto.raft.v1.SnapshotOffer;
 import dev.flotilla.proto.raft.v1.SnapshotProgress;
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.core.flow.WanCongestionWindow;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
@@ -92,6 +93,7 @@ final class OutgoingTransfer implements AutoCloseable {
   private long lastAdvanceNanos;
   private long lastSentNanos;
   private long throttledUntilNanos;
+  private double receiversShare = 1;
 
   private int openIndex = -1;
   private @Nullable DiskFile openFile;
@@ -169,6 +171,7 @@ final class OutgoingTransfer implements AutoCloseable {
       return;
     }
     lastSequence = progress.getSequence();
+    receiversShare = NodeBudget.shareOf(progress.getBackgroundPercent());
     Position requested = reported.skipComplete(manifest);
     // At the end the receiver verifies checksums, which may take long, so any report is progress.
     boolean verifying = requested.equals(Position.end(manifest));
@@ -300,8 +303,11 @@ final class OutgoingTransfer implements AutoCloseable {
       lastSentNanos = nowNanos;
       context.rateLimiter().take(data.size());
       long maxDelayNanos = data.size() * 1_000_000_000L / MIN_BYTES_PER_SECOND;
-      throttledUntilNanos =
-          nowNanos + Math.min(context.backgroundBudget().spend(0, data.size()), maxDelayNanos);
+      long delayNanos =
+          Math.max(
+              context.backgroundBudget().spend(0, data.size()),
+              NodeBudget.receiverWaitNanos(data.size(), receiversShare));
+      throttledUntilNanos = nowNanos + Math.min(delayNanos, maxDelayNanos);
       inFlight.addLast(new SentChunk(next, nowNanos, inFlight.size() + 1));
       next = new Position(next.file(), next.offset() + data.size()).skipComplete(manifest);
     }

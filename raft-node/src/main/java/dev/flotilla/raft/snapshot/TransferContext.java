@@ -25,6 +25,7 @@ record TransferContext(
 
   /** Reports progress to the sender of a snapshot. Returns false if the message was dropped. */
   boolean report(int group, int to, long term, SnapshotProgress.Builder progress) {
+    progress.setBackgroundPercent(backgroundBudget.reportedPercent());
     return transport.sendBulk(to, envelope(group, to, term).setProgress(progress).build());
   }
 }

@@ -111,19 +111,27 @@ final class SnapshotTrafficTest {
 
   @Test
   void clientsSlowATransferButNeverBelowTheRateForWhichTheLogIsKept() throws IOException {
-    assertThat(secondsForAMebibyte(0)).isLessThan(1 / 64.0);
-    assertThat(secondsForAMebibyte(/* clientDelayNanos= */ 900_000_000))
+    assertThat(secondsForAMebibyte(/* busyNode= */ 1, 0)).isLessThan(1 / 64.0);
+    assertThat(secondsForAMebibyte(/* busyNode= */ 1, /* clientDelayNanos= */ 900_000_000))
         .isBetween(1 / 16.0, 1 / 8.0);
   }
 
-  private static double secondsForAMebibyte(long clientDelayNanos) throws IOException {
+  @Test
+  void theReceiversClientsSlowATransferToo() throws IOException {
+    assertThat(secondsForAMebibyte(/* busyNode= */ 2, /* clientDelayNanos= */ 900_000_000))
+        .isBetween(1 / 16.0, 1 / 8.0);
+  }
+
+  private static double secondsForAMebibyte(int busyNode, long clientDelayNanos)
+      throws IOException {
     SnapshotFleet busy =
         new SnapshotFleet(1, new SnapshotExchange.Options(32 << 10, 8, 0, 2_000_000_000L));
     Node leader = busy.node(1);
-    leader.budget.setFloorPercent(1);
-    busy.node(2);
+    Node receiver = busy.node(2);
+    Node slowed = busyNode == 1 ? leader : receiver;
+    slowed.budget.setFloorPercent(1);
     StoredSnapshot snapshot = busy.publish(leader, 1, 100, 1 << 20);
-    leader.budget.recordClientDelay(clientDelayNanos);
+    slowed.budget.recordClientDelay(clientDelayNanos);
     busy.clock.advanceNanos(100_000_000L);
     long began = busy.clock.nanoTime();
     AtomicLong lastMessageNanos = new AtomicLong();
