@@ -116,6 +116,10 @@ public final class WriteBackRuns {
     run.cache.write(new Count(1));
     var _ = run.cache.startCheckpoint("checkpoint");
     require(run.storedWrites() == 0, "the apply thread writes a checkpoint's records");
+    run = new WriteBackRuns(seed);
+    run.cache.write(new Count(1));
+    run.cache.reclaimSpace();
+    require(run.storedWrites() == 0, "the apply thread writes before a defragmentation");
   }
 
   /** Rare slow reads need no pool, and fast ones share its threads. */

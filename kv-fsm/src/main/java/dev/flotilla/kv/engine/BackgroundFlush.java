@@ -104,6 +104,11 @@ final class BackgroundFlush implements Runnable {
     runAndJoin(completion);
   }
 
+  /** Runs an action when the write has ended, even if it has failed. */
+  CompletableFuture<?> whenEnded(Runnable action) {
+    return completion.whenComplete((_, _) -> action.run());
+  }
+
   /** Like {@link #await}, but throws if the checkpoint has failed or was cancelled. */
   void awaitCheckpoint() {
     runAndJoin(checkpointed);
@@ -126,6 +131,7 @@ final class BackgroundFlush implements Runnable {
   void cancelOrAwait() {
     if (started.compareAndSet(false, true)) {
       checkpointed.cancel(false);
+      completion.cancel(false);
     } else {
       completion.handle((done, failure) -> done).join();
     }

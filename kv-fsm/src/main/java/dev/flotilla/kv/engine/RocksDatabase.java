@@ -57,7 +57,7 @@ final class RocksDatabase implements AutoCloseable {
   private static final List<Integer> LEVEL_0_COMPACTION_TRIGGERS = List.of(13, 11, 16, 9, 17);
 
   /** Number of level-0 files at which writes stop until a compaction ends. */
-  private static final int LEVEL_0_STOP = 48;
+  static final int LEVEL_0_STOP = 48;
 
   /** The maximum size of the level below level 0: about the input of one level-0 compaction. */
   private static final long BASE_LEVEL_BYTES = 256L << 20;

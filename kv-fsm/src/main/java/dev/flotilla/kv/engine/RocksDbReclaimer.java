@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
@@ -50,9 +52,14 @@ final class RocksDbReclaimer implements AutoCloseable {
    */
   private static final long DELETED_BYTES_PER_SECOND = 64 << 20;
 
+  /** How long a full compaction yields to clients. An operator waits for a requested one. */
+  private static final Duration YIELD_TIME = Duration.ofMinutes(10);
+
+  private static final Duration REQUESTED_YIELD_TIME = Duration.ofSeconds(30);
+
   private static final int SECONDS_TO_DELETE_ALL = 30;
   private static final long DELETION_POLL_NANOS = 50_000_000L;
-  private static final int MAX_DELETION_POLLS = 200;
+  private static final int MAX_DELETION_POLLS = 700;
 
   /** A smaller database deletes at once, because RocksDB starts a thread for each paced one. */
   static final long MIN_PACED_BYTES = 16 << 20;
@@ -81,6 +88,10 @@ final class RocksDbReclaimer implements AutoCloseable {
   private final AtomicLong replacingBytes = new AtomicLong();
 
   private final AtomicLong requests = new AtomicLong();
+
+  /** The intervals of the {@link TableWriteRate} in which the running compaction may yield. */
+  private final AtomicInteger yieldsLeft = new AtomicInteger();
+
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /** Held while the database is used, so that it is not closed meanwhile. */
@@ -88,6 +99,7 @@ final class RocksDbReclaimer implements AutoCloseable {
 
   private int startupRunsLeft;
   private int cooldownRunsLeft;
+  private volatile int level0Files;
   private volatile long completedRequests;
   private volatile long diskBytes;
   private volatile KvEngine.WriteStats writeStats = KvEngine.WriteStats.NONE;
@@ -113,7 +125,8 @@ final class RocksDbReclaimer implements AutoCloseable {
   }
 
   /** Records a write of {@code bytes}, of which {@code newBytes} overwrite nothing. */
-  void recordWrite(long bytes, long newBytes) {
+  void recordWrite(long bytes, long newBytes) throws RocksDBException {
+    level0Files = Integer.parseInt(db.getProperty("rocksdb.num-files-at-level0"));
     receivedBytes.addAndGet(bytes);
     recentBytes.addAndGet(bytes);
     replacingBytes.addAndGet(Math.max(0, bytes - newBytes));
@@ -187,7 +200,7 @@ final class RocksDbReclaimer implements AutoCloseable {
       worthIt &= !hasSpaceFor(MAX_STEP_BYTES);
     }
     if ((worthIt || seenRequests > completedRequests) && hasSpaceFor(diskBytes - freed)) {
-      db.compactRange(db.getDefaultColumnFamily(), null, null, options);
+      compact();
       awaitDeletions();
       freedBytes.addAndGet(-freed);
       recentBytes.addAndGet(-recent);
@@ -198,10 +211,33 @@ final class RocksDbReclaimer implements AutoCloseable {
     }
   }
 
+  private void compact() throws RocksDBException {
+    Duration patience = isCompactionRequested() ? REQUESTED_YIELD_TIME : YIELD_TIME;
+    yieldsLeft.set((int) patience.dividedBy(TableWriteRate.INTERVAL));
+    try {
+      db.compactRange(db.getDefaultColumnFamily(), null, null, options);
+    } finally {
+      yieldsLeft.set(0);
+    }
+  }
+
+  /** Ends an interval, and returns whether a full compaction is running that may still yield. */
+  boolean takeYield() {
+    return yieldsLeft.getAndUpdate(left -> Math.max(0, left - 1)) > 0 && hasRoom();
+  }
+
+  /** Returns whether level 0 was halfway to stalling writes at the last write. */
+  boolean isBehind() {
+    return level0Files >= RocksDatabase.LEVEL_0_STOP / 2;
+  }
+
+  private boolean hasRoom() {
+    return directory.toFile().getUsableSpace() > diskBytes + 2 * MAX_STEP_BYTES;
+  }
+
   private void paceDeletions() {
-    boolean hasRoom = directory.toFile().getUsableSpace() > diskBytes + 2 * MAX_STEP_BYTES;
     files.setDeleteRateBytesPerSecond(
-        hasRoom && diskBytes >= MIN_PACED_BYTES && !isCompactionRequested()
+        hasRoom() && diskBytes >= MIN_PACED_BYTES
             ? Math.max(DELETED_BYTES_PER_SECOND, diskBytes / SECONDS_TO_DELETE_ALL)
             : 0);
   }

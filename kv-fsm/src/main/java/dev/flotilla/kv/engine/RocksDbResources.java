@@ -1,5 +1,7 @@
 package dev.flotilla.kv.engine;
 
+import dev.flotilla.proto.task.NodeBudget;
+import java.io.Closeable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -73,6 +75,8 @@ public final class RocksDbResources implements AutoCloseable {
   /** One reclaimer for each open engine. */
   private final Set<RocksDbReclaimer> reclaimers = ConcurrentHashMap.newKeySet();
 
+  private final Set<NodeBudget> budgets = ConcurrentHashMap.newKeySet();
+
   public RocksDbResources() {
     this(Options.DEFAULT);
   }
@@ -102,7 +106,17 @@ public final class RocksDbResources implements AutoCloseable {
 
   /** Adjusts the {@link TableWriteRate}. Call it at that class's interval, or never. */
   public void adjustWriteRate() {
-    writeRate.adjust(rateLimiter().getTotalBytesThrough());
+    boolean canYield =
+        reclaimers.stream().anyMatch(RocksDbReclaimer::takeYield)
+            && reclaimers.stream().noneMatch(RocksDbReclaimer::isBehind);
+    double share = budgets.stream().mapToDouble(NodeBudget::share).min().orElse(1);
+    writeRate.adjust(rateLimiter().getTotalBytesThrough(), canYield ? share : 1);
+  }
+
+  /** Lets full compactions yield to a node's clients, until the result is closed. */
+  public Closeable obey(NodeBudget budget) {
+    budgets.add(budget);
+    return () -> budgets.remove(budget);
   }
 
   /** Compacts each engine with enough deleted records, blocking. Call every few seconds. */

@@ -109,6 +109,8 @@ public final class WriteBackEngine implements KvEngine {
   /** Called when the data of the next background write is durable. */
   private @Nullable Runnable flushCallback;
 
+  private volatile CompletableFuture<?> reclaimHandedOver = CompletableFuture.allOf();
+
   /** The scans in progress. Their visitors may read, but the cache must not change under them. */
   private int openScans;
 
@@ -244,7 +246,8 @@ public final class WriteBackEngine implements KvEngine {
     return freedBytes >= FREED_BYTES_THRESHOLD
         || unwrittenRecords >= MAX_UNWRITTEN_RECORDS
         || Math.min(unwrittenRecords, misses) >= maxMisses()
-        || flushCallback != null;
+        || flushCallback != null
+        || !reclaimHandedOver.isDone();
   }
 
   private int maxMisses() {
@@ -263,31 +266,36 @@ public final class WriteBackEngine implements KvEngine {
 
   @Override
   public void finishDeferredWrite() {
-    runIgnoringFullDisk(() -> {
-      awaitBackgroundWrite();
-      startBackgroundWrite();
-    });
+    var _ = startWriteUnlessDiskIsFull();
   }
 
+  /** Hands the buffered deletes to a background write first. Waits only for an earlier one. */
   @Override
   public void reclaimSpace() {
     checkOpen();
-    runIgnoringFullDisk(this::writeAll);
-    engine.reclaimSpace();
+    BackgroundFlush write = startWriteUnlessDiskIsFull();
+    if (write == null) {
+      engine.reclaimSpace();
+    } else {
+      reclaimHandedOver = write.whenEnded(engine::reclaimSpace);
+    }
   }
 
-  private static void runIgnoringFullDisk(Runnable write) {
+  private @Nullable BackgroundFlush startWriteUnlessDiskIsFull() {
     try {
-      write.run();
+      awaitBackgroundWrite();
+      return startBackgroundWrite(/* checkpoint= */ null);
     } catch (NoSpaceException _) {
-      // The records are kept. The next write tries again, and reports the full disk.
+      return null; // the records are kept; the next write tries again, and reports the full disk
     }
   }
 
   @Override
   public Usage usage() {
+    boolean isWaiting = !reclaimHandedOver.isDone(); // read first, or a handover could be missed
     Usage below = engine.usage();
-    return new Usage(below.diskBytes(), below.reclaiming(), readSteps.sum(), below.writeStats());
+    return new Usage(
+        below.diskBytes(), isWaiting || below.reclaiming(), readSteps.sum(), below.writeStats());
   }
 
   @Override

@@ -234,6 +234,29 @@ final class AgingEngineTest {
   }
 
   @Test
+  void aRequestForSpaceLeavesTheBufferedDeletesToAnotherThread() throws IOException {
+    put("large", 0, 12, MEGABYTE);
+    engine.flush();
+    engine.close();
+    List<Runnable> otherThread = new ArrayList<>();
+    engine =
+        new WriteBackEngine(
+            new RocksDbEngine(root, "state", resources), otherThread::add, CACHE_BYTES, 'k' << 8);
+    delete("large", 0, 2, /* valueBytes= */ 0);
+
+    engine.reclaimSpace();
+    resources.reclaimRequestedSpace();
+    assertThat(diskBytes()).isGreaterThan(12L * MEGABYTE);
+    assertThat(engine.usage().reclaiming()).isTrue();
+    assertThat(engine.hasDeferredWrite()).as("an idle group runs a dropped task").isTrue();
+
+    otherThread.forEach(Runnable::run);
+    resources.reclaimRequestedSpace();
+    assertThat(diskBytes()).isLessThan(11L * MEGABYTE);
+    assertThat(engine.usage().reclaiming()).isFalse();
+  }
+
+  @Test
   void overwritesSoonAfterARewriteAreReclaimedOnlyAfterTheCooldown() throws IOException {
     for (int round = 0; round < 2; round++) {
       put("large", 0, 4, MEGABYTE);

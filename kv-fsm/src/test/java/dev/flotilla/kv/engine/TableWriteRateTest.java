@@ -3,8 +3,12 @@ package dev.flotilla.kv.engine;
 import static dev.flotilla.kv.engine.TableWriteRate.LEAST_BYTES_PER_SECOND;
 import static dev.flotilla.kv.engine.TableWriteRate.UNLIMITED_BYTES_PER_SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
+import dev.flotilla.proto.task.NodeBudget;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,12 +19,13 @@ final class TableWriteRateTest {
 
   private long limit;
   private long totalBytes;
+  private double share = 1;
   private final TableWriteRate rate = new TableWriteRate(newLimit -> limit = newLimit);
 
   private void write(int seconds, long wantedPerSecond) {
     for (long i = 0; i < seconds * INTERVALS_PER_SECOND; i++) {
       totalBytes += Math.min(limit, wantedPerSecond) / INTERVALS_PER_SECOND;
-      rate.adjust(totalBytes);
+      rate.adjust(totalBytes, share);
     }
   }
 
@@ -35,6 +40,55 @@ final class TableWriteRateTest {
 
     write(/* seconds= */ 1, 0);
     assertThat(limit).isEqualTo(LEAST_BYTES_PER_SECOND);
+  }
+
+  @Test
+  void delayedClientsLowerTheLimitUnlessAStateMachineHasJustWaited() {
+    write(/* seconds= */ 1, DISK_BYTES_PER_SECOND);
+    share = 0.25;
+    write(/* seconds= */ 2, DISK_BYTES_PER_SECOND);
+    assertThat(limit).isEqualTo(TableWriteRate.YIELDING_BYTES_PER_SECOND);
+
+    rate.lift();
+    write(/* seconds= */ 59, DISK_BYTES_PER_SECOND);
+    assertThat(limit).isGreaterThan(DISK_BYTES_PER_SECOND);
+
+    write(/* seconds= */ 3, DISK_BYTES_PER_SECOND);
+    assertThat(limit).isEqualTo(TableWriteRate.YIELDING_BYTES_PER_SECOND);
+  }
+
+  @Test
+  void onlyAFullCompactionYieldsToClients(@TempDir Path root)
+      throws IOException, InterruptedException {
+    assumeThat(root.toFile().getUsableSpace()).as("a full disk is urgent").isGreaterThan(2L << 30);
+    long[] nowNanos = {0};
+    NodeBudget budget = new NodeBudget(() -> nowNanos[0]);
+    budget.recordClientDelay(1_000_000_000L);
+    nowNanos[0] += 100_000_000L;
+    try (RocksDbResources resources = new RocksDbResources();
+        KvEngine engine = new RocksDbEngine(root, "state", resources);
+        var _ = resources.obey(budget)) {
+      byte[] value = new byte[1 << 20];
+      new Random(1).nextBytes(value);
+      engine.write(new KvBatch().put(new byte[2], value));
+      for (long i = 0; i < 2 * INTERVALS_PER_SECOND; i++) {
+        resources.adjustWriteRate();
+      }
+      assertThat(resources.rateLimiter().getBytesPerSecond()).isEqualTo(LEAST_BYTES_PER_SECOND);
+
+      // At this rate, the compaction cannot end before the next adjustment.
+      resources.rateLimiter().setBytesPerSecond(1_000);
+      engine.reclaimSpace();
+      Thread compaction = Thread.ofPlatform().start(resources::reclaimRequestedSpace);
+      while (compaction.isAlive() && resources.rateLimiter().getTotalRequests() == 0) {
+        Thread.yield();
+      }
+      resources.adjustWriteRate();
+      compaction.join();
+
+      assertThat(resources.rateLimiter().getBytesPerSecond())
+          .isEqualTo(TableWriteRate.YIELDING_BYTES_PER_SECOND);
+    }
   }
 
   @Test

@@ -34,6 +34,7 @@ import dev.flotilla.server.layout.LayoutTracker;
 import dev.flotilla.server.layout.MetaRules;
 import dev.flotilla.server.upgrade.NodeDirectory;
 import dev.flotilla.tls.Credentials;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -58,6 +59,7 @@ public final class NodeInstance {
 
   private final DirectoryLock lock;
   private final RaftNode node;
+  private final Closeable compactionPacing;
   private final RestoreService restore;
   private final NodeHealthSource health;
   private final NodeBackups backups;
@@ -128,6 +130,7 @@ public final class NodeInstance {
       } catch (IOException | UncheckedIOException | StateStorageException e) {
         throw NodeDirectory.startupFailure(self, e);
       }
+      compactionPacing = cleanup.add(shared.engines().obey(node.budget()));
       // A restore starts a new generation, to which a node may switch only while it has no data.
       directory.level().allowGenerationChangeWhile(node::isEmpty);
       restore =
@@ -336,6 +339,7 @@ public final class NodeInstance {
     health.close();
     layoutTracker.close();
     restore.close();
+    compactionPacing.close();
     node.shutdown(timeoutMillis);
     server.close();
     backups.close();
