@@ -27,6 +27,8 @@ import dev.flotilla.proto.kv.v1.SizeStep;
 import dev.flotilla.proto.kv.v1.SizeSums;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
+import dev.flotilla.proto.task.BackgroundKind;
+import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.simulation.control.SimulatedNodeCalls;
 import dev.flotilla.simulation.model.MvccRequests;
 import dev.flotilla.simulation.world.Host;
@@ -151,7 +153,17 @@ public final class AdminWorkRuns {
 
   /** One step of the scan is in flight at a time, as from a balancer. */
   public static void sizeScan(long seed) {
+    sizeScan(seed, /* freeBytes= */ -1);
+  }
+
+  /** The scan frees no space, so a filling disk does not hurry it. */
+  public static void sizeScanOnFillingDisk(long seed) {
+    sizeScan(seed, NodeOptions.Limits.DEFAULT.diskReserveBytes() * 3 / 2);
+  }
+
+  private static void sizeScan(long seed, long freeBytes) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> SLOW_CPU);
+    cluster.world.host(1).setFreeBytes(freeBytes);
     cluster.load(cluster.keys("page:", 6_000, group -> group == 1), 0);
     SimulatedBystander bystander = SimulatedBystander.runningIn(cluster, seed);
     List<Integer> slots = slotsOf(cluster, 1);
@@ -160,6 +172,9 @@ public final class AdminWorkRuns {
       SizeStep.Builder step = SizeStep.newBuilder().addAllSlots(slots.subList(done, slots.size()));
       KvRequest request = new KvRequest.Sizes(step.setResumeKey(sums.getResumeKey()).build());
       sums = ((KvAnswer.KeySizes) cluster.await(cluster.send(request))).sums();
+    }
+    if (cluster.world.host(1).runtime().budget().debt(BackgroundKind.SIZE_SCAN) > 0.1) {
+      throw new Violation("clients do not notice maintenance", "a size scan counts as urgent");
     }
     bystander.stopWhen(() -> true, 3_000).requireMeanAndP99(1.6, 10);
   }

@@ -55,6 +55,7 @@ final class MaintenanceSimulationTest {
         Named.of("a move under saturation", AdminWorkRuns::moveUnderSaturation),
         Named.of("an expiry in several groups", MaintenanceRuns::expiryHeldBackInSeveralGroups),
         Named.of("a size scan", AdminWorkRuns::sizeScan),
+        Named.of("a size scan on a filling disk", AdminWorkRuns::sizeScanOnFillingDisk),
         Named.of("a new quota's count", AdminWorkRuns::quotaCount),
         Named.of("a compaction of history", AdminWorkRuns::historyCompaction),
         Named.of("an eviction after a quota is lowered", EvictionRuns::loweredQuota),

@@ -49,6 +49,14 @@ public enum BackgroundKind {
     return this == MOVE ? floor + Math.min(floor, 0.1) : Math.max(floor, leastShare);
   }
 
+  /** Returns whether the work makes room on a disk, and so is urgent when that is filling up. */
+  public boolean freesSpace() {
+    return switch (this) {
+      case CLEANUP, HISTORY, FIELD_EXPIRY, EVICTION, MOVE -> true;
+      case SIZE_SCAN, LARGE_COMMAND, FILE_COPY -> false;
+    };
+  }
+
   /** Returns the name in metrics. */
   public String label() {
     return name().toLowerCase(Locale.ROOT);

@@ -159,8 +159,7 @@ final class ClientRequests {
 
   /** Returns the nanoseconds until a background step may be proposed. */
   long reserveStep(BackgroundKind kind, double debt) {
-    // Background work mostly deletes, so it is urgent while the disk is filling up.
-    double urgency = context.disk.isLow(context.nowNanos) ? 1 : debt;
+    double urgency = kind.freesSpace() && context.disk.isLow(context.nowNanos) ? 1 : debt;
     return context.budget.reserveStep(kind, context.leastBackgroundShare(voters.get()), urgency);
   }
 

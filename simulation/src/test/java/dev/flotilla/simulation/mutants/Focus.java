@@ -432,6 +432,7 @@ enum Focus {
   MOVE_BESIDE_FEW_CLIENTS(new Bounds(AdminWorkRuns::moveBesideSmallApplication)),
   TIMED_OUT_HANDOVER(new Bounds(AdminWorkRuns::moveAfterTimedOutHandover)),
   SIZE_SCAN(new Bounds(AdminWorkRuns::sizeScan)),
+  SIZE_SCAN_ON_FILLING_DISK(new Bounds(AdminWorkRuns::sizeScanOnFillingDisk)),
   QUOTA_COUNT(new Bounds(AdminWorkRuns::quotaCount)),
   HISTORY_COMPACTION(new Bounds(AdminWorkRuns::historyCompaction)),
   LOWERED_QUOTA(new Bounds(EvictionRuns::loweredQuota)),

@@ -49,7 +49,9 @@ final class MaintenanceMutants {
         of("cleanup-yields-late", Focus.FLUSH_SWEEP, "cleanup gets the share of other work")
             .edit("NodeBudget", "allowed *= allowed;", ""),
         of("full-disk-is-no-debt", Focus.EXPIRY_ON_FILLING_DISK, "little space raises no floor")
-            .edit("ClientRequests", "context.disk.isLow(context.nowNanos) ? 1 : debt", "debt"),
+            .edit("ClientRequests", "context.disk.isLow(context.nowNanos)", "false"),
+        of("full-disk-hurries-all", Focus.SIZE_SCAN_ON_FILLING_DISK, "a scan counts as urgent")
+            .edit("ClientRequests", "kind.freesSpace() &&", ""),
         of("age-is-no-debt", Focus.EXPIRY_HELD_BACK, "an old backlog raises no floor")
             .edit("WakeSchedule", "Math.min(1, ageNanos / FULL_DEBT_NANOS)", "0")
             .edit("NodeBudget", "(double) backlogNanos / FULL_DEBT_NANOS", "0"),
@@ -215,6 +217,11 @@ final class MaintenanceMutants {
                 "WriteBackEngine",
                 "return startBackgroundWrite(directory)",
                 "writeAll(); return startBackgroundWrite(directory)"),
+        of("defragmentation-blocks", Focus.HAND_OFFS, "the apply thread writes back for it")
+            .edit(
+                "WriteBackEngine",
+                "BackgroundFlush write = startWrite",
+                "writeAll(); BackgroundFlush write = startWrite"),
         of("queries-not-prefetched", Focus.SLOW_DISK_READS, "queries read the disk in turn")
             .edit("QueryRunner", "call.awaitsPrefetch(handle.machine, wakeUp)", "false"),
         of("entries-not-prefetched", Focus.SLOW_DISK_WRITES, "writes read the disk in turn")
