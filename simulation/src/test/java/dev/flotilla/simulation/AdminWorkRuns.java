@@ -221,12 +221,7 @@ public final class AdminWorkRuns {
    */
   public static void snapshotTransfer(long seed) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> USUAL);
-    Host returning = cluster.world.host(3);
-    returning.kill();
-    int valueBytes = 32 << 10;
-    for (ByteString key : cluster.keys("file:", SNAPSHOT_BYTES / valueBytes, group -> group == 1)) {
-      cluster.await(cluster.send(put(key, valueBytes, 0)));
-    }
+    Host returning = killAndLeaveBehind(cluster);
     long[] busyUntilNanos = {0};
     cluster.onSnapshotBytes((sender, bytes) -> {
       busyUntilNanos[0] = Math.max(busyUntilNanos[0], cluster.now()) + bytes * NANOS_PER_SENT_BYTE;
@@ -242,5 +237,38 @@ public final class AdminWorkRuns {
     bystander
         .stopWhen(() -> returning.stateMachine(1).applied().index() >= index, 1_500)
         .requireMeanAndP99(40, 200);
+  }
+
+  /** The sender has no clients, but those of the receiver keep waiting. */
+  public static void snapshotToBusyReceiver(long seed) {
+    BystanderCluster cluster = new BystanderCluster(seed, _ -> USUAL);
+    Host returning = killAndLeaveBehind(cluster);
+    List<Long> sentNanos = new ArrayList<>();
+    cluster.onSnapshotBytes((_, _) -> sentNanos.add(cluster.now()));
+    long index = cluster.world.leaderStatus(1).lastIndex();
+    returning.start();
+    keepDelayingClients(returning);
+    cluster.runUntil("a snapshot is sent", () -> !sentNanos.isEmpty());
+    cluster.runUntil("it is installed", () -> returning.stateMachine(1).applied().index() >= index);
+    double seconds = (sentNanos.getLast() - sentNanos.getFirst()) / 1e9;
+    if (SNAPSHOT_BYTES / seconds > 32 << 20) {
+      throw new Violation("clients do not notice maintenance", "sent in " + seconds + " s");
+    }
+  }
+
+  private static void keepDelayingClients(Host host) {
+    host.runtime().budget().recordClientDelay(500 * MILLI);
+    host.world().afterMillis(50, () -> keepDelayingClients(host));
+  }
+
+  /** Returns a node that has missed so many writes that it needs a snapshot. */
+  private static Host killAndLeaveBehind(BystanderCluster cluster) {
+    Host host = cluster.world.host(3);
+    host.kill();
+    int valueBytes = 32 << 10;
+    for (ByteString key : cluster.keys("file:", SNAPSHOT_BYTES / valueBytes, group -> group == 1)) {
+      cluster.await(cluster.send(put(key, valueBytes, 0)));
+    }
+    return host;
   }
 }

@@ -64,6 +64,7 @@ final class MaintenanceSimulationTest {
         Named.of("an eviction among adjacent hot keys", EvictionRuns::adjacentHotKeys),
         Named.of("the steps of etcd's cleanup", MvccCleanupRuns::stepSizes),
         Named.of("a snapshot transfer", AdminWorkRuns::snapshotTransfer),
+        Named.of("a snapshot for a busy node", AdminWorkRuns::snapshotToBusyReceiver),
         Named.of("a follower's catch-up", CatchUpRuns::besideBystander),
         Named.of("a slow follower's catch-up", CatchUpRuns::slowFollowerBesideWriter),
         Named.of("a catch-up that commits need", CatchUpRuns::followerThatCommitsNeed),

@@ -441,6 +441,7 @@ enum Focus {
   ADJACENT_HOT_KEYS(new Bounds(EvictionRuns::adjacentHotKeys)),
   MVCC_CLEANUP(new Bounds(MvccCleanupRuns::stepSizes)),
   SNAPSHOT_TRANSFER(new Bounds(AdminWorkRuns::snapshotTransfer)),
+  BUSY_SNAPSHOT_RECEIVER(new Bounds(AdminWorkRuns::snapshotToBusyReceiver)),
   CATCH_UP_BESIDE_CLIENTS(new Bounds(CatchUpRuns::besideBystander)),
   SLOW_CATCH_UP(new Bounds(CatchUpRuns::slowFollowerBesideWriter)),
   NEEDED_CATCH_UP(new Bounds(CatchUpRuns::followerThatCommitsNeed)),

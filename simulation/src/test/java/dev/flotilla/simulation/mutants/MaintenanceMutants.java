@@ -137,6 +137,8 @@ final class MaintenanceMutants {
             "OutgoingTransfer",
             "context.backgroundBudget().spend(0, data.size())",
             "0"),
+        of("busy-receiver-ignored", Focus.BUSY_SNAPSHOT_RECEIVER, "a sender paces only by itself")
+            .edit("OutgoingTransfer", "data.size(), receiversShare", "data.size(), 1"),
         of("long-steps-of-catch-up", Focus.CATCH_UP_BESIDE_CLIENTS, "a pass reads megabytes")
             .edit("Replication", "|| replica.log.isCached(progress.nextIndex)", "|| true"),
         of("catch-up-without-credit", Focus.SLOW_CATCH_UP, "writers outpace a slow follower")
