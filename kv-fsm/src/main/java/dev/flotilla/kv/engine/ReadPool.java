@@ -42,6 +42,9 @@ public final class ReadPool {
   /** On busy cores, a few reads in a hundred are slow because their thread was preempted. */
   private static final double MIN_SLOW_FRACTION = 0.1;
 
+  /** A pool that is in use stays so down to this fraction, because the disk has proved slow. */
+  private static final double MIN_SLOW_FRACTION_IN_USE = 0.04;
+
   /** Slow reads hold up other requests if they take more than one in this many nanoseconds. */
   private static final int TOLERATED_TIME_DIVISOR = 4;
 
@@ -188,7 +191,8 @@ public final class ReadPool {
         slowFraction = before + WEIGHT * (sample - before);
       }
       int left = readsLeft;
-      if (sample > 0 && holdsUpOthers(startedNanos, now) && slowFraction > MIN_SLOW_FRACTION) {
+      double least = left > 0 ? MIN_SLOW_FRACTION_IN_USE : MIN_SLOW_FRACTION;
+      if (sample > 0 && holdsUpOthers(startedNanos, now) && slowFraction > least) {
         readsLeft = HOLD_READS;
       } else if (left > 0) {
         readsLeft = left - 1;

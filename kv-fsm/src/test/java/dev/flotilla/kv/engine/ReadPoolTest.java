@@ -104,6 +104,21 @@ final class ReadPoolTest {
   }
 
   @Test
+  void aPoolInUseStaysSoWhileTheCacheWarmsUp() {
+    long slowNanos = TimeUnit.MILLISECONDS.toNanos(2);
+    long[] time = {0, slowNanos};
+    ReadPool pool = new ReadPool(Runnable::run, () -> time[0] += time[1]);
+    try (KvEngine engine = rocksDb()) {
+      KEYS.forEach(key -> pool.read(engine, key));
+      for (int read = 0; read < 2 * ReadPool.HOLD_READS; read++) {
+        time[1] = read % 25 == 0 ? slowNanos : 1_000;
+        assertThat(pool.warm(engine, KEYS.subList(0, 1))).isDone();
+      }
+      assertThat(pool.isNeeded()).isTrue();
+    }
+  }
+
+  @Test
   void rareReadsFromAVerySlowDiskNeedThePool() {
     long readNanos = TimeUnit.MILLISECONDS.toNanos(10);
     AtomicLong now = new AtomicLong();
