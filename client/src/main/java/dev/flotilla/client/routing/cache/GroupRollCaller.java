@@ -51,6 +51,9 @@ final class GroupRollCaller {
    */
   private static final int MAX_PIPELINED_ROUNDS = 8;
 
+  /** The least time between rounds that wait for a disk, which is a fraction of one slow read. */
+  private static final long DISK_SPACING_NANOS = TimeUnit.MICROSECONDS.toNanos(300);
+
   /** How long reads bypass the cache after a failed or leaderless round, to avoid paying twice. */
   private static final long BYPASS_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -148,9 +151,14 @@ final class GroupRollCaller {
     return last == null
         || ((last.wanRttNanos > 0 || (waitsForDisk(last) && rounds.size() < MAX_PIPELINED_ROUNDS))
             && !last.stalled
-            && nowNanos - lastRoundStartNanos
-                >= Math.max(RollCalls.CHECK_NANOS, leaderWanRttNanos / MAX_PIPELINED_ROUNDS)
+            && nowNanos - lastRoundStartNanos >= spacingNanos(last)
             && last.leader.equals(rollCalls.leaders.apply(id)));
+  }
+
+  private long spacingNanos(RollCallRound last) {
+    return last.wanRttNanos > 0
+        ? Math.max(RollCalls.CHECK_NANOS, leaderWanRttNanos / MAX_PIPELINED_ROUNDS)
+        : DISK_SPACING_NANOS;
   }
 
   private boolean waitsForDisk(RollCallRound round) {
