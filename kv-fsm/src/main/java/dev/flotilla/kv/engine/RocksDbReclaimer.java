@@ -59,7 +59,7 @@ final class RocksDbReclaimer implements AutoCloseable {
 
   private static final int SECONDS_TO_DELETE_ALL = 30;
   private static final long DELETION_POLL_NANOS = 50_000_000L;
-  private static final int MAX_DELETION_POLLS = 700;
+  private static final int MAX_DELETION_POLLS = 200;
 
   /** A smaller database deletes at once, because RocksDB starts a thread for each paced one. */
   static final long MIN_PACED_BYTES = 16 << 20;
@@ -237,7 +237,7 @@ final class RocksDbReclaimer implements AutoCloseable {
 
   private void paceDeletions() {
     files.setDeleteRateBytesPerSecond(
-        hasRoom() && diskBytes >= MIN_PACED_BYTES
+        hasRoom() && diskBytes >= MIN_PACED_BYTES && !isCompactionRequested()
             ? Math.max(DELETED_BYTES_PER_SECOND, diskBytes / SECONDS_TO_DELETE_ALL)
             : 0);
   }

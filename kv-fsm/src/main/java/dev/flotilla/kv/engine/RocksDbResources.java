@@ -1,11 +1,11 @@
 package dev.flotilla.kv.engine;
 
-import dev.flotilla.proto.task.NodeBudget;
 import java.io.Closeable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Cache;
 import org.rocksdb.Env;
@@ -75,7 +75,8 @@ public final class RocksDbResources implements AutoCloseable {
   /** One reclaimer for each open engine. */
   private final Set<RocksDbReclaimer> reclaimers = ConcurrentHashMap.newKeySet();
 
-  private final Set<NodeBudget> budgets = ConcurrentHashMap.newKeySet();
+  /** Each node's share of the time for background work. */
+  private final Set<DoubleSupplier> shares = ConcurrentHashMap.newKeySet();
 
   public RocksDbResources() {
     this(Options.DEFAULT);
@@ -109,14 +110,14 @@ public final class RocksDbResources implements AutoCloseable {
     boolean canYield =
         reclaimers.stream().anyMatch(RocksDbReclaimer::takeYield)
             && reclaimers.stream().noneMatch(RocksDbReclaimer::isBehind);
-    double share = budgets.stream().mapToDouble(NodeBudget::share).min().orElse(1);
+    double share = shares.stream().mapToDouble(DoubleSupplier::getAsDouble).min().orElse(1);
     writeRate.adjust(rateLimiter().getTotalBytesThrough(), canYield ? share : 1);
   }
 
   /** Lets full compactions yield to a node's clients, until the result is closed. */
-  public Closeable obey(NodeBudget budget) {
-    budgets.add(budget);
-    return () -> budgets.remove(budget);
+  public Closeable obey(DoubleSupplier backgroundShare) {
+    shares.add(backgroundShare);
+    return () -> shares.remove(backgroundShare);
   }
 
   /** Compacts each engine with enough deleted records, blocking. Call every few seconds. */

@@ -5,7 +5,6 @@ import static dev.flotilla.kv.engine.TableWriteRate.UNLIMITED_BYTES_PER_SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
-import dev.flotilla.proto.task.NodeBudget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Random;
@@ -61,13 +60,9 @@ final class TableWriteRateTest {
   void onlyAFullCompactionYieldsToClients(@TempDir Path root)
       throws IOException, InterruptedException {
     assumeThat(root.toFile().getUsableSpace()).as("a full disk is urgent").isGreaterThan(2L << 30);
-    long[] nowNanos = {0};
-    NodeBudget budget = new NodeBudget(() -> nowNanos[0]);
-    budget.recordClientDelay(1_000_000_000L);
-    nowNanos[0] += 100_000_000L;
     try (RocksDbResources resources = new RocksDbResources();
         KvEngine engine = new RocksDbEngine(root, "state", resources);
-        var _ = resources.obey(budget)) {
+        var _ = resources.obey(() -> 0.1)) {
       byte[] value = new byte[1 << 20];
       new Random(1).nextBytes(value);
       engine.write(new KvBatch().put(new byte[2], value));

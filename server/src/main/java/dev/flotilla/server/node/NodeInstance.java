@@ -130,7 +130,7 @@ public final class NodeInstance {
       } catch (IOException | UncheckedIOException | StateStorageException e) {
         throw NodeDirectory.startupFailure(self, e);
       }
-      compactionPacing = cleanup.add(shared.engines().obey(node.budget()));
+      compactionPacing = cleanup.add(shared.engines().obey(node.budget()::share));
       // A restore starts a new generation, to which a node may switch only while it has no data.
       directory.level().allowGenerationChangeWhile(node::isEmpty);
       restore =
