@@ -251,7 +251,8 @@ public final class AdminWorkRuns {
     cluster.runUntil("a snapshot is sent", () -> !sentNanos.isEmpty());
     cluster.runUntil("it is installed", () -> returning.stateMachine(1).applied().index() >= index);
     double seconds = (sentNanos.getLast() - sentNanos.getFirst()) / 1e9;
-    if (SNAPSHOT_BYTES / seconds > 32 << 20) {
+    // The first window of chunks leaves before the receiver has reported its share.
+    if (SNAPSHOT_BYTES / seconds > 48 << 20) {
       throw new Violation("clients do not notice maintenance", "sent in " + seconds + " s");
     }
   }
