@@ -212,8 +212,8 @@ final class RocksDbReclaimer implements AutoCloseable {
   }
 
   private void compact() throws RocksDBException {
-    Duration patience = isCompactionRequested() ? REQUESTED_YIELD_TIME : YIELD_TIME;
-    yieldsLeft.set((int) patience.dividedBy(TableWriteRate.INTERVAL));
+    Duration yieldTime = isCompactionRequested() ? REQUESTED_YIELD_TIME : YIELD_TIME;
+    yieldsLeft.set((int) yieldTime.dividedBy(TableWriteRate.INTERVAL));
     try {
       db.compactRange(db.getDefaultColumnFamily(), null, null, options);
     } finally {
