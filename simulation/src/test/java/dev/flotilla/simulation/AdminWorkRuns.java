@@ -239,7 +239,10 @@ public final class AdminWorkRuns {
         .requireMeanAndP99(40, 200);
   }
 
-  /** The sender has no clients, but those of the receiver keep waiting. */
+  /**
+   * The sender has no clients, but those of the receiver keep waiting. The transfer slows down, but
+   * not as far as the receiver's small share would have it.
+   */
   public static void snapshotToBusyReceiver(long seed) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> USUAL);
     Host returning = killAndLeaveBehind(cluster);
@@ -247,12 +250,13 @@ public final class AdminWorkRuns {
     cluster.onSnapshotBytes((_, _) -> sentNanos.add(cluster.now()));
     long index = cluster.world.leaderStatus(1).lastIndex();
     returning.start();
+    returning.runtime().budget().setFloorPercent(1);
     keepDelayingClients(returning);
     cluster.runUntil("a snapshot is sent", () -> !sentNanos.isEmpty());
     cluster.runUntil("it is installed", () -> returning.stateMachine(1).applied().index() >= index);
     double seconds = (sentNanos.getLast() - sentNanos.getFirst()) / 1e9;
     // The first window of chunks leaves before the receiver has reported its share.
-    if (SNAPSHOT_BYTES / seconds > 48 << 20) {
+    if (SNAPSHOT_BYTES / seconds > 48 << 20 || SNAPSHOT_BYTES / seconds < 10 << 20) {
       throw new Violation("clients do not notice maintenance", "sent in " + seconds + " s");
     }
   }

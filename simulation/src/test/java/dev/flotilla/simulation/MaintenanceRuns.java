@@ -173,18 +173,28 @@ public final class MaintenanceRuns {
   }
 
   public static void readsOnSlowDisk(long seed) {
-    onSlowDisk(seed, BystanderCluster::get, 15, 3);
+    onSlowDisk(new BystanderCluster(seed, _ -> SLOW_DISK), seed, BystanderCluster::get, 15, 3);
+  }
+
+  /** A roll call that fetches keys from the disk does not hold up the next ones. */
+  public static void cachedReadsOnSlowDisk(long seed) {
+    BystanderCluster cluster = new BystanderCluster(seed, _ -> SLOW_DISK);
+    var _ = cluster.world.balancers().getFirst().process().openCache();
+    onSlowDisk(cluster, seed, BystanderCluster::get, 11, 3);
   }
 
   /** An entry that is committed before its records have arrived still holds up its group. */
   public static void writesOnSlowDisk(long seed) {
-    onSlowDisk(seed, key -> put(key, 0), 100, 25);
+    onSlowDisk(new BystanderCluster(seed, _ -> SLOW_DISK), seed, key -> put(key, 0), 100, 25);
   }
 
   /** Clients use random keys, most of which no cache has, while the bystander reads its own. */
   private static void onSlowDisk(
-      long seed, Function<ByteString, KvRequest> request, int millisPerHundred, int medianMillis) {
-    BystanderCluster cluster = new BystanderCluster(seed, _ -> SLOW_DISK);
+      BystanderCluster cluster,
+      long seed,
+      Function<ByteString, KvRequest> request,
+      int millisPerHundred,
+      int medianMillis) {
     List<ByteString> keys = cluster.keys("page:", 1 << 15, ALL_GROUPS);
     SimulatedBystander bystander = new SimulatedBystander(cluster, seed, ALL_GROUPS);
     SplittableRandom random = new SplittableRandom(seed);

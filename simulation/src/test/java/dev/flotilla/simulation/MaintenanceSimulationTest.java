@@ -39,6 +39,7 @@ final class MaintenanceSimulationTest {
         Named.of("an expiry on three filling disks", MaintenanceRuns::expiryOnAllFillingDisks),
         Named.of("the first expiry of a process", MaintenanceRuns::firstExpiryOfProcess),
         Named.of("KEYS", RedisWorkRuns::keys),
+        Named.of("KEYS alone", RedisWorkRuns::keysAlone),
         Named.of("the replay after a restart", WriteBackRuns::replay),
         Named.of("a few slow reads", WriteBackRuns::mostlyFastReads),
         Named.of("a checkpoint and a fast read", WriteBackRuns::handOffs),
@@ -69,6 +70,7 @@ final class MaintenanceSimulationTest {
         Named.of("a slow follower's catch-up", CatchUpRuns::slowFollowerBesideWriter),
         Named.of("a catch-up that commits need", CatchUpRuns::followerThatCommitsNeed),
         Named.of("reads on a slow disk", MaintenanceRuns::readsOnSlowDisk),
+        Named.of("cached reads on a slow disk", MaintenanceRuns::cachedReadsOnSlowDisk),
         Named.of("writes on a slow disk", MaintenanceRuns::writesOnSlowDisk));
   }
 

@@ -142,6 +142,27 @@ public final class WriteBackRuns {
     require(!run.cache.readsAreSlow(), "the pool stays in use although all keys are cached");
     new WriteBackRuns(seed).requireNoPoolWhileMostlyIdle();
     new WriteBackRuns(seed).requireNoPoolForPages();
+    new WriteBackRuns(seed).requirePoolWhileCacheWarmsUp();
+  }
+
+  /** Each read that still reaches the disk would hold up the apply thread for 2 ms. */
+  private void requirePoolWhileCacheWarmsUp() {
+    readNanos = 2_000_000;
+    for (int i = 0; !cache.readsAreSlow(); i++) {
+      var _ = cache.get(bytesOf(i));
+    }
+    require(keepsPool(/* readsPerSlowRead= */ 25), "the pool is bypassed while the disk is in use");
+    require(!keepsPool(/* readsPerSlowRead= */ 200), "the pool stays in use for a rare slow read");
+  }
+
+  private boolean keepsPool(int readsPerSlowRead) {
+    for (int i = 0; i < 10_000 && cache.readsAreSlow(); i++) {
+      readNanos = i % readsPerSlowRead == 0 ? 2_000_000 : 1_000;
+      List<byte[]> keys = List.of(bytesOf(10_000 * readsPerSlowRead + i));
+      var _ = cache.prefetch(() -> keys);
+      otherThreads.remove().run();
+    }
+    return cache.readsAreSlow();
   }
 
   private void requireNoPoolForPages() {

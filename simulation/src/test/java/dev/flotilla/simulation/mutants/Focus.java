@@ -448,10 +448,12 @@ enum Focus {
   REPLACED_COLLECTIONS(new Bounds(RedisWorkRuns::replacedCollections)),
   FIRST_EXPIRY(new Bounds(MaintenanceRuns::firstExpiryOfProcess)),
   KEYS_BESIDE_CLIENTS(new Bounds(RedisWorkRuns::keys)),
+  KEYS_ALONE(new Bounds(RedisWorkRuns::keysAlone)),
   REPLAYED_WRITES(new Bounds(WriteBackRuns::replay)),
   MOSTLY_FAST_READS(new Bounds(WriteBackRuns::mostlyFastReads)),
   HAND_OFFS(new Bounds(WriteBackRuns::handOffs)),
   SLOW_DISK_READS(new Bounds(MaintenanceRuns::readsOnSlowDisk)),
+  SLOW_DISK_CACHED_READS(new Bounds(MaintenanceRuns::cachedReadsOnSlowDisk)),
   SLOW_DISK_WRITES(new Bounds(MaintenanceRuns::writesOnSlowDisk)),
 
   TRIPLED_LOAD(new Bounds(OverloadRuns::tripledLoad)),

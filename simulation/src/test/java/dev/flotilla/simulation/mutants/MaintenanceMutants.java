@@ -139,6 +139,8 @@ final class MaintenanceMutants {
             "0"),
         of("busy-receiver-ignored", Focus.BUSY_SNAPSHOT_RECEIVER, "a sender paces only by itself")
             .edit("OutgoingTransfer", "data.size(), receiversShare", "data.size(), 1"),
+        of("snapshot-without-floor", Focus.BUSY_SNAPSHOT_RECEIVER, "the log outruns a transfer")
+            .edit("OutgoingTransfer", "Math.min(delayNanos, maxDelayNanos)", "delayNanos"),
         of("long-steps-of-catch-up", Focus.CATCH_UP_BESIDE_CLIENTS, "a pass reads megabytes")
             .edit("Replication", "|| replica.log.isCached(progress.nextIndex)", "|| true"),
         of("catch-up-without-credit", Focus.SLOW_CATCH_UP, "writers outpace a slow follower")
@@ -190,6 +192,8 @@ final class MaintenanceMutants {
             .edit("NodeBudget", "if (work.isCold) {", "if (false) {"),
         of("long-steps-of-listings", Focus.KEYS_BESIDE_CLIENTS, "a listing ignores clients")
             .edit("QueryExecutor", "nowMillis < busyUntilMillis", "false"),
+        of("lone-request-slows-listing", Focus.KEYS_ALONE, "pages stay short on an idle group")
+            .edit("QueryExecutor", "isLone ? BRIEFLY_BUSY_MILLIS", "false ? BRIEFLY_BUSY_MILLIS"),
         of("overwrites-replayed", Focus.REPLAYED_WRITES, "only a full cache is written back")
             .edit("WriteBackEngine", "unwrittenRecords >= MAX_UNWRITTEN_RECORDS", "false"),
         of("misses-replayed", Focus.REPLAYED_WRITES, "reads from the disk count as no work")
@@ -212,6 +216,10 @@ final class MaintenanceMutants {
             .edit("ReadPool", "return excess > TOLERATED_BURST_NANOS;", "return true;"),
         of("slow-read-time-kept", Focus.MOSTLY_FAST_READS, "slow reads add up across idle time")
             .edit("ReadPool", "excessNanos - leaked", "excessNanos"),
+        of("pool-ends-early", Focus.MOSTLY_FAST_READS, "a half-warm cache turns the pool off")
+            .edit("ReadPool", "left > 0 ? MIN_SLOW", "false ? MIN_SLOW"),
+        of("pool-never-ends", Focus.MOSTLY_FAST_READS, "rare slow reads keep the pool in use")
+            .edit("ReadPool", "FRACTION_IN_USE = 0.04", "FRACTION_IN_USE = 0"),
         of("thread-for-each-read", Focus.MOSTLY_FAST_READS, "fast reads share no task")
             .edit("ReadPool", "MAX_KEYS_PER_TASK = 8", "MAX_KEYS_PER_TASK = 1"),
         of("checkpoint-blocks", Focus.HAND_OFFS, "the apply thread writes back for a checkpoint")
@@ -226,6 +234,12 @@ final class MaintenanceMutants {
                 "writeAll(); BackgroundFlush write = startWrite"),
         of("queries-not-prefetched", Focus.SLOW_DISK_READS, "queries read the disk in turn")
             .edit("QueryRunner", "call.awaitsPrefetch(handle.machine, wakeUp)", "false"),
+        of("roll-calls-take-turns", Focus.SLOW_DISK_CACHED_READS, "one fetch holds up all reads")
+            .edit("GroupRollCaller", "return leaderReadsSlowly &&", "return false &&"),
+        of("roll-calls-far-apart", Focus.SLOW_DISK_CACHED_READS, "a read waits as long as a fetch")
+            .edit("GroupRollCaller", ": DISK_SPACING_NANOS", ": RollCalls.CHECK_NANOS"),
+        of("fetch-holds-other-groups", Focus.SLOW_DISK_CACHED_READS, "all rounds begin together")
+            .edit("GroupRollCaller", " && !waitsForDisk(round);", ";"),
         of("entries-not-prefetched", Focus.SLOW_DISK_WRITES, "writes read the disk in turn")
             .edit("ApplyQueue", "if (stateMachine.machine.readsAreSlow()) {", "if (false) {"));
   }

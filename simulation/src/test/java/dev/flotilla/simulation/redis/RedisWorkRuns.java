@@ -138,6 +138,22 @@ public final class RedisWorkRuns {
     bystander.stopWhen(() -> true, 1_000).requireMeanAndP99(8, 20);
   }
 
+  /** The writes before the listing are not a load that it has to yield to. */
+  public static void keysAlone(long seed) {
+    RedisWorkRuns run = new RedisWorkRuns(seed, USUAL);
+    run.callEach(30_000, i -> "SET {a}" + i + " v");
+    run.cluster.runFor(TimeUnit.SECONDS.toNanos(1));
+    int[] pages = {0};
+    run.cluster.world.setRequestFilter((_, _, _, onReply, send) -> {
+      pages[0]++;
+      send.accept(onReply);
+    });
+    run.call("KEYS *absent*");
+    if (pages[0] > 70) {
+      throw new Violation("maintenance ends", "a listing alone takes " + pages[0] + " pages");
+    }
+  }
+
   public static void fieldExpiry(long seed) {
     RedisWorkRuns run = new RedisWorkRuns(seed, new Costs(30_000, 0));
     run.callEach(3_000, i -> "HSET {a}" + i + " kept v expiring v");
