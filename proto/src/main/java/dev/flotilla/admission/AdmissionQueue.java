@@ -192,17 +192,26 @@ public final class AdmissionQueue {
 
   private Window windowOf(Demand demand, long now) {
     BitSet groups = demand.groups();
-    int set = groups.cardinality() > 1 ? -1 - numberOf(groups) : groups.length();
+    int set = groups.cardinality() > 1 ? -1 - numberOf(groups, now) : groups.length();
     return windows.computeIfAbsent(
         set * KINDS + demand.kind().ordinal(), unused -> new Window(demand, now));
   }
 
-  private int numberOf(BitSet groups) {
+  private int numberOf(BitSet groups, long now) {
     if (setNumbers.size() < MAX_GROUP_SETS) {
       setNumbers.putIfAbsent(groups, setNumbers.size());
     }
-    return setNumbers.getOrDefault(
-        groups, MAX_GROUP_SETS + Math.floorMod(groups.hashCode(), SHARED_WINDOWS));
+    Integer own = setNumbers.get(groups);
+    if (own != null) {
+      return own;
+    }
+    // The sets with a group that may be down stay among themselves.
+    for (int group = groups.nextSetBit(0); group >= 0; group = groups.nextSetBit(group + 1)) {
+      if (now - lastAnswerOf(group, now)[0] >= DOWN_NANOS) {
+        return MAX_GROUP_SETS + SHARED_WINDOWS + group;
+      }
+    }
+    return MAX_GROUP_SETS + Math.floorMod(groups.hashCode(), SHARED_WINDOWS);
   }
 
   private boolean hasRoom(Window window, long now) {

@@ -26,6 +26,7 @@ public final class AdmissionRuns {
   private static final List<Consumer<AdmissionRuns>> SCRIPTS =
       List.of(
           AdmissionRuns::eachGroupAndKindHasItsOwnWindow,
+          AdmissionRuns::rareSetsOfGroupsShareNoWindowWithADeadGroup,
           AdmissionRuns::bytesCountAgainstTheWindow,
           AdmissionRuns::aDeadlineThatCannotBeMetIsRefusedEarly,
           AdmissionRuns::aBusyGroupKeepsARequestWaitingForAMinute,
@@ -131,6 +132,16 @@ public final class AdmissionRuns {
     require(fill(writeTo(2)) > 0, "a write waits for another group");
     fill(writeTo(1, 2));
     require(fill(writeTo(2, 3)) > 0, "a write waits for another set of groups");
+  }
+
+  private void rareSetsOfGroupsShareNoWindowWithADeadGroup() {
+    IntStream.range(2, 100).forEach(group -> fill(writeTo(1, group)));
+    answerAllAfter(1);
+    pass(1_000);
+    IntStream.range(2, 100).forEach(group -> fill(writeTo(group)));
+    answerAllAfter(1);
+    IntStream.range(2, 100).forEach(group -> fill(writeTo(1, group)));
+    require(fill(writeTo(2, 3)) > 0, "a write waits for a dead group that it does not need");
   }
 
   private void bytesCountAgainstTheWindow() {

@@ -42,6 +42,12 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
   private final long arrivedNanos = System.nanoTime();
   private volatile boolean hasReply;
 
+  /** For how much longer the request may be repeated if its group refuses it as overloaded. */
+  private volatile long repeatNanos;
+
+  /** For how long the group has been refusing the latest attempt. */
+  private volatile long refusedNanos;
+
   private QueuedCall(
       Permit permit,
       Demand demand,
@@ -62,17 +68,41 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
     this.asAnswer = asAnswer;
   }
 
-  /** Sends a request when its turn comes, or answers it with the queue's refusal. */
+  /**
+   * Sends a request when its turn comes, or answers it with the queue's refusal. Other balancers or
+   * Java clients can keep a group too busy to take it. It is then repeated if it has no deadline.
+   */
   static <A> CompletableFuture<A> run(
       Permit permit,
       Demand demand,
       CallOptions options,
       Function<CallOptions, CompletableFuture<A>> send,
       Function<KvAnswer.Failed, A> asAnswer) {
+    long repeatNanos = options.timeoutNanos() > 0 ? 0 : AdmissionQueue.MAX_WAIT_NANOS;
+    return run(permit, demand, options, send, asAnswer, repeatNanos);
+  }
+
+  /** Sends several requests, of which some may take effect although another is refused. */
+  static CompletableFuture<KvAnswer> runOnce(
+      Permit permit,
+      Demand demand,
+      CallOptions options,
+      Function<CallOptions, CompletableFuture<KvAnswer>> send) {
+    return run(permit, demand, options, send, refusal -> refusal, /* repeatNanos= */ 0);
+  }
+
+  private static <A> CompletableFuture<A> run(
+      Permit permit,
+      Demand demand,
+      CallOptions options,
+      Function<CallOptions, CompletableFuture<A>> send,
+      Function<KvAnswer.Failed, A> asAnswer,
+      long repeatNanos) {
     long maxNanos = permit.admission.limits().maxTimeout().toNanos();
     long timeoutNanos = options.timeoutNanos() > 0 ? options.timeoutNanos() : maxNanos;
     QueuedCall<A> call =
         new QueuedCall<>(permit, demand, options, Math.min(timeoutNanos, maxNanos), send, asAnswer);
+    call.repeatNanos = repeatNanos;
     CompletableFuture<A> answer = call.answer;
     if (permit.hasLargeBody()) {
       SilentGroups silent = permit.admission.silentGroups;
@@ -96,6 +126,10 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
     }
     var _ =
         sent.whenComplete((result, failure) -> {
+          if (takeRepeat(result)) {
+            send(/* remainingNanos= */ 0);
+            return;
+          }
           boolean isAnswered = failure == null && !(result instanceof KvAnswer.Failed);
           hasReply = !isOutage(result);
           permit.admission.queue().finish(this, isAnswered);
@@ -112,6 +146,21 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
         });
   }
 
+  /** An early refusal is final, because repeating it at once would add to the load. */
+  private boolean takeRepeat(@Nullable A result) {
+    if (refusedNanos < timeoutNanos / 2) {
+      return false;
+    }
+    refusedNanos = 0;
+    long leftNanos = repeatNanos - timeoutNanos;
+    repeatNanos = leftNanos;
+    return leftNanos > 0
+        && presence() == Presence.WAITING
+        && result instanceof KvAnswer.Failed failed
+        && failed.code() == FailureCode.OVERLOADED
+        && failed.outcome() == KvAnswer.OutcomeCode.NOT_APPLIED;
+  }
+
   static boolean isOutage(@Nullable Object answer) {
     return answer instanceof KvAnswer.Failed failed
         && (failed.code() == FailureCode.NO_LEADER || failed.code() == FailureCode.TIMEOUT);
@@ -121,6 +170,7 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
   @Override
   public void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {
     options.retryPolicy().onWait(phase, group, fromNanos, toNanos);
+    refusedNanos = phase == LatencyPhase.QUEUED ? toNanos - fromNanos : 0;
     if (phase == LatencyPhase.LOCK && toNanos - fromNanos >= LONG_LOCK_WAIT_NANOS) {
       permit.admission.queue().finish(this, /* isAnswered= */ false);
     }

@@ -90,12 +90,11 @@ public final class QueuedCalls {
     int maxUnits = permit.admission.queue().bulkUnits();
     for (KvRequest request : requests) {
       Demand demand = demandOf(permit, List.of(request));
-      // Numbered requests stay in sequence, because their numbers follow from their positions.
-      BitSet groups = options.identity() == null ? demand.groups() : new BitSet();
-      Part part = open.computeIfAbsent(groups, _ -> new Part(answers.size()));
+      Part part = open.computeIfAbsent(demand.groups(), _ -> new Part(answers.size()));
       answers.add(part.add(request, demand.units()));
-      if (part.units >= maxUnits) {
-        open.remove(groups);
+      // A numbered request shares no command, and its number follows from its position.
+      if (part.units >= maxUnits || options.identity() != null) {
+        open.remove(demand.groups());
         part.send(permit, options);
       }
     }
@@ -127,12 +126,11 @@ public final class QueuedCalls {
     void send(Permit permit, CallOptions options) {
       Demand demand = demandOf(permit, requests);
       var _ =
-          QueuedCall.run(
+          QueuedCall.runOnce(
                   permit,
                   demand,
                   options.withSeqOffset(firstIndex),
-                  left -> execute(permit, left),
-                  refusal -> refusal)
+                  left -> execute(permit, left))
               .whenComplete((refusal, failure) -> {
                 heldErrors.forEach(Runnable::run);
                 for (CompletableFuture<KvAnswer> answer : answers) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.GroupView.Leader;
@@ -60,6 +61,8 @@ final class FakeKv implements KvService {
   private final Set<Integer> leaderless = new HashSet<>();
   private boolean hasEtcd;
   private long revision;
+  private int silentGroup;
+  private long overloadNanos;
   private @Nullable FailureCode failure;
   private Predicate<KvRequest> failing = _ -> true;
   private Predicate<KvRequest> throwing = _ -> false;
@@ -108,6 +111,26 @@ final class FakeKv implements KvService {
     return held;
   }
 
+  /** Never answers the subsequent requests for one group's keys. */
+  synchronized void holdGroup(int group) {
+    silentGroup = group;
+  }
+
+  /** Makes all subsequent requests report that a full node has refused them for so long. */
+  synchronized void refuseAsOverloadedAfter(long nanos) {
+    failWith(FailureCode.OVERLOADED, OutcomeCode.NOT_APPLIED);
+    overloadNanos = nanos;
+  }
+
+  /** Returns the sequence number of the last request for a group's key. */
+  synchronized long lastSeqIn(int group) {
+    int last = seen.size() - 1;
+    while (group(((KvRequest.SingleKey) seen.get(last)).key()) != group) {
+      last--;
+    }
+    return identities.get(last).seq();
+  }
+
   /** Adds an MVCC group named etcd to the layout. */
   FakeKv withEtcd() {
     hasEtcd = true;
@@ -152,6 +175,12 @@ final class FakeKv implements KvService {
     }
     if (held != null) {
       return held;
+    }
+    if (request instanceof KvRequest.SingleKey single && group(single.key()) == silentGroup) {
+      return new CompletableFuture<>();
+    }
+    if (overloadNanos > 0) {
+      options.retryPolicy().onWait(LatencyPhase.QUEUED, 1, 0, overloadNanos);
     }
     if (failure != null && failing.test(request)) {
       return CompletableFuture.completedFuture(

@@ -4,20 +4,26 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.http.Routes;
 import dev.flotilla.balancer.http.TestConnection;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.LatencyPhase;
+import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPool.Reservation;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.slot.Slots;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -115,6 +121,45 @@ final class PatientRequestsTest {
     others.close();
 
     assertThat(queued).containsExactly(TimeUnit.SECONDS.toNanos(2));
+  }
+
+  @Test
+  void aRequestThatAFullNodeRefusesIsRepeatedForAMinute() {
+    kv.refuseAsOverloadedAfter(TestApi.LIMITS.maxTimeout().toNanos());
+
+    assertThat(put(1, "", 1).received()).startsWith("HTTP/1.1 429");
+
+    assertThat(kv.seen)
+        .hasSize((int) (AdmissionQueue.MAX_WAIT_NANOS / TestApi.LIMITS.maxTimeout().toNanos()));
+  }
+
+  @Test
+  void aRefusalIsFinalIfItComesAtOnceOrAtTheClientsDeadline() {
+    kv.refuseAsOverloadedAfter(0);
+    assertThat(put(1, "", 1).received()).startsWith("HTTP/1.1 429");
+    kv.refuseAsOverloadedAfter(TimeUnit.SECONDS.toNanos(2));
+    assertThat(put(1, "X-Timeout: 2s\r\n", 1).received()).startsWith("HTTP/1.1 429");
+
+    assertThat(kv.seen).hasSize(2);
+  }
+
+  @Test
+  void aNumberedBatchDoesNotWaitForASilentGroupOfAnotherOperation() {
+    kv.holdGroup(1);
+    List<CompletableFuture<KvAnswer>> answers = List.of();
+    for (int seq = 1; seq < 2_000; seq += 2) {
+      CallOptions numbered = new CallOptions(0, CallOptions.CallerIdentity.of("app", seq, 0));
+      Permit permit = gate.newUncountedPermit(gate.connect("app"));
+      answers = permit.executeAll(List.of(deleteIn(1), deleteIn(2)), numbered);
+    }
+
+    assertThat(answers.getLast()).isDone();
+    assertThat(kv.lastSeqIn(2)).isEqualTo(2_000);
+  }
+
+  private KvRequest deleteIn(int group) {
+    Delete.Builder delete = Delete.newBuilder().setKey(ByteString.copyFromUtf8(keyIn(group)));
+    return new KvRequest.Write(Command.newBuilder().setDelete(delete));
   }
 
   @Test

@@ -68,7 +68,9 @@ final class OverloadMutants {
         of("groups-share-a-window", Focus.ADMISSION_RULES, "a dead group delays the others")
             .edit("AdmissionQueue", ": groups.length();", ": 0;"),
         of("group-sets-share-a-window", Focus.ADMISSION_RULES, "a dead group delays all pipelines")
-            .edit("AdmissionQueue", "-1 - numberOf(groups)", "-1"),
+            .edit("AdmissionQueue", "-1 - numberOf(groups, now)", "-1"),
+        of("dead-sets-share-windows", Focus.ADMISSION_RULES, "a dead group delays rare sets")
+            .edit("AdmissionQueue", "lastAnswerOf(group, now)[0] >= DOWN_NANOS", "now > 0"),
         of("kinds-share-a-window", Focus.ADMISSION_RULES, "reads wait behind writes")
             .edit("AdmissionQueue", "+ demand.kind().ordinal()", ""),
         of(
