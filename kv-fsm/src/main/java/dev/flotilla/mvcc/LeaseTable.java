@@ -221,13 +221,15 @@ final class LeaseTable {
 
   /** Deletes a lease's keys and then the lease, over several log entries if they are too many. */
   private int deleteKeys(long id, Lease lease) {
-    List<ByteString> keys = keys(id, ByteString.EMPTY, state.settings().maxChanges());
+    int maxChanges = state.settings().maxChanges();
+    List<ByteString> keys = keys(id, ByteString.EMPTY, maxChanges + 1);
     state.beginRevision();
     int deleted = 0;
     long bytes = 0;
-    while (deleted < keys.size() && bytes < VersionedStore.maxDeletedBytes(lease.mayDefer())) {
+    while (deleted < Math.min(keys.size(), maxChanges)
+        && bytes < VersionedStore.maxDeletedBytes(lease.mayDefer())) {
       ByteString key = keys.get(deleted++);
-      VersionedValue value = store.get(key);
+      VersionedValue value = store.getUndeferred(key); // a delete detaches its key
       if (value == null) {
         throw new IllegalStateException("a lease has a key that is not there");
       }
@@ -235,7 +237,7 @@ final class LeaseTable {
       store.delete(key, value, lease.mayDefer() && bytes > VersionedStore.DEFER_THRESHOLD_BYTES);
     }
     byte[] key = MvccKeys.lease(id);
-    boolean done = keys(id, ByteString.EMPTY, 1).isEmpty();
+    boolean done = deleted == keys.size();
     if (!done) {
       expiry.add(state.clockMillis(), key);
     }
@@ -252,7 +254,6 @@ final class LeaseTable {
 
   /** Returns up to {@code limit} of the lease's keys in order, starting at {@code from}. */
   private List<ByteString> keys(long id, ByteString from, int limit) {
-
     List<ByteString> keys = new ArrayList<>();
     state.scanWithinPrefix(
         MvccKeys.attachment(id, from),

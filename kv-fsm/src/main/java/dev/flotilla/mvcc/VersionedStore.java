@@ -53,9 +53,11 @@ final class VersionedStore {
   }
 
   @Nullable VersionedValue get(ByteString key) {
-    if (state.deferredDeletes().contains(key)) {
-      return null;
-    }
+    return state.deferredDeletes().contains(key) ? null : getUndeferred(key);
+  }
+
+  /** Saves a lookup for a key that is known not to be among the {@link DeferredDeletes}. */
+  @Nullable VersionedValue getUndeferred(ByteString key) {
     byte[] record = state.get(MvccKeys.current(key));
     return record == null ? null : VersionedValue.parse(record);
   }

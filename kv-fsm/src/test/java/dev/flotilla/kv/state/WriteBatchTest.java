@@ -8,9 +8,10 @@ import dev.flotilla.kv.engine.WriteBackEngine;
 import dev.flotilla.raft.env.SimulatedDisk;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** A record may count as short-lived only while the engine lacks its key. */
 class WriteBatchTest {
   private final byte[] key = {0, 1, 2};
   private final KvEngine engine =
@@ -54,6 +55,47 @@ class WriteBatchTest {
     List<Integer> values = new ArrayList<>();
     batch.scanArea(key, null, (_, value) -> values.add((int) value[0]));
     return values;
+  }
+
+  @Test
+  void aBatchWithRunsAgreesWithAMap() {
+    WriteBatch small = new WriteBatch(engine, /* runRecords= */ 5);
+    SplittableRandom random = new SplittableRandom(1);
+    TreeMap<Integer, Integer> model = new TreeMap<>();
+    TreeMap<Integer, Integer> saved = new TreeMap<>();
+    small.setSavepoint();
+    for (int step = 0; step < 50_000; step++) {
+      int number = random.nextInt(30);
+      byte[] each = {0, 1, (byte) number};
+      byte[] value = {(byte) random.nextInt(100)};
+      int choice = random.nextInt(100);
+      if (choice < 45) {
+        if (model.put(number, (int) value[0]) == null && random.nextBoolean()) {
+          small.putShortLived(each, value);
+        } else {
+          small.put(each, value);
+        }
+      } else if (choice < 75) {
+        small.delete(each);
+        model.remove(number);
+      } else if (choice < 80) {
+        small.rollback();
+        model = new TreeMap<>(saved);
+      } else if (choice < 88) {
+        if (choice < 82) {
+          small.commit();
+        }
+        small.setSavepoint();
+        saved = new TreeMap<>(model);
+      } else {
+        List<Integer> values = new ArrayList<>();
+        small.scanArea(
+            each, new byte[] {0, 1, (byte) (number + 9)}, (_, found) -> values.add((int) found[0]));
+        assertThat(values).isEqualTo(List.copyOf(model.subMap(number, number + 9).values()));
+      }
+      byte[] found = small.get(each);
+      assertThat(found == null ? null : Integer.valueOf(found[0])).isEqualTo(model.get(number));
+    }
   }
 
   @Test

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.Change;
 import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.Keyspace;
+import dev.flotilla.client.Lease;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.ShardedWatch;
 import dev.flotilla.client.history.HistoryReader;
@@ -24,10 +26,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
@@ -149,6 +153,30 @@ final class NodeMemoryIT {
                         && metric(cluster, "node_memory_bytes{account=\"waiting_reads\"") < 4_096);
           }
         }
+      }
+    }
+  }
+
+  @Test
+  void theSmallestNodeDeletesTheMostKeysOfOneRevision() throws Exception {
+    ClusterBuilder builder = ClusterBuilder.in(temp.resolve("data")).nodes(1).group("g1", "n1");
+    try (ProcessCluster cluster = builder.keyspace("etcd", 2, "n1").processes()) {
+      cluster.node(1).start(LEAST_MEMORY);
+      try (FlotillaClient client = connect(cluster)) {
+        Keyspace keyspace = client.keyspace();
+        try (Lease lease = keyspace.lease(TIMEOUT);
+            ExecutorService writers = Executors.newFixedThreadPool(200)) {
+          List<Callable<Long>> puts =
+              IntStream.range(0, 100_000)
+                  .<Callable<Long>>mapToObj(
+                      i -> () -> keyspace.put("/registry/events/" + i, "x".repeat(200), lease))
+                  .toList();
+          for (Future<Long> put : writers.invokeAll(puts)) {
+            assertThat(put.get()).isPositive();
+          }
+        }
+
+        assertThat(keyspace.list("/registry/events/9999")).isEmpty();
       }
     }
   }
