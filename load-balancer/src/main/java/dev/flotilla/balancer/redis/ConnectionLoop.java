@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.SequencedMap;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -48,6 +49,10 @@ final class ConnectionLoop implements IoLoop {
   private static final int GROUP_COMMIT_POLLS = 3;
   private static final long GROUP_COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
+  // What one iteration writes of large broadcasts, and what each receiver counts as at least.
+  private static final long SLICE_BYTES = 512 << 10;
+  private static final long MIN_RECEIVER_BYTES = 16 << 10;
+
   final EventLoop eventLoop;
 
   final RollCalls cache;
@@ -63,6 +68,10 @@ final class ConnectionLoop implements IoLoop {
   /** The connections to process at the end of this iteration, so one write has many replies. */
   private List<ClientConnection> scheduled = new ArrayList<>();
 
+  /** The connections of {@link #scheduleInSlices}, in the order of their turns. */
+  private final SequencedSet<ClientConnection> receivers = new LinkedHashSet<>();
+
+  private boolean isSliceScheduled;
   private List<Runnable> afterOthersRead = new ArrayList<>();
   private boolean awaitsOtherLoops;
   private boolean polling;
@@ -95,6 +104,7 @@ final class ConnectionLoop implements IoLoop {
   void remove(ClientConnection connection) {
     connections.remove(connection);
     turns.remove(connection);
+    receivers.remove(connection);
   }
 
   /** Schedules {@link ClientConnection#processPending} to run after the currently queued tasks. */
@@ -109,6 +119,29 @@ final class ConnectionLoop implements IoLoop {
     List<ClientConnection> batch = scheduled;
     scheduled = new ArrayList<>(batch.size());
     batch.forEach(connection -> runIsolated(connection, ClientConnection::processPending));
+  }
+
+  /**
+   * Like {@link #scheduleProcessing}, for a receiver of a broadcast. Writing to thousands of them
+   * can take seconds, so the loop serves its other connections in between.
+   */
+  void scheduleInSlices(ClientConnection receiver) {
+    receivers.add(receiver);
+    if (!isSliceScheduled) {
+      isSliceScheduled = true;
+      execute(this::processSlice);
+    }
+  }
+
+  private void processSlice() {
+    for (long bytes = 0; bytes < SLICE_BYTES && !receivers.isEmpty(); ) {
+      bytes += Math.max(MIN_RECEIVER_BYTES, receivers.getFirst().unreadBytes());
+      runIsolated(receivers.removeFirst(), ClientConnection::processPending);
+    }
+    isSliceScheduled = !receivers.isEmpty();
+    if (isSliceScheduled) {
+      var _ = eventLoop.schedule(this::processSlice, 0, TimeUnit.NANOSECONDS);
+    }
   }
 
   @Override

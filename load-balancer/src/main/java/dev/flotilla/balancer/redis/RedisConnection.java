@@ -425,9 +425,13 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     }
     if (writer.holdsTooManyEvents()) {
       close(CloseReason.REPLY_MEMORY_EXHAUSTED);
+      return;
+    }
+    writer.add(client.version, messages, now());
+    if (writer.canWait()) {
+      loop.scheduleInSlices(this);
     } else {
       scheduleProcessing();
-      writer.add(client.version, messages, now());
     }
   }
 

@@ -23,6 +23,9 @@ final class ReplyWriter implements ChannelFutureListener {
   /** The chunks written before the event loop serves other connections. */
   private static final int CHUNKS_PER_ITERATION = 16;
 
+  private static final long MAX_WAITING_BYTES = 1 << 20;
+  private static final long MIN_FREE_EVENT_BYTES = 8 << 20;
+
   private final Channel channel;
   private final RedisClients clients;
   private final ConnectionBuffers buffers;
@@ -82,6 +85,16 @@ final class ReplyWriter implements ChannelFutureListener {
   boolean holdsTooManyEvents() {
     long free = clients.host().admission().memory().freeBytes(Account.EVENTS);
     return sharedBytes() > Math.max(CommandIntake.WINDOW_BYTES, 4 * free);
+  }
+
+  /**
+   * Returns whether the queued messages cost little memory while others are served first. A larger
+   * backlog is written at once, which slows the publishers down before it reaches a limit.
+   */
+  boolean canWait() {
+    return sharedBytes() == encoder.heapBytes()
+        && sharedBytes() <= MAX_WAITING_BYTES
+        && clients.host().admission().memory().freeBytes(Account.EVENTS) > MIN_FREE_EVENT_BYTES;
   }
 
   long sharedBytes() {
