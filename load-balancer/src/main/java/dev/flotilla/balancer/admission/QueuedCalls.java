@@ -127,10 +127,7 @@ public final class QueuedCalls {
       Demand demand = demandOf(permit, requests);
       var _ =
           QueuedCall.runOnce(
-                  permit,
-                  demand,
-                  options.withSeqOffset(firstIndex),
-                  left -> execute(permit, left))
+                  permit, demand, options.withSeqOffset(firstIndex), left -> execute(permit, left))
               .whenComplete((refusal, failure) -> {
                 heldErrors.forEach(Runnable::run);
                 for (CompletableFuture<KvAnswer> answer : answers) {
