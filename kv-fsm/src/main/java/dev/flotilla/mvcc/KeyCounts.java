@@ -10,6 +10,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +39,7 @@ final class KeyCounts {
   private static final int MAX_EVENTS = 20_000;
 
   /** Memory for the blocks of one revision. */
-  private static final int MAX_MEMORY_BYTES = 2 << 20;
+  static final int MAX_MEMORY_BYTES = 2 << 20;
 
   private static final int BLOCK_OVERHEAD_BYTES = 160;
 
@@ -49,11 +50,13 @@ final class KeyCounts {
 
   private final MvccState state;
   private final KeyScan scan;
+  private final int maxMemoryBytes;
 
   /** The cached blocks of each revision, most recently used first. */
   private final Deque<Blocks> cache = new ArrayDeque<>();
 
-  KeyCounts(MvccState state, KeyScan scan) {
+  KeyCounts(MvccState state, KeyScan scan, int maxMemoryBytes) {
+    this.maxMemoryBytes = maxMemoryBytes;
     this.state = state;
     this.scan = scan;
   }
@@ -122,6 +125,9 @@ final class KeyCounts {
     private long revision;
     private long memoryBytes;
 
+    /** The most keys of a block. Merging leaves room for a block to double. */
+    private long maxBlockKeys = 2 * BLOCK_KEYS;
+
     Blocks(long revision) {
       this.revision = revision;
     }
@@ -147,15 +153,43 @@ final class KeyCounts {
     }
 
     private void addBlock(ByteString start, ByteString end, long keys) {
-      if (memoryBytes > MAX_MEMORY_BYTES) {
-        blocks.clear();
-        memoryBytes = 0;
+      if (memoryBytes > maxMemoryBytes) {
+        makeRoom();
       }
       // Copy the keys, because a key from a request may keep the whole request in memory.
       blocks.put(
           ByteString.copyFrom(start.toByteArray()),
           new Block(ByteString.copyFrom(end.toByteArray()), keys));
       memoryBytes += BLOCK_OVERHEAD_BYTES + start.size() + end.size();
+    }
+
+    /** Merges blocks, so that a range of any size fits. Drops them if they are too scattered. */
+    private void makeRoom() {
+      long goalBytes = maxMemoryBytes / 4 * 3;
+      mergeNeighbours();
+      for (int i = 0; i < 2 && memoryBytes > goalBytes; i++) {
+        maxBlockKeys *= 2;
+        mergeNeighbours();
+      }
+      if (memoryBytes > goalBytes) {
+        blocks.clear();
+        memoryBytes = 0;
+        maxBlockKeys = 2 * BLOCK_KEYS;
+      }
+    }
+
+    private void mergeNeighbours() {
+      for (ByteString start = blocks.firstKey(); start != null; ) {
+        Block first = Objects.requireNonNull(blocks.get(start));
+        Block second = blocks.get(first.end());
+        if (second == null || first.keys() + second.keys() > maxBlockKeys / 2) {
+          start = blocks.higherKey(start);
+        } else {
+          blocks.remove(first.end());
+          blocks.put(start, new Block(second.end(), first.keys() + second.keys()));
+          memoryBytes -= BLOCK_OVERHEAD_BYTES + 2L * first.end().size();
+        }
+      }
     }
 
     /** Adjusts the counts to another revision, or only returns false if recounting is cheaper. */
@@ -193,7 +227,7 @@ final class KeyCounts {
       }
       Block block = known.getValue();
       long keys = block.keys() + (change.delete() ? -direction : direction);
-      if (keys == 0 || keys > 2 * BLOCK_KEYS) {
+      if (keys == 0 || keys > maxBlockKeys) {
         // Drop an empty or oversized block. The next count merges or splits its range.
         blocks.remove(known.getKey());
         memoryBytes -= BLOCK_OVERHEAD_BYTES + known.getKey().size() + block.end().size();

@@ -26,7 +26,7 @@ final class RangeReader {
   RangeReader(MvccState state, KeyScan keys) {
     this.state = state;
     this.keys = keys;
-    this.counts = new KeyCounts(state, keys);
+    this.counts = new KeyCounts(state, keys, KeyCounts.MAX_MEMORY_BYTES);
   }
 
   /** The remaining read budget of a call, shared by the ranges of a transaction. */

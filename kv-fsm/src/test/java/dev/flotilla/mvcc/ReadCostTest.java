@@ -27,14 +27,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Bounds the cost of reads, in records and tombstones scanned, as a store grows and ages. */
 final class ReadCostTest {
-  private final TestStore store =
-      new TestStore(
-          new WriteBackEngine(
-              new InMemoryEngine(new SimulatedDisk(), "state"),
-              Runnable::run,
-              64 << 20,
-              MvccStateMachine.SCANNED_PREFIX),
-          MvccSettings.DEFAULT);
+  private final WriteBackEngine engine =
+      new WriteBackEngine(
+          new InMemoryEngine(new SimulatedDisk(), "state"),
+          Runnable::run,
+          64 << 20,
+          MvccStateMachine.SCANNED_PREFIX);
+  private final TestStore store = new TestStore(engine, MvccSettings.DEFAULT);
 
   @AfterEach
   void close() {
@@ -108,6 +107,23 @@ final class ReadCostTest {
     }
 
     assertThat(steps() - before).isLessThan(5L * keys);
+  }
+
+  @Test
+  void aRangeWithMoreBlocksThanTheCacheHoldsIsNotScannedForEachCount() {
+    int keys = 30_000;
+    put("k/", 0, keys);
+    MvccState state = new MvccState(engine);
+    KeyCounts counts = new KeyCounts(state, new KeyScan(state), /* maxMemoryBytes= */ 8 << 10);
+    long before = steps();
+
+    for (int seen = 0; seen < keys; seen += 1_000) {
+      KeyInterval rest = KeyInterval.ofPrefix(utf8("k/")).startingAt(utf8(key("k/", seen)));
+      RangeReader.ReadBudget budget = new RangeReader.ReadBudget(keys + 1, Long.MAX_VALUE);
+      assertThat(counts.count(rest, state.revision(), budget).keys()).isEqualTo(keys - seen);
+    }
+
+    assertThat(steps() - before).isLessThan(3L * keys);
   }
 
   @Test

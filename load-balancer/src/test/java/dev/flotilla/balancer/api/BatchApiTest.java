@@ -5,20 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.balancer.admission.TestGates;
-import dev.flotilla.balancer.calls.KvCalls;
-import dev.flotilla.balancer.http.Routes;
-import dev.flotilla.balancer.http.TestConnection;
-import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.proto.level.Levels;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -148,27 +144,21 @@ final class BatchApiTest {
     KV.level = Levels.V0_3;
     batch(operations(300));
     assertThat(KV.startedTogether).containsExactly(300);
-  }
 
-  @Test
-  void writesWithTheCallersNumbersStartFewAtATime() {
-    KV.level = Levels.V0_3;
-    CompletableFuture<KvAnswer> held = KV.hold();
-    String body = operations(300);
-    String request =
-        "POST /v1/kv:batch HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n"
-            + "X-Client-Id: loader\r\nX-Request-Seq: 1\r\n"
-            + ("Content-Length: " + body.length() + "\r\n\r\n" + body);
-    Routes routes = new Routes(List.of(new BatchApi(new KvCalls(KV, API.gate)).route()));
-    try (TestConnection client = new TestConnection(routes, API.gate)) {
-      client.send(request.getBytes(StandardCharsets.US_ASCII));
-      assertThat(KV.seen).hasSize(128);
-
-      held.complete(new KvAnswer.Written(1, 1, 1, /* existed= */ false));
-
-      assertThat(client.received()).startsWith("HTTP/1.1 200");
-      assertThat(KV.seen).hasSize(300);
-    }
+    List<Double> inFlight = new CopyOnWriteArrayList<>();
+    KV.onExecute = () -> inFlight.add(API.registry.get("flotilla_balancer_in_flight").gauge().value());
+    API.call(
+        "POST",
+        "/v1/kv:batch",
+        operations(300),
+        "Content-Type",
+        "application/json",
+        "X-Client-Id",
+        "loader",
+        "X-Request-Seq",
+        "1");
+    // The previous request may still count.
+    assertThat(Collections.max(inFlight)).as("with the caller's numbers").isBetween(128.0, 129.0);
   }
 
   @Test

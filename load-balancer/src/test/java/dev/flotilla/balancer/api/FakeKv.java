@@ -72,6 +72,7 @@ final class FakeKv implements KvService {
 
   final List<CallOptions.CallerIdentity> identities = new ArrayList<>();
   final List<Integer> startedTogether = new ArrayList<>();
+  volatile Runnable onExecute = () -> {};
   volatile int level = Levels.V0_1;
   List<KvRequest> seen = new ArrayList<>();
 
@@ -151,6 +152,9 @@ final class FakeKv implements KvService {
     failure = null;
     throwing = _ -> false;
     held = null;
+    silentGroup = 0;
+    overloadNanos = 0;
+    onExecute = () -> {};
     seen.clear();
     startedTogether.clear();
     level = Levels.V0_1;
@@ -167,6 +171,7 @@ final class FakeKv implements KvService {
 
   @Override
   public synchronized CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
+    onExecute.run();
     lastOptions = options;
     identities.add(options.identity());
     seen.add(request);

@@ -50,6 +50,7 @@ final class TestApi implements AutoCloseable {
 
   final FakeKv kv;
   final AdmissionControl gate;
+  final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   final BalancerWeb web;
   final WebServer server;
   final FakeOperator operator;
@@ -87,7 +88,6 @@ final class TestApi implements AutoCloseable {
       FakeKv kv, AdmissionLimits limits, boolean chaos, AccessControl access, Duration drain) {
     this.kv = kv;
     this.operator = new FakeOperator(kv);
-    PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     new RequestMetrics(registry, Map.of(1, "g1", 2, "g2", 3, "g3"));
     gate =
         new AdmissionControl(
