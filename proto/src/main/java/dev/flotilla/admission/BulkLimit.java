@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class BulkLimit {
   /** A small request is late if it takes this much longer than without load. */
-  static final long LATE_NANOS = 10_000_000L;
+  static final long LATE_NANOS = 8_000_000L;
 
-  private static final long VERY_LATE_NANOS = 22_000_000L;
+  private static final long VERY_LATE_NANOS = 14_000_000L;
 
   /** How long bulk work keeps pausing after a very late request. */
   private static final long PAUSING_NANOS = 150_000_000L;

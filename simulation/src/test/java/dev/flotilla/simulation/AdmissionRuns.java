@@ -215,7 +215,7 @@ public final class AdmissionRuns {
     bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 1);
     int paused = bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
     require(paused > 20 && paused < 60, paused + " large writes beside very late requests");
-    int unpaused = bulkStartsBeside(/* latencyMillis= */ 20, /* seconds= */ 2);
+    int unpaused = bulkStartsBeside(/* latencyMillis= */ 15, /* seconds= */ 2);
     require(unpaused > 200, unpaused + " large writes beside requests that are only late");
   }
 
