@@ -47,6 +47,7 @@ final class MaintenanceSimulationTest {
         Named.of("collections that are replaced", RedisWorkRuns::replacedCollections),
         Named.of("a flush's sweep", RedisWorkRuns::flush),
         Named.of("a large COPY", RedisWorkRuns::largeCopy),
+        Named.of("a large ZREMRANGEBYSCORE", RedisWorkRuns::largeRemoval),
         Named.of("a large MSET", RedisWorkRuns::largeMset),
         Named.of("a large MSET on a slow CPU", RedisWorkRuns::largeMsetOnSlowCpu),
         Named.of("an expiry of hash fields", RedisWorkRuns::fieldExpiry),

@@ -50,7 +50,7 @@ public final class BatchProcessor {
   private static final long MAX_CONTENDED_BYTES = 2 << 20;
 
   /** A group applies its part of an ordinary commit in one step, but a large job's in many. */
-  private static final int MAX_KEYS_BESIDE_OTHERS = 4_096;
+  private static final int MAX_RECORDS_BESIDE_OTHERS = 4_096;
 
   private static final Logger LOG = LoggerFactory.getLogger(BatchProcessor.class);
 
@@ -205,10 +205,10 @@ public final class BatchProcessor {
     }
   }
 
-  /** Returns whether one commit of so many keys would hold up the groups' other clients. */
-  private boolean delaysOthers(int keys) {
+  /** Returns whether one commit of so many keys and pages would hold up other clients. */
+  private boolean delaysOthers(int records) {
     boolean delays =
-        keys > MAX_KEYS_BESIDE_OTHERS
+        records > MAX_RECORDS_BESIDE_OTHERS
             && batch.anyJob(job -> job.mayWrite() && !job.mayBlock())
             && context.hasLargeTransactions()
             && context.environment.admission().hasSmallRequests();
@@ -375,7 +375,7 @@ public final class BatchProcessor {
     }
     String limitError =
         plan.limitError(context.maxTxnBytes(), context.largeJobOptions.maxOrdinaryRecords());
-    if (limitError != null || (plan.writes() && delaysOthers(plan.ops().size()))) {
+    if (limitError != null || (plan.writes() && delaysOthers(plan.records()))) {
       shrinkOrReject(Objects.requireNonNullElse(limitError, EngineErrors.TOO_MANY_KEYS));
     } else if (run.workspace.reads.isSpeculative() && !plan.writes()) {
       attempt();

@@ -119,9 +119,14 @@ final class CommitPlan {
     return writes;
   }
 
+  /** Returns the number of keys and pages that the groups will read or write. */
+  int records() {
+    return ops.size() + edits;
+  }
+
   /** Returns the error text if the transaction exceeds a limit, and otherwise null. */
   @Nullable String limitError(int maxBytes, int maxRecords) {
-    if (ops.size() > TxnLimits.MAX_OPS || ops.size() + edits > maxRecords) {
+    if (ops.size() > TxnLimits.MAX_OPS || records() > maxRecords) {
       return EngineErrors.TOO_MANY_KEYS;
     }
     if (edits > TxnLimits.MAX_PARTS) {

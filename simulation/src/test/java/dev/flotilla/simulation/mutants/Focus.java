@@ -448,6 +448,7 @@ enum Focus {
   REPLACED_COLLECTIONS(new Bounds(RedisWorkRuns::replacedCollections)),
   FIRST_EXPIRY(new Bounds(MaintenanceRuns::firstExpiryOfProcess)),
   KEYS_BESIDE_CLIENTS(new Bounds(RedisWorkRuns::keys)),
+  LARGE_REMOVAL(new Bounds(RedisWorkRuns::largeRemoval)),
   KEYS_ALONE(new Bounds(RedisWorkRuns::keysAlone)),
   REPLAYED_WRITES(new Bounds(WriteBackRuns::replay)),
   MOSTLY_FAST_READS(new Bounds(WriteBackRuns::mostlyFastReads)),

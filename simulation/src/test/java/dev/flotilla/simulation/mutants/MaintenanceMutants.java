@@ -78,6 +78,8 @@ final class MaintenanceMutants {
             .edit("NodeBudget", "Math.max(0, 1 - work.debt)", "1.0"),
         of("few-clients-ignored", Focus.MOVE_BESIDE_FEW_CLIENTS, "a small load counts as none")
             .edit("ClientLoad", "IDLE_PER_SECOND = 10;", "IDLE_PER_SECOND = 100;"),
+        of("pages-delay-nobody", Focus.LARGE_REMOVAL, "one step changes thousands of pages")
+            .edit("BatchProcessor", "plan.records()", "plan.ops().size()"),
         of("steps-of-many-keys", Focus.LARGE_MSET, "only bytes shorten a large command's steps")
             .edit("StepDelivery", "stepBytes() == STEP_BYTES", "false"),
         of(

@@ -77,6 +77,16 @@ public final class RedisWorkRuns {
     bystander.stopWhen(run::hasNoLocks, 2_000).requireMeanAndP99(4, 50);
   }
 
+  /** The command has one key and few bytes, but changes thousands of pages. */
+  public static void largeRemoval(long seed) {
+    RedisWorkRuns run = new RedisWorkRuns(seed, SLOW_CPU);
+    run.callEach(8_000, i -> "ZADD {a}set %d ~a%1$d %1$d ~b%1$d %1$d ~c%1$d".formatted(i));
+    run.sendSmallCommands();
+    SimulatedBystander bystander = SimulatedBystander.runningIn(run.cluster, seed);
+    run.call("ZREMRANGEBYSCORE {a}set 0 3000");
+    bystander.stopWhen(run::hasNoLocks, 7_000).requireMeanAndP99(14, 100);
+  }
+
   public static void largeMset(long seed) {
     mset(seed, USUAL, /* keys= */ 17_000, /* limitMillis= */ 9_000).requireMeanAndP99(3, 25);
   }
