@@ -205,13 +205,14 @@ public final class AdmissionQueue {
     if (own != null) {
       return own;
     }
-    // The sets with a group that may be down stay among themselves.
+    // The sets with groups that may be down stay among themselves.
+    BitSet quiet = new BitSet();
     for (int group = groups.nextSetBit(0); group >= 0; group = groups.nextSetBit(group + 1)) {
-      if (now - lastAnswerOf(group, now)[0] >= DOWN_NANOS) {
-        return MAX_GROUP_SETS + SHARED_WINDOWS + group;
-      }
+      quiet.set(group, now - lastAnswerOf(group, now)[0] >= DOWN_NANOS);
     }
-    return MAX_GROUP_SETS + Math.floorMod(groups.hashCode(), SHARED_WINDOWS);
+    return quiet.isEmpty()
+        ? MAX_GROUP_SETS + Math.floorMod(groups.hashCode(), SHARED_WINDOWS)
+        : MAX_GROUP_SETS + SHARED_WINDOWS + Math.floorMod(quiet.hashCode(), SHARED_WINDOWS);
   }
 
   private boolean hasRoom(Window window, long now) {

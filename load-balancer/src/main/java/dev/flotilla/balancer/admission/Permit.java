@@ -234,9 +234,7 @@ public final class Permit implements AutoCloseable {
   private ValueReader.MemoryQuota quotaOf(CallOptions sent) {
     return (bytes, timeoutNanos) -> {
       CompletableFuture<Boolean> granted = reserve(bytes, timeoutNanos);
-      if (!granted.isDone()) {
-        QueuedCall.giveUpPlace(sent);
-      }
+      QueuedCall.onReserve(sent, /* waits= */ !granted.isDone());
       return granted;
     };
   }

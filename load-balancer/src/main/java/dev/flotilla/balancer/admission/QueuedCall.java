@@ -154,7 +154,7 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
     refusedNanos = 0;
     long leftNanos = repeatNanos - timeoutNanos;
     repeatNanos = leftNanos;
-    return leftNanos > 0
+    return leftNanos >= timeoutNanos
         && presence() == Presence.WAITING
         && result instanceof KvAnswer.Failed failed
         && failed.code() == FailureCode.OVERLOADED
@@ -176,10 +176,16 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
     }
   }
 
-  /** Gives up the place of the call that was sent with these options, if it passed the queue. */
-  static void giveUpPlace(CallOptions sent) {
+  /**
+   * Notes that the call with these options, if it passed the queue, reserves memory. It gives up
+   * its place if it has to wait. It is not repeated, which would reserve the memory again.
+   */
+  static void onReserve(CallOptions sent, boolean waits) {
     if (sent.retryPolicy() instanceof QueuedCall<?> call) {
-      call.permit.admission.queue().finish(call, /* isAnswered= */ false);
+      call.repeatNanos = 0;
+      if (waits) {
+        call.permit.admission.queue().finish(call, /* isAnswered= */ false);
+      }
     }
   }
 
@@ -214,6 +220,8 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
       return;
     }
     recordWait();
+    long leftNanos = repeatNanos - (System.nanoTime() - arrivedNanos);
+    repeatNanos = leftNanos;
     if (options.timeoutNanos() > 0) {
       send(Math.max(1, timeoutNanos - spentNanos));
     } else {

@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.client.routing.request.MvccService;
@@ -22,6 +23,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /** Finds the {@link Demand} of a request, and sends it as a {@link QueuedCall}. */
 public final class QueuedCalls {
@@ -90,10 +92,9 @@ public final class QueuedCalls {
     int maxUnits = permit.admission.queue().bulkUnits();
     for (KvRequest request : requests) {
       Demand demand = demandOf(permit, List.of(request));
-      Part part = open.computeIfAbsent(demand.groups(), _ -> new Part(answers.size()));
-      answers.add(part.add(request, demand.units()));
-      // A numbered request shares no command, and its number follows from its position.
-      if (part.units >= maxUnits || options.identity() != null) {
+      Part part = open.computeIfAbsent(demand.groups(), _ -> new Part());
+      answers.add(part.add(request, answers.size(), demand.units()));
+      if (part.units >= maxUnits) {
         open.remove(demand.groups());
         part.send(permit, options);
       }
@@ -103,20 +104,19 @@ public final class QueuedCalls {
   }
 
   private static final class Part {
-    private final int firstIndex;
     private final List<KvRequest> requests = new ArrayList<>();
     private final List<CompletableFuture<KvAnswer>> answers = new ArrayList<>();
+
+    /** The requests' positions in their batch, from which their sequence numbers follow. */
+    private final List<Integer> positions = new ArrayList<>();
 
     /** Completes the requests that met a dead group, whose errors {@link QueuedCall} paces. */
     private final Queue<Runnable> heldErrors = new ConcurrentLinkedQueue<>();
 
     private int units;
 
-    Part(int firstIndex) {
-      this.firstIndex = firstIndex;
-    }
-
-    CompletableFuture<KvAnswer> add(KvRequest request, int requestUnits) {
+    CompletableFuture<KvAnswer> add(KvRequest request, int position, int requestUnits) {
+      positions.add(position);
       units += requestUnits;
       requests.add(request);
       answers.add(new CompletableFuture<>());
@@ -126,8 +126,7 @@ public final class QueuedCalls {
     void send(Permit permit, CallOptions options) {
       Demand demand = demandOf(permit, requests);
       var _ =
-          QueuedCall.runOnce(
-                  permit, demand, options.withSeqOffset(firstIndex), left -> execute(permit, left))
+          QueuedCall.runOnce(permit, demand, options, left -> execute(permit, left))
               .whenComplete((refusal, failure) -> {
                 heldErrors.forEach(Runnable::run);
                 for (CompletableFuture<KvAnswer> answer : answers) {
@@ -149,7 +148,14 @@ public final class QueuedCalls {
 
     /** Passes on each request's answer, and then returns a failed one, or else the first. */
     private CompletableFuture<KvAnswer> execute(Permit permit, CallOptions options) {
-      var sent = permit.admission.service.executeAll(requests, options);
+      KvService service = permit.admission.service;
+      List<CompletableFuture<KvAnswer>> sent =
+          options.identity() == null
+              ? service.executeAll(requests, options)
+              : IntStream.range(0, requests.size())
+                  .mapToObj(i ->
+                      service.execute(requests.get(i), options.withSeqOffset(positions.get(i))))
+                  .toList();
       CompletableFuture<?>[] passedOn = new CompletableFuture<?>[sent.size()];
       for (int i = 0; i < passedOn.length; i++) {
         CompletableFuture<KvAnswer> to = answers.get(i);

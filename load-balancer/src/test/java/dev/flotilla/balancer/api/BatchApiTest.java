@@ -146,7 +146,8 @@ final class BatchApiTest {
     assertThat(KV.startedTogether).containsExactly(300);
 
     List<Double> inFlight = new CopyOnWriteArrayList<>();
-    KV.onExecute = () -> inFlight.add(API.registry.get("flotilla_balancer_in_flight").gauge().value());
+    KV.onExecute =
+        () -> inFlight.add(API.registry.get("flotilla_balancer_in_flight").gauge().value());
     API.call(
         "POST",
         "/v1/kv:batch",
