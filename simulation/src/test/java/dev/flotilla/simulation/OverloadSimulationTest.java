@@ -12,6 +12,7 @@ import dev.flotilla.simulation.redis.LateFailureRuns;
 import dev.flotilla.simulation.redis.LockWaitRuns;
 import dev.flotilla.simulation.redis.OverloadRuns;
 import dev.flotilla.simulation.redis.PausedGroupRuns;
+import dev.flotilla.simulation.redis.RedisWorkRuns;
 import dev.flotilla.simulation.redis.RepeatedPauseRuns;
 import dev.flotilla.simulation.redis.SharingRuns;
 import dev.flotilla.simulation.redis.SilentGroupRuns;
@@ -40,6 +41,7 @@ final class OverloadSimulationTest {
         Named.of("a patient crowd", OverloadRuns::patientCrowd),
         Named.of("a crowd at a dead group", OverloadRuns::crowdAtDeadGroup),
         Named.of("a bulk load", OverloadRuns::bulkLoad),
+        Named.of("scripts on an undeclared key", RedisWorkRuns::scriptsOnUndeclaredKey),
         Named.of("a paused leader", PausedGroupRuns::pauseEachGroup),
         Named.of("one pause after another", RepeatedPauseRuns::pauseAtEachStep),
         Named.of("a pause beside a hot key", HotKeyPauseRuns::pauseBesideHotKey),

@@ -532,6 +532,9 @@ public final class BatchProcessor {
     // If the batch is stuck on one Raft group, split off the connections that do not need it.
     if (replaceWith(batch.splitIfStalled())) {
       return;
+    } else if (batch.requeueIfCompeting(cause, lastReads)) {
+      finish();
+      return;
     }
     enterPhase(cause.waitCategory);
     batch.onRetry();

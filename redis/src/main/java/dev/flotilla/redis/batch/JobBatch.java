@@ -1,13 +1,17 @@
 package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.memory.JobMemory;
+import dev.flotilla.redis.view.RedisKeys;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * methods, because they depend on the batch's lane or affect it.
  */
 public abstract class JobBatch implements RetryPolicy {
+  private static final int MAX_UNDECLARED_KEYS = 64;
+
   public final BatchDeadline deadline;
   final JobMemory memory;
   final KeyReservations reservations;
@@ -83,6 +89,33 @@ public abstract class JobBatch implements RetryPolicy {
   final @Nullable ByteString anyKey(Predicate<ByteString> test) {
     return jobs().stream().flatMap(job -> job.keys.stream()).filter(test).findFirst().orElse(null);
   }
+
+  /**
+   * Returns the jobs to their lane if a script competes with other lanes for keys that it has not
+   * declared. Hundreds of scripts would otherwise race for each commit, and all but one would lose.
+   */
+  final boolean requeueIfCompeting(RetryCause cause, @Nullable ReadSet reads) {
+    if (reads == null
+        || cause.waitCategory != LatencyPhase.LOCK
+        || !anyJob(job -> job.runsScript)) {
+      return false;
+    }
+    Set<ByteString> declared =
+        jobs().stream().flatMap(job -> job.keys.stream()).collect(Collectors.toSet());
+    List<ByteString> names =
+        reads.keys().stream()
+            .map(key -> key.name)
+            .filter(name -> !RedisKeys.isInternal(name) && !declared.contains(name))
+            .limit(MAX_UNDECLARED_KEYS)
+            .toList();
+    return joinLanesOf(names);
+  }
+
+  /**
+   * Assigns the keys to the first job, unless it already has undeclared ones. If that merges its
+   * lane with another, returns all jobs to the lane, and returns true.
+   */
+  protected abstract boolean joinLanesOf(List<ByteString> undeclared);
 
   protected abstract List<Job> jobs();
 

@@ -52,7 +52,7 @@ public final class Job {
   private final boolean mayWrite;
   private final Consumer<JobResult> onResult;
 
-  /** The assignment of each of the {@link #keys}, while the job is in a lane. */
+  /** While the job is in a lane, the assignments of its {@link #keys}, and of contended others. */
   public List<Assignment> assignments = List.of();
 
   /**

@@ -147,6 +147,19 @@ final class LaneBatch extends JobBatch {
     }
   }
 
+  @Override
+  protected boolean joinLanesOf(List<ByteString> undeclared) {
+    Job first = jobs.getFirst();
+    if (first.isProbe || first.assignments.size() > first.keys.size()) {
+      return false;
+    }
+    boolean merges = lanes.assignUndeclared(first, undeclared);
+    if (merges) {
+      keepOnly(0);
+    }
+    return merges;
+  }
+
   private void setJobs(List<Job> remaining) {
     jobs = remaining;
     if (blocked != null) {

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -38,17 +39,10 @@ final class Lanes {
 
   /** Returns the job's lane, to which its keys and connection belong until {@link #release}. */
   Lane assign(Job job) {
-    Map<ByteString, Assignment> byKey = job.isProbe ? probedKeys : keys;
     job.assignments = new ArrayList<>(job.keys.size());
     Lane lane = merge(null, job.source.assignment);
     for (ByteString key : job.keys) {
-      Assignment assignment = byKey.computeIfAbsent(key, Assignment::new);
-      if (assignment.jobs++ == 0 && !job.isProbe) {
-        // Let other threads see that the key has commands in flight.
-        keysInUse.acquire(key);
-      }
-      job.assignments.add(assignment);
-      lane = merge(lane, assignment);
+      lane = merge(lane, addKey(job, key));
     }
     lane = lane == null ? newLane(job) : lane;
     for (Assignment assignment : job.assignments) {
@@ -57,6 +51,32 @@ final class Lanes {
     job.source.assignment.lane = lane;
     job.source.hasLongPipeline |= ++job.source.assignment.jobs > Demand.MAX_SMALL_KEYS;
     return lane;
+  }
+
+  private Assignment addKey(Job job, ByteString key) {
+    Assignment assignment = (job.isProbe ? probedKeys : keys).computeIfAbsent(key, Assignment::new);
+    if (assignment.jobs++ == 0 && !job.isProbe) {
+      // Let other threads see that the key has commands in flight.
+      keysInUse.acquire(key);
+    }
+    job.assignments.add(assignment);
+    return assignment;
+  }
+
+  /** Adds keys to a job that has a lane. Returns whether another lane had one of them. */
+  @SuppressWarnings("ReferenceEquality") // lanes have no other identity
+  boolean assignUndeclared(Job job, List<ByteString> undeclared) {
+    Lane lane = ((Lane) Objects.requireNonNull(job.source.assignment.lane)).current();
+    boolean merges = false;
+    for (ByteString key : undeclared) {
+      Assignment assignment = addKey(job, key);
+      if (assignment.lane instanceof Lane other && other.current() != lane) {
+        merges = true;
+        lane = lane.merge(other.current());
+      }
+      assignment.lane = lane;
+    }
+    return merges;
   }
 
   private static @Nullable Lane merge(@Nullable Lane current, Assignment assignment) {

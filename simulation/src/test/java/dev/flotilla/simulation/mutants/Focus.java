@@ -459,6 +459,7 @@ enum Focus {
 
   TRIPLED_LOAD(new Bounds(OverloadRuns::tripledLoad)),
   PATIENT_CROWD(new Bounds(OverloadRuns::patientCrowd)),
+  UNDECLARED_KEY(new Bounds(RedisWorkRuns::scriptsOnUndeclaredKey)),
   BULK_LOAD(new Bounds(OverloadRuns::bulkLoad)),
   PAUSED_GROUP(new Bounds(PausedGroupRuns::pauseEachGroup)),
   HOT_KEY_PAUSE(new Bounds(HotKeyPauseRuns::pauseBesideHotKey)),

@@ -70,7 +70,9 @@ final class OverloadMutants {
         of("group-sets-share-a-window", Focus.ADMISSION_RULES, "a dead group delays all pipelines")
             .edit("AdmissionQueue", "-1 - numberOf(groups, now)", "-1"),
         of("dead-sets-share-windows", Focus.ADMISSION_RULES, "a dead group delays rare sets")
-            .edit("AdmissionQueue", "lastAnswerOf(group, now)[0] >= DOWN_NANOS", "now > 0"),
+            .edit("AdmissionQueue", "return quiet.isEmpty()", "return true"),
+        of("scripts-keep-competing", Focus.UNDECLARED_KEY, "a herd of scripts retries forever")
+            .edit("JobBatch", "return joinLanesOf(names);", "return false;"),
         of("kinds-share-a-window", Focus.ADMISSION_RULES, "reads wait behind writes")
             .edit("AdmissionQueue", "+ demand.kind().ordinal()", ""),
         of(

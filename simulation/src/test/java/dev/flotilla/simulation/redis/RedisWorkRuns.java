@@ -18,7 +18,9 @@ import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
@@ -161,6 +163,23 @@ public final class RedisWorkRuns {
     run.call("KEYS *absent*");
     if (pages[0] > 70) {
       throw new Violation("maintenance ends", "a listing alone takes " + pages[0] + " pages");
+    }
+  }
+
+  /** Hundreds of clients run a script on one counter, which it does not declare. */
+  public static void scriptsOnUndeclaredKey(long seed) {
+    RedisWorkRuns run = new RedisWorkRuns(seed, USUAL);
+    String script = "redis.call('SET',ARGV[1],1)^return^redis.call('INCR','counter')";
+    Set<String> replies = new HashSet<>();
+    long startNanos = run.cluster.now();
+    for (int i = 0; i < 200; i++) {
+      run.port
+          .connectLongLived(false)
+          .sendForLastReply(List.of("EVAL " + script + " 0 seen:" + i), replies::add);
+    }
+    run.cluster.awaitWork(() -> replies.size() == 200, startNanos, /* limitMillis= */ 200);
+    if (replies.stream().anyMatch(reply -> reply.startsWith("-"))) {
+      throw new Violation("no request fails", replies.toString());
     }
   }
 
