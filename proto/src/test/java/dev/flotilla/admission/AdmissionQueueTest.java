@@ -150,7 +150,7 @@ class AdmissionQueueTest {
 
     for (int i = 0; i < 30; i++) {
       submit(2, WRITE);
-      answerInRounds(1, 20);
+      answerInRounds(1, 15);
     }
     assertThat(queue.bulkUnits()).isEqualTo(BulkLimit.MIN_BATCH_UNITS);
     assertThat(running).hasSize(1);
