@@ -112,7 +112,7 @@ public abstract class JobBatch implements RetryPolicy {
   }
 
   /**
-   * Assigns the keys to the first job, unless it already has undeclared ones. If that merges its
+   * Assigns the keys to the first script, unless it already has undeclared ones. If that merges its
    * lane with another, returns all jobs to the lane, and returns true.
    */
   protected abstract boolean joinLanesOf(List<ByteString> undeclared);

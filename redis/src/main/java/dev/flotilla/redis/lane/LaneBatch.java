@@ -149,14 +149,18 @@ final class LaneBatch extends JobBatch {
 
   @Override
   protected boolean joinLanesOf(List<ByteString> undeclared) {
-    Job first = jobs.getFirst();
-    if (first.isProbe || first.assignments.size() > first.keys.size()) {
+    Job script = jobs.stream().filter(job -> job.runsScript).findFirst().orElseThrow();
+    if (script.assignments.size() > script.keys.size()) {
       return false;
     }
-    boolean merges = lanes.assignUndeclared(first, undeclared);
+    boolean merges = lanes.isAnyInOtherLane(undeclared, lane());
     if (merges) {
-      keepOnly(0);
+      // The next batch has a new deadline, but must still drop the jobs of clients that left.
+      boolean keepsFailing = deadline.isFailingPersistently(context.nanoTime());
+      jobs.forEach(job -> job.delayed |= keepsFailing);
+      keepOnly(0); // before the merge, or the jobs would overtake the other lane's
     }
+    lanes.assignUndeclared(script, undeclared, lane());
     return merges;
   }
 

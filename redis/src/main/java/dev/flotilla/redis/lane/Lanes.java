@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -63,20 +62,19 @@ final class Lanes {
     return assignment;
   }
 
-  /** Adds keys to a job that has a lane. Returns whether another lane had one of them. */
-  @SuppressWarnings("ReferenceEquality") // lanes have no other identity
-  boolean assignUndeclared(Job job, List<ByteString> undeclared) {
-    Lane lane = ((Lane) Objects.requireNonNull(job.source.assignment.lane)).current();
-    boolean merges = false;
+  boolean isAnyInOtherLane(List<ByteString> names, Lane lane) {
+    return names.stream()
+        .map(keys::get)
+        .anyMatch(
+            key -> key != null && key.lane instanceof Lane other && !other.current().equals(lane));
+  }
+
+  /** Adds keys to a job, and merges their lanes with the job's. */
+  void assignUndeclared(Job job, List<ByteString> undeclared, Lane lane) {
     for (ByteString key : undeclared) {
       Assignment assignment = addKey(job, key);
-      if (assignment.lane instanceof Lane other && other.current() != lane) {
-        merges = true;
-        lane = lane.merge(other.current());
-      }
-      assignment.lane = lane;
+      assignment.lane = merge(lane.current(), assignment);
     }
-    return merges;
   }
 
   private static @Nullable Lane merge(@Nullable Lane current, Assignment assignment) {
