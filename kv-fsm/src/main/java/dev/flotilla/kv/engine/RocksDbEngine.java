@@ -252,6 +252,12 @@ public final class RocksDbEngine implements KvEngine {
     }
   }
 
+  /** Returns whether one of RocksDB's own compactions is due or running. */
+  boolean isCompacting() throws RocksDBException {
+    return database.db.getLongProperty("rocksdb.compaction-pending") > 0
+        || database.db.getLongProperty("rocksdb.num-running-compactions") > 0;
+  }
+
   /** Waits for flushes and compactions to catch up. If one fails, the next attempt throws. */
   private void writeWhenPossible(WriteBatch target, WriteOptions options) throws RocksDBException {
     for (boolean first = true; ; first = false) {

@@ -16,9 +16,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rocksdb.RocksDBException;
 
 /** Tests the cost of deleted records in scan steps and disk space. */
 final class AgingEngineTest {
@@ -28,13 +30,13 @@ final class AgingEngineTest {
   @TempDir private Path root;
   private final RocksDbResources resources = new RocksDbResources();
   private final Random random = new Random(1);
+  private RocksDbEngine store;
   private KvEngine engine;
 
   @BeforeEach
   void open() {
-    engine =
-        new WriteBackEngine(
-            new RocksDbEngine(root, "state", resources), Runnable::run, CACHE_BYTES, 'k' << 8);
+    store = new RocksDbEngine(root, "state", resources);
+    engine = new WriteBackEngine(store, Runnable::run, CACHE_BYTES, 'k' << 8);
   }
 
   @AfterEach
@@ -200,13 +202,18 @@ final class AgingEngineTest {
 
   /** RocksDB counts the records of only twenty tables when it opens a database. */
   @Test
-  void aFewDeletesBeforeARestartCauseNoRewriteOfManyTables() {
+  @Timeout(60)
+  void aFewDeletesBeforeARestartCauseNoRewriteOfManyTables() throws RocksDBException {
     for (int table = 0; table < 79; table++) {
       put("a", 100 * table, 100 * table + 100, 1_000);
       engine.flush();
     }
     delete("a", 0, 50, 1_000);
     engine.flush();
+    // Tables that a slow compaction has left in level 0 would count as overwrites.
+    while (store.isCompacting() && !Thread.currentThread().isInterrupted()) {
+      Thread.yield();
+    }
     engine.close();
     open();
 
