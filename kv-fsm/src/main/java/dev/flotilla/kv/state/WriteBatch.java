@@ -46,7 +46,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
   /** The changes that are newer than the runs, in the order in which they first came. */
   private SequencedMap<HashedKey, Change> staged = new LinkedHashMap<>();
 
-  /** Oldest first. */
+  /** The changes that have left {@link #staged}, oldest first. */
   private final List<SortedRun> runs = new ArrayList<>();
 
   /**

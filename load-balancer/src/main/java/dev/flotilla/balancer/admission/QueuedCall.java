@@ -42,10 +42,10 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
   private final long arrivedNanos = System.nanoTime();
   private volatile boolean hasReply;
 
-  /** For how much longer the request may be repeated if its group refuses it as overloaded. */
+  /** The time left for repeating the request if its group refuses it as overloaded. */
   private volatile long repeatNanos;
 
-  /** For how long the group has been refusing the latest attempt. */
+  /** The time for which the group has been refusing the latest attempt. */
   private volatile long refusedNanos;
 
   private QueuedCall(
