@@ -66,6 +66,16 @@ final class LockLifeTest {
   }
 
   @Test
+  void aResolveThatListsASlotTwiceAppliesItsWritesOnce() {
+    long keys = source.machine.stats().keys();
+    CommandResult twice = decided.toBuilder().addAllLocks(decided.getLocksList()).build();
+
+    assertThat(source.apply(resolve(DECIDED, twice)).getStatus()).isEqualTo(STATUS_OK);
+
+    assertThat(source.machine.stats().keys()).isEqualTo(keys + 1);
+  }
+
+  @Test
   void aFrozenSlotRefusesEveryStepOnBothSides() {
     move.seal();
     List<Command> steps =

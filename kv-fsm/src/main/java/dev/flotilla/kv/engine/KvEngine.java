@@ -48,6 +48,9 @@ public interface KvEngine extends AutoCloseable {
     return 0;
   }
 
+  /** Hints that the caller is about to read these keys, so that their memory loads can overlap. */
+  default void preload(List<byte[]> keys) {}
+
   /** The keys in {@code [from, to)}. */
   record Range(byte[] from, byte[] to) {}
 

@@ -6,6 +6,7 @@ import java.util.AbstractMap.SimpleImmutableEntry;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.PriorityQueue;
@@ -61,6 +62,7 @@ final class WriteBackCache {
   private static final int MAX_CAPACITY = 1 << 30;
   private static final int MAX_CHAINS = 1 << 12;
   private static final int BYTES_PER_CHAIN = 512;
+  private static final int CACHE_LINE_BYTES = 64;
   private static final long NOT_FOUND = -1;
   private static final int TAG_BITS = 16;
   private static final long TAG_MASK = (1L << TAG_BITS) - 1;
@@ -87,6 +89,9 @@ final class WriteBackCache {
 
   /** The number of dirty records in the active segment. */
   private int dirtyCount;
+
+  @SuppressWarnings("unused") // The JIT would remove the loads of preload() without this result.
+  private long preloadedSum;
 
   /** Creates an empty cache. The index and the chains add up to a quarter of the capacity. */
   WriteBackCache(int capacityBytes) {
@@ -122,6 +127,34 @@ final class WriteBackCache {
       putClean(key, hash, value);
     }
     return value;
+  }
+
+  /**
+   * Loads the keys' index cells and records into the processor's cache. A lookup misses that cache
+   * twice in a row, whereas the loads of these short loops overlap.
+   */
+  void preload(List<byte[]> keys) {
+    long[] hashes = new long[keys.size()];
+    Arrays.setAll(hashes, i -> XXH3.hashBytesToLong(keys.get(i)));
+    long sum = 0;
+    for (long hash : hashes) {
+      sum += index[bucket(hash)] + index[bucket(hash) + WAYS - 1];
+    }
+    int[] offsets = new int[hashes.length];
+    Arrays.setAll(offsets, i -> offset(likelyPosition(hashes[i])));
+    for (int offset : offsets) {
+      sum += buffer[offset] + buffer[Math.min(offset + CACHE_LINE_BYTES, buffer.length - 1)];
+    }
+    preloadedSum = sum;
+  }
+
+  /** Returns the position of a record with the hash's tag, or 0, without comparing keys. */
+  private long likelyPosition(long hash) {
+    long position = 0;
+    for (int cell = bucket(hash); cell < bucket(hash) + WAYS; cell++) {
+      position = (index[cell] & TAG_MASK) == tag(hash) ? position(cell) : position;
+    }
+    return position;
   }
 
   boolean has(byte[] key) {

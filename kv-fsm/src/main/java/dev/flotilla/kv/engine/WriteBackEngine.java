@@ -2,6 +2,7 @@ package dev.flotilla.kv.engine;
 
 import dev.flotilla.kv.engine.KvEngine.KvWrites;
 import dev.flotilla.raft.fsm.NoSpaceException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
@@ -177,6 +178,11 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   @Override
+  public void preload(List<byte[]> keys) {
+    cache.preload(keys);
+  }
+
+  @Override
   public boolean readsAreSlow() {
     return reads.isNeeded();
   }
@@ -318,6 +324,8 @@ public final class WriteBackEngine implements KvEngine {
         awaitBackgroundWrite();
       }
     }
+    List<byte[]> keys = new ArrayList<>();
+    List<byte[]> values = new ArrayList<>();
     writes.replay((key, value) -> {
       boolean wasShortLived = shortLived.remove(key);
       // An absorbed write creates or deletes a short-lived record, and so need not be buffered.
@@ -326,9 +334,14 @@ public final class WriteBackEngine implements KvEngine {
               ? wasShortLived || writes.isShortLived(key)
               : writes.isShortLived(key) && shortLived.offer(key, value);
       if (!isAbsorbed) {
-        buffer(key, value);
+        keys.add(key);
+        values.add(value);
       }
     });
+    cache.preload(keys);
+    for (int i = 0; i < keys.size(); i++) {
+      buffer(keys.get(i), values.get(i));
+    }
     newBytes += writes.newBytes();
     batchesAndDeletes++;
     startDeferredWrite();
@@ -558,21 +571,6 @@ public final class WriteBackEngine implements KvEngine {
     @Override
     public long skippedTombstoneCount() {
       return WriteBackEngine.this.skippedTombstones();
-    }
-  }
-
-  private record FrozenWrites(
-      DirtySegment segment, NavigableMap<byte[], byte[]> tree, long newBytes, long mergedWrites)
-      implements KvWrites {
-    @Override
-    public boolean isEmpty() {
-      return segment.isEmpty() && tree.isEmpty();
-    }
-
-    @Override
-    public void replay(BiConsumer<byte[], byte[]> sink) {
-      segment.replay(sink);
-      tree.forEach(sink);
     }
   }
 

@@ -6,6 +6,7 @@ import dev.flotilla.kv.state.RecordHash;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.kv.v1.Attempt;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.IntConsumer;
@@ -91,6 +92,11 @@ public final class RecordStore {
     }
     byte[] bytes = state.get(key);
     return bytes == null ? null : DataRecord.parse(bytes);
+  }
+
+  /** Hints that {@link #data} will be called for each of these keys. */
+  public void preload(List<byte[]> keys) {
+    state.stagedWrites().preload(keys);
   }
 
   /** Returns an attempt's locks and pending writes in a slot, or null if there are none. */

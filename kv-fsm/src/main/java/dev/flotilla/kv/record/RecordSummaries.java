@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
  * the value. A delete, an expiry or an overwrite can then subtract the record from the state digest
  * without reading it.
  *
- * <p>A summary may be missing, and no result depends on one. The index therefore needs no
- * cluster-wide format upgrade, and is not part of the digest. Releases before 0.5 ignore the index,
- * and may change records without updating it. Each commit therefore stores the digest for which the
- * summaries are valid. A replica that loads a state with a different digest starts a new
- * <i>generation</i> of summaries, and ignores those of earlier generations.
+ * <p>A summary may be missing, and no result depends on one. The index therefore needs no feature
+ * level, and is not part of the digest. Releases before 0.5 ignore the index, and may change
+ * records without updating it. Each commit therefore stores the digest for which the summaries are
+ * valid. A replica that loads a state with a different digest starts a new <i>generation</i> of
+ * summaries, and ignores those of earlier generations.
  */
 public final class RecordSummaries {
   /**

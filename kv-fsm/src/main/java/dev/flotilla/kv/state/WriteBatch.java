@@ -233,6 +233,11 @@ public final class WriteBatch implements KvEngine.KvWrites {
             .toList());
   }
 
+  /** See {@link KvEngine#preload}. */
+  public void preload(List<byte[]> keys) {
+    engine.preload(keys);
+  }
+
   /** See {@link KvEngine#scanSeries}. */
   public void scanSeries(Runnable scans) {
     engine.scanSeries(scans);

@@ -12,6 +12,8 @@ import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.TxnLimits;
+import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 
@@ -24,6 +26,8 @@ import java.util.Map;
 public final class ParticipantSteps {
   /** Bounds the memory of the lock table when keys are long. */
   private static final long MAX_LOCKED_KEY_BYTES = 16 << 20;
+
+  private record HeldLocks(byte[] key, LockRecord locks, boolean commits) {}
 
   private final TxnGroup group;
   private final RecordStore records;
@@ -90,15 +94,25 @@ public final class ParticipantSteps {
         return group.notServedResult(listed.getSlot());
       }
     }
+    List<HeldLocks> held = new ArrayList<>();
+    List<byte[]> recordKeys = new ArrayList<>();
+    BitSet slots = new BitSet();
     for (SlotLock listed : resolve.getLocksList()) {
-      byte[] key = KeyCodec.locks(listed.getSlot(), resolve.getAttempt());
-      LockRecord locks = records.lockRecord(key);
+      int slot = listed.getSlot();
+      byte[] key = KeyCodec.locks(slot, resolve.getAttempt());
+      LockRecord locks = slots.get(slot) ? null : records.lockRecord(key);
+      slots.set(slot);
       if (locks != null) {
         // A lock taken by a delayed duplicate of the Prepare has another number, and is dropped.
         boolean commits = listed.getNumber() == locks.number();
-        resolveLocks(key, locks, commits);
-        group.raiseRevision(listed.getSlot());
+        held.add(new HeldLocks(key, locks, commits));
+        locks.entries().forEach(entry -> recordKeys.add(KeyCodec.dataKey(slot, entry.key())));
       }
+    }
+    records.preload(recordKeys);
+    for (HeldLocks each : held) {
+      resolveLocks(each.key, each.locks, each.commits);
+      group.raiseRevision(KeyCodec.slotOf(each.key));
     }
     return CommandResult.newBuilder().setStatus(Status.STATUS_OK).build();
   }

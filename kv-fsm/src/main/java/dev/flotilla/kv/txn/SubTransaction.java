@@ -201,12 +201,15 @@ public final class SubTransaction {
       }
       operationKeys.add(keys.computeIfAbsent(CommandOperation.of(command).key(command), Key::new));
     }
+    List<byte[]> recordKeys = new ArrayList<>(keys.size());
     for (Key key : keys.values()) {
       group.countRequest(key.slot);
       if (!group.serves(key.slot)) {
         return group.notServedResult(key.slot);
       }
+      recordKeys.add(key.recordKey);
     }
+    records.preload(recordKeys);
     return null;
   }
 

@@ -75,10 +75,7 @@ final class StorageMutants {
                 "H36",
                 "what was gathered is written without what lies in the tree")
             .in(Focus.CRASHES)
-            .edit(
-                "WriteBackEngine",
-                "segment.replay(sink); tree.forEach(",
-                "segment.replay(sink); newTree().forEach("),
+            .edit("FrozenWrites", "tree.forEach(sink);", ""),
         Mutant.of(
                 "applied-index-behind-the-data",
                 "H36",
