@@ -16,6 +16,7 @@ import dev.flotilla.redis.view.NotReadYet;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -53,6 +54,9 @@ final class BatchWorkspace {
   final FullDiskPolicy diskPolicy = new FullDiskPolicy();
 
   final RandomGenerator stamps;
+
+  /** See {@link DatabaseView#offerDecoded}. */
+  final IdentityHashMap<ByteString, Object> decodedParts = new IdentityHashMap<>(0);
 
   ExecutionTier tier = ExecutionTier.EVENT_LOOP;
 

@@ -40,6 +40,9 @@ class DatabaseView implements KeyView {
         }
       };
 
+  /** Enough for the pages that one command changes in a collection's trees. */
+  private static final int MAX_DECODED_PARTS = 8;
+
   final BatchWorkspace workspace;
   ByteString prefix;
 
@@ -344,6 +347,20 @@ class DatabaseView implements KeyView {
   @Override
   public void deletePart(ByteString key, long number) {
     putPart(key, number, ByteString.EMPTY, ByteString.EMPTY);
+  }
+
+  @Override
+  public boolean offerDecoded(ByteString part, Object decoded) {
+    if (workspace.decodedParts.size() == MAX_DECODED_PARTS) {
+      workspace.decodedParts.clear();
+    }
+    workspace.decodedParts.put(part, decoded);
+    return true;
+  }
+
+  @Override
+  public @Nullable Object takeDecoded(ByteString part) {
+    return workspace.decodedParts.remove(part);
   }
 
   @Override

@@ -130,7 +130,7 @@ final class PageStore {
 
   /** Returns a child page that may be modified, or null if it is not loaded yet. */
   @Nullable Page child(TreeSchema schema, Page parent, int index) {
-    Page child = peek(schema, parent, index, PageBytes.EMPTY);
+    Page child = find(schema, parent, index, PageBytes.EMPTY, /* isRetained= */ true);
     if (child != null && workingSet.put(child.number, child) == null) {
       limits.chargePageMemory(heapBytes(child));
     }
@@ -142,6 +142,11 @@ final class PageStore {
    * leaf that is decoded into the {@code buffer} is valid only until the buffer's next use.
    */
   @Nullable Page peek(TreeSchema schema, Page parent, int index, byte[] buffer) {
+    return find(schema, parent, index, buffer, /* isRetained= */ false);
+  }
+
+  private @Nullable Page find(
+      TreeSchema schema, Page parent, int index, byte[] buffer, boolean isRetained) {
     long number = parent.childNumber(index);
     Page child = workingSet.get(number);
     if (child == null) {
@@ -150,7 +155,10 @@ final class PageStore {
       if (part == null) {
         return null;
       }
-      child = Page.ofPart(schema, number, stamp, part, buffer);
+      child =
+          isRetained && view.takeDecoded(part) instanceof Page decoded
+              ? decoded
+              : Page.ofPart(schema, number, stamp, part, buffer);
     }
     if (child.height != parent.height - 1
         || child.elements() != parent.childElements(index)
@@ -326,16 +334,25 @@ final class PageStore {
     }
     for (Iterator<Page> pages = workingSet.values().iterator(); pages.hasNext(); ) {
       Page page = pages.next();
-      if (limits.isLarge()) {
-        pages.remove(); // avoids having every page in memory twice
-        limits.chargePageMemory(-heapBytes(page));
+      boolean isReleased = limits.isLarge(); // avoids having every page in memory twice
+      if (isReleased) {
+        release(page, pages);
       }
       if (page.changed) {
         ByteString part = page.toPart();
         view.putPart(key, page.number, page.stored, part);
         page.stored = part;
         page.changed = false;
+        // A batch's commands on a list or stream all change the same few pages.
+        if (!isReleased && part.size() <= 2 * sizes.pageBytes() && view.offerDecoded(part, page)) {
+          release(page, pages);
+        }
       }
     }
+  }
+
+  private void release(Page page, Iterator<Page> position) {
+    position.remove();
+    limits.chargePageMemory(-heapBytes(page));
   }
 }

@@ -95,6 +95,19 @@ public interface KeyView {
 
   void deletePart(ByteString key, long number);
 
+  /**
+   * Offers the decoded form of a part that was just written to the batch's next commands. Returns
+   * whether it was accepted, in which case the caller must no longer use it.
+   */
+  default boolean offerDecoded(ByteString part, Object decoded) {
+    return false;
+  }
+
+  /** Removes and returns what was offered with this instance of a part, or returns null. */
+  default @Nullable Object takeDecoded(ByteString part) {
+    return null;
+  }
+
   /** Returns a random stamp for a page that is being written. Stamps differ between runs. */
   long newStamp();
 

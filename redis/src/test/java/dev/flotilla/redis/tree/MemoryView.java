@@ -37,9 +37,11 @@ final class MemoryView implements KeyView {
   int pagesRead;
   long bytesWritten;
   long chargedBytes;
+  int reusedPages;
 
   private final SplittableRandom stamps;
   private final Deque<Runnable> undo = new ArrayDeque<>();
+  private final Map<ByteString, Object> decodedParts = new HashMap<>();
   private final Set<Long> noted = new HashSet<>();
   private Set<Long> unread = new HashSet<>();
   private boolean missed;
@@ -48,9 +50,22 @@ final class MemoryView implements KeyView {
     stamps = new SplittableRandom(seed);
   }
 
+  @Override
+  public boolean offerDecoded(ByteString part, Object decoded) {
+    decodedParts.put(part, decoded);
+    return true;
+  }
+
+  @Override
+  public Object takeDecoded(ByteString part) {
+    reusedPages += decodedParts.containsKey(part) ? 1 : 0;
+    return decodedParts.remove(part);
+  }
+
   /** Empties the cache. */
   void forget() {
     unread = new HashSet<>(parts.keySet());
+    decodedParts.clear();
   }
 
   <T> T run(Supplier<T> command) {

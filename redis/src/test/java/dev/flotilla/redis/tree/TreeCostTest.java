@@ -55,6 +55,17 @@ class TreeCostTest {
   }
 
   @Test
+  void pushesOfOneBatchDecodeTheirPagesOnce() {
+    TreeFixture<TreeList> list = jobs(2000);
+    list.changeCold(tree -> tree.addLast(JOB));
+    list.view.reusedPages = 0;
+
+    IntStream.range(0, 100).forEach(_ -> list.change(tree -> tree.addLast(JOB)));
+
+    assertThat(list.view.reusedPages).isEqualTo(100 * list.audit());
+  }
+
+  @Test
   void popsOfASortedSetReadTheirMembersTogether() {
     TreeFixture<TreeZSet> set = TreeFixture.zset(1, STANDARD);
     set.change(tree -> IntStream.range(0, 10_000).forEach(i -> tree.put(text(i), i)));
