@@ -21,6 +21,11 @@ public record RouterEnvironment(Ticker ticker, Timer timer, RandomGenerator rand
     /** Runs {@code task} once after the delay, unless cancelled before. */
     Cancellable after(long delayNanos, Runnable task);
 
+    /** Runs {@code task} as soon as possible, but not within this call. */
+    default void runSoon(Runnable task) {
+      after(0, task);
+    }
+
     /**
      * Returns the registry to which periodic tasks on this timer report their failures. The default
      * registry rethrows unchecked exceptions, so that tests notice them.

@@ -31,6 +31,15 @@ public record CacheLoop(EventLoop loop, RollCalls cache) {
     }
 
     @Override
+    public void runSoon(Runnable task) {
+      try {
+        loop.execute(task);
+      } catch (RejectedExecutionException _) {
+        // The loop has shut down, and its reads have ended.
+      }
+    }
+
+    @Override
     public Tasks tasks() {
       return Tasks.PROCESS;
     }

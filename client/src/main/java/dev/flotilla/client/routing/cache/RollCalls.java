@@ -279,7 +279,7 @@ public final class RollCalls {
     lookup.lacksRecord = false;
     lookup.fetchedKeys = 0;
     lookup.valueBytes = 0;
-    scheduleRounds();
+    scheduleRounds(/* pollsFirst= */ false);
     return true;
   }
 
@@ -454,9 +454,18 @@ public final class RollCalls {
   }
 
   void scheduleRounds() {
+    scheduleRounds(/* pollsFirst= */ true);
+  }
+
+  /** With {@code pollsFirst}, the reads that are still in the sockets join the rounds too. */
+  private void scheduleRounds(boolean pollsFirst) {
     if (!roundsScheduled && blockingRounds == 0) {
       roundsScheduled = true; // this event-loop iteration may bring more reads
-      loop.timer().after(0, this::startRounds);
+      if (pollsFirst) {
+        loop.timer().after(0, this::startRounds);
+      } else {
+        loop.timer().runSoon(this::startRounds);
+      }
     }
   }
 
@@ -481,7 +490,18 @@ public final class RollCalls {
 
   void onRoundUnblocked() {
     blockingRounds--;
-    scheduleRounds();
+    scheduleRoundsIfWaiting();
+  }
+
+  /** Spares a lone reader a further turn of the event loop. Background rounds have a timer. */
+  void scheduleRoundsIfWaiting() {
+    for (GroupRollCaller group : active) {
+      if (group.hasWaiting()) {
+        scheduleRounds();
+        return;
+      }
+    }
+    reportSize();
   }
 
   private void scheduleCheck() {
@@ -537,7 +557,7 @@ public final class RollCalls {
             ReadConsistency.READ_CONSISTENCY_ROLL_CALL,
             0,
             timeoutMillis,
-            reply -> loop.timer().after(0, () -> onReply.accept(reply)));
+            reply -> loop.timer().runSoon(() -> onReply.accept(reply)));
   }
 
   long nextFillNumber() {
