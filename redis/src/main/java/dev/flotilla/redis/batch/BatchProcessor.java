@@ -230,6 +230,7 @@ public final class BatchProcessor {
 
   private void onRead(BatchReader reader, BatchReader.Outcome outcome) {
     isReadingKeys = false;
+    batch.isInterrupted = false;
     switch (outcome) {
       case BatchReader.Progress.COMPLETE -> run(reader);
       case BatchReader.Progress.KEY_CHANGED -> onConflict();

@@ -25,6 +25,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class CommitPlan {
   private final ReadSet reads;
   private final List<Command> ops = new ArrayList<>();
+  private final boolean isPrimaryFixed;
   private boolean writes;
   private boolean validates;
   private boolean checksAbsence;
@@ -54,6 +56,7 @@ final class CommitPlan {
       Map<BatchKey, ByteString> notes,
       boolean freesSpace) {
     this.reads = reads;
+    this.isPrimaryFixed = contendedKey != null || !messages.isEmpty();
     int primary = 0;
     int bestPriority = -1;
     for (BatchKey key : reads.keys()) {
@@ -109,6 +112,22 @@ final class CommitPlan {
   private static int primaryPriority(BatchKey key, Command op) {
     // Prefer the key that the most jobs (commands or MULTI blocks) use, and then a written one.
     return 2 * key.accessingJobs + (op.hasCheck() ? 0 : 1);
+  }
+
+  /**
+   * Tests every written key, and returns whether one is hot. Unless the primary is fixed, the first
+   * hot key decides it, because a lock would make all of that key's writers wait for another group.
+   */
+  boolean putHotKeyFirst(Predicate<ByteString> isHot) {
+    int first = -1;
+    for (int i = ops.size() - 1; i >= 0; i--) {
+      Command op = ops.get(i);
+      first = !op.hasCheck() && isHot.test(CommandOperation.of(op).key(op)) ? i : first;
+    }
+    if (first > 0 && !isPrimaryFixed) {
+      Collections.swap(ops, 0, first);
+    }
+    return first >= 0;
   }
 
   List<Command> ops() {

@@ -18,8 +18,12 @@ import java.util.function.Consumer;
  * same time ({@link SharedCommit}). A batch that has reserved its keys always commits alone.
  */
 public final class Committer {
+  /** So many writes in quick succession are no coincidence, even in pipelines on few keys. */
+  private static final int MIN_HOT_REPEATS = 6;
+
   private final BatchContext context;
 
+  private final RecentKeys hotKeys = new RecentKeys(/* maxGapMillis= */ 250);
   private final RecentKeys singleWrites = new RecentKeys(/* maxGapMillis= */ 50);
   private final Consumer<Runnable> sender;
   private final GroupCommit<SharedCommit.Member> transactions;
@@ -37,6 +41,10 @@ public final class Committer {
 
   /** Sends a batch's commit. After a failed one, the batch shares no further transaction. */
   CompletableFuture<KvAnswer> commit(JobBatch batch, CommitPlan plan, boolean isFirst) {
+    boolean hasHotKey =
+        plan.ops().size() <= SharedCommit.MAX_MEMBER_OPS
+            && plan.putHotKeyFirst(
+                key -> hotKeys.recordWrite(key, context.nanoTime()) >= MIN_HOT_REPEATS);
     CallOptions options = new CallOptions(batch.deadline.commitTimeoutNanos(), null, batch);
     // A batch's commit also releases its reservations, which a combined commit cannot do.
     if (!batch.reservesKeys() && !batch.anyJob(Job::mayBlock)) {
@@ -50,8 +58,7 @@ public final class Committer {
             .thenApply(Committer::toTransactionAnswer);
       }
       if (isFirst && maySharePlan(plan)) {
-        SharedCommit.Member member =
-            SharedCommit.Member.of(context, batch, plan.ops(), plan.bytes());
+        SharedCommit.Member member = SharedCommit.Member.of(context, batch, plan, hasHotKey);
         transactions.add(member, member.answer(), sender);
         return member.answer();
       }

@@ -32,6 +32,9 @@ public abstract class JobBatch implements RetryPolicy {
 
   private volatile Runnable stopAwaitingPrepares = () -> {};
 
+  /** Whether {@link #interrupt} was called since the last round of reads ended. */
+  volatile boolean isInterrupted;
+
   protected JobBatch(BatchContext context, BatchDeadline deadline) {
     this.context = context;
     this.deadline = deadline;
@@ -44,8 +47,9 @@ public abstract class JobBatch implements RetryPolicy {
     reservations.release();
   }
 
-  /** Ends the present wait for records or Prepares. A Commit that has been sent goes on. */
+  /** Ends the attempt's wait for records or Prepares. A Commit that has been sent goes on. */
   protected final void interrupt() {
+    isInterrupted = true;
     stopAwaitingPrepares.run();
     stopReading.run();
   }
@@ -53,6 +57,10 @@ public abstract class JobBatch implements RetryPolicy {
   @Override
   public final void onAwaitingPrepares(Runnable stopWaiting) {
     stopAwaitingPrepares = stopWaiting;
+    if (isInterrupted) {
+      isInterrupted = false;
+      stopWaiting.run(); // the batch was on a worker, or in the queue of shared commits
+    }
   }
 
   /**

@@ -36,10 +36,12 @@ final class SharedCommit implements RetryPolicy {
       List<Command> ops,
       int[] opGroups,
       BitSet groups,
+      boolean hasHotKey,
       long bytes,
       long createdNanos,
       CompletableFuture<KvAnswer> answer) {
-    static Member of(BatchContext context, JobBatch batch, List<Command> ops, long bytes) {
+    static Member of(BatchContext context, JobBatch batch, CommitPlan plan, boolean hasHotKey) {
+      List<Command> ops = plan.ops();
       int[] opGroups = new int[ops.size()];
       BitSet groups = new BitSet();
       for (int i = 0; i < opGroups.length; i++) {
@@ -47,7 +49,14 @@ final class SharedCommit implements RetryPolicy {
         groups.set(opGroups[i]);
       }
       return new Member(
-          batch, ops, opGroups, groups, bytes, context.nanoTime(), new CompletableFuture<>());
+          batch,
+          ops,
+          opGroups,
+          groups,
+          hasHotKey,
+          plan.bytes(),
+          context.nanoTime(),
+          new CompletableFuture<>());
     }
 
     Stream<ByteString> keys() {
@@ -56,6 +65,11 @@ final class SharedCommit implements RetryPolicy {
 
     boolean needs(int group) {
       return groups.get(group);
+    }
+
+    /** The first operation has the hot key, which the primary group need not lock. */
+    boolean acceptsPrimary(int group) {
+      return hasHotKey ? group == opGroups[0] : needs(group);
     }
 
     boolean awaitsOutcome() {
@@ -160,8 +174,8 @@ final class SharedCommit implements RetryPolicy {
             .execute(request, callOptions())
             .thenAccept(answer -> {
               hasEnded = true;
-              if (failsFast && !(answer instanceof KvAnswer.Committed)) {
-                policy.recordFailure(answer, context.nanoTime());
+              if (failsFast) {
+                policy.recordOutcome(answer, context.nanoTime());
               }
               if (answer instanceof Failed failed && failed.code() == FailureCode.KEY_LOCKED) {
                 context.commitSizing.recordConflict(ops.size(), context.nanoTime());
@@ -198,7 +212,7 @@ final class SharedCommit implements RetryPolicy {
     int from = 0;
     for (Member member : members) {
       int to = from + member.ops.size();
-      member.answer.complete(failsFast ? sliceAnswer(answer, from, to) : answer);
+      member.answer.complete(failsFast ? sliceAnswer(answer, member, from, to) : answer);
       from = to;
     }
   }
@@ -207,7 +221,7 @@ final class SharedCommit implements RetryPolicy {
    * Returns one batch's share of the response. A rejection that another batch may have caused is
    * reported as a transient failure.
    */
-  private static KvAnswer sliceAnswer(KvAnswer shared, int from, int to) {
+  private static KvAnswer sliceAnswer(KvAnswer shared, Member member, int from, int to) {
     if (shared instanceof KvAnswer.Committed committed) {
       List<CommandResult> all = committed.results();
       return new KvAnswer.Committed(
@@ -221,9 +235,11 @@ final class SharedCommit implements RetryPolicy {
           shared.group(), shared.term(), failed.op() - from, failed.cause());
     }
     String reason = "the transaction that it shared was refused";
+    // A batch backs off for as long as the named group refuses requests.
+    int group = member.needs(shared.group()) ? shared.group() : 0;
     return shared.outcome().isUnknown()
         ? shared
-        : Failed.notApplied(shared.group(), shared.term(), FailureCode.OVERLOADED, reason);
+        : Failed.notApplied(group, shared.term(), FailureCode.OVERLOADED, reason);
   }
 
   @Override

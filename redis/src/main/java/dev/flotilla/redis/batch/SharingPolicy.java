@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <ol>
  *   <li>Every batch needs the transaction's primary group, because a Commit that was sent there
- *       cannot be withdrawn.
+ *       cannot be withdrawn. For the same reason, a batch with a hot key keeps its own primary.
  *   <li>If another group refuses or is slow to prepare, the transaction aborts, and each batch
  *       retries alone.
  *   <li>Until that group answers quickly again, batches that need it share only with batches that
@@ -42,8 +42,15 @@ final class SharingPolicy {
   /** The factor under a load that rules out so short a wait, and at which aborts cost the most. */
   private static final int BUSY_LATE_FACTOR = 4;
 
-  /** How long only blind writes share after a rejection, since one conflict aborts all batches. */
+  /**
+   * How long only blind writes share after frequent rejections, each of which aborts all batches.
+   */
   private static final long SUSPENSION_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  /** So many shared commits pay for a rejection. Many groups have hundreds of them each second. */
+  private static final int COMMITS_PER_REJECTION = 4;
+
+  private static final int MAX_CREDITS = 8 * COMMITS_PER_REJECTION;
 
   private static final int MIN_MEMBERS_TO_DELAY_RESOLVE = 4;
 
@@ -64,6 +71,9 @@ final class SharingPolicy {
 
   /** The moving average of each group's time for a Prepare or Commit, by group id. */
   private long[] usualStepNanos = new long[0];
+
+  /** The recent shared commits that have not paid for a rejection. */
+  private int credits;
 
   private volatile long suspendedUntilNanos;
 
@@ -91,8 +101,9 @@ final class SharingPolicy {
     for (List<Member> left : byKey.values()) {
       while (!left.isEmpty()) {
         int primary = mostNeededGroup(left);
-        all.add(new Sharers(left.stream().filter(each -> each.needs(primary)).toList(), primary));
-        left.removeIf(each -> each.needs(primary));
+        List<Member> sharers = left.stream().filter(each -> each.acceptsPrimary(primary)).toList();
+        all.add(new Sharers(sharers, primary));
+        left.removeIf(each -> each.acceptsPrimary(primary));
       }
     }
     return all;
@@ -102,7 +113,9 @@ final class SharingPolicy {
   private static int mostNeededGroup(List<Member> members) {
     int[] counts =
         new int[members.stream().mapToInt(each -> each.groups().length()).max().orElse(0)];
-    members.forEach(member -> member.groups().stream().forEach(group -> counts[group]++));
+    for (Member member : members) {
+      member.groups().stream().filter(member::acceptsPrimary).forEach(group -> counts[group]++);
+    }
     int best = members.getFirst().opGroups()[0];
     for (int group = 0; group < counts.length; group++) {
       best = counts[group] > counts[best] ? group : best;
@@ -162,13 +175,22 @@ final class SharingPolicy {
     lateGroups.set(group);
   }
 
-  /** Records why a transaction of several batches has not committed. */
-  void recordFailure(KvAnswer answer, long nowNanos) {
+  /** Records how a transaction of several batches has ended. */
+  synchronized void recordOutcome(KvAnswer answer, long nowNanos) {
+    if (answer instanceof KvAnswer.Committed) {
+      credits = Math.min(credits + 1, MAX_CREDITS);
+      return;
+    }
     // A group that refuses at once, as with a full disk, would otherwise abort the others forever.
     if (answer instanceof Failed failed && failed.code() != FailureCode.KEY_LOCKED) {
       recordLate(failed.group());
     }
-    if (!(answer instanceof Failed failed && EngineErrors.isGroupDown(failed))) {
+    if (answer instanceof Failed failed && EngineErrors.isGroupDown(failed)) {
+      return;
+    }
+    if (credits >= COMMITS_PER_REJECTION) {
+      credits -= COMMITS_PER_REJECTION;
+    } else {
       suspendedUntilNanos = nowNanos + SUSPENSION_NANOS;
     }
   }

@@ -25,7 +25,7 @@ final class GroupCommitMutants {
         of("shared-refusal-succeeds", Focus.SHARED_COMMITS, "a refused batch is acknowledged")
             .edit(
                 "SharedCommit",
-                "Failed.notApplied(shared.group(), shared.term(), FailureCode.OVERLOADED, reason)",
+                "Failed.notApplied(group, shared.term(), FailureCode.OVERLOADED, reason)",
                 "new KvAnswer.Committed(shared.group(), shared.term(), List.of())"),
         of("shared-unknown-repeated", Focus.SHARED_COMMITS, "batches in doubt count as refused")
             .edit("SharedCommit", "shared.outcome().isUnknown()", "false"),
@@ -63,6 +63,17 @@ final class GroupCommitMutants {
             .edit("SharingPolicy", "isDistant || member", "member"),
         scripted("primary-of-first-batch", "the primary is a group that few batches need")
             .edit("SharingPolicy", "counts[group] > counts[best]", "false"),
+        scripted("one-rejection-suspends", "with many groups, batches hardly ever share")
+            .edit("SharingPolicy", "credits >= COMMITS_PER_REJECTION", "false"),
+        scripted("rejections-never-suspend", "conflicts keep aborting shared commits")
+            .edit("SharingPolicy", "credits -= COMMITS_PER_REJECTION;", ""),
+        scripted("hot-key-not-first", "a MULTI locks a hot key for another group's Commit")
+            .edit("CommitPlan", "first > 0 && !isPrimaryFixed", "false"),
+        scripted("hot-key-outvoted", "a shared commit locks a hot key")
+            .edit(
+                "SharedCommit", "hasHotKey ? group == opGroups[0] : needs(group)", "needs(group)"),
+        scripted("other-group-blamed", "a batch backs off for a group that it does not need")
+            .edit("SharedCommit", "member.needs(shared.group())", "true"),
         scripted("rerun-commits-alone", "a batch that ran twice shares no commit")
             .edit("BatchProcessor", "++commits == 1", "runs == 1"),
         scripted("outcome-waits-shared", "an MSET awaits the outcome of another's MULTI")

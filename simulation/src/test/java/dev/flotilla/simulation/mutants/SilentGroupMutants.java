@@ -22,6 +22,10 @@ final class SilentGroupMutants {
             .edit("BatchProcessor", "if (!replaceWith(batch.splitIfStalled())) {", "if (true) {"),
         scripted("slow-group-awaited-again", "a group with slow roll calls starves a batch")
             .edit("LaneBatch", "silence.markAwaited(key);", ""),
+        scripted("queued-batch-not-interrupted", "a batch that was queued awaits a silent group")
+            .edit("JobBatch", "if (isInterrupted) {", "if (false) {"),
+        scripted("old-interrupt-kept", "an interrupted read aborts the commit")
+            .edit("BatchProcessor", "batch.isInterrupted = false;", ""),
         scripted("silence-never-ends", "a group that was silent once costs a read forever")
             .edit("RollCalls", "silentGroups.clear(group);", ""),
         scripted("only-group-awaited", "a batch of one group reads before it commits")

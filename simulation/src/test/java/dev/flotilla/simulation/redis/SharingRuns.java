@@ -13,8 +13,10 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
@@ -55,7 +57,10 @@ public final class SharingRuns {
           SharingRuns::anAbandonedWriteIsNotRetried,
           SharingRuns::aWriteInDoubtIsRetriedForOneCaller,
           SharingRuns::aBatchThatRanTwiceStillShares,
-          SharingRuns::batchesThatAwaitTheOutcomeStayApart);
+          SharingRuns::batchesThatAwaitTheOutcomeStayApart,
+          SharingRuns::aHotKeyIsNotLocked,
+          SharingRuns::onlyFrequentRejectionsSuspendSharing,
+          SharingRuns::aBatchDoesNotBackOffForAnothersGroup);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
@@ -204,6 +209,61 @@ public final class SharingRuns {
     expectCommits(2, "for two MULTIs and two MSETs");
   }
 
+  private void onlyFrequentRejectionsSuspendSharing() {
+    for (int i = 0; i < 5; i++) {
+      sendOverDifferentGroups();
+      resume();
+    }
+    // The five commits pay for one rejection, after which two batches still share a commit.
+    for (int commits : List.of(1, 2)) {
+      String lockedKey = cluster.keyIn(3);
+      cluster.lockUntilResume(lockedKey, /* primaryGroup= */ 4);
+      cluster.send(PausableCluster.multi(List.of(cluster.keyIn(1), lockedKey)), _ -> {});
+      send(1, 3);
+      cluster.pass(20);
+      resume();
+      for (int i = 0; i < 2; i++) {
+        cluster.send(List.of("INCR " + cluster.keyIn(1), "INCR " + cluster.keyIn(2)), _ -> {});
+      }
+      expectCommits(commits, "after a rejection");
+    }
+  }
+
+  /** A lock would make all of the key's writers wait if the primary paused. */
+  private void aHotKeyIsNotLocked() {
+    String hotKey = cluster.keyIn(1);
+    for (int i = 0; i < CROWD; i++) {
+      cluster.send(List.of("INCR " + hotKey), _ -> {});
+      resume();
+    }
+    BitSet prepared = new BitSet();
+    cluster.onCommand = (step, group) -> prepared.set(step.hasPrepare() ? group : 0);
+    for (int others : List.of(0, 3)) {
+      IntStream.range(0, others).forEach(_ -> send(2, 3));
+      cluster.send(PausableCluster.multi(List.of(cluster.keyIn(2), hotKey)), _ -> {});
+      resume();
+      require(!prepared.get(1), "a hot key was locked");
+    }
+  }
+
+  private void aBatchDoesNotBackOffForAnothersGroup() {
+    cluster.pausedGroup = 1;
+    writeEachMillisecond(/* millis= */ 3_200);
+    require(cluster.base.port.process.router().isRefusing(1), "the circuit breaker is not open");
+    send(2, 1);
+    var answered = new AtomicBoolean();
+    cluster.send(multi(2, 3), _ -> answered.set(true));
+    writeEachMillisecond(/* millis= */ 100);
+    require(answered.get(), "a batch waited for another's circuit breaker");
+  }
+
+  private void writeEachMillisecond(int millis) {
+    for (int i = 0; i < millis; i++) {
+      var _ = cluster.base.port.process.router().execute(writeInGroup1(), RETRIES);
+      cluster.pass(1);
+    }
+  }
+
   private List<String> multi(int... groups) {
     return PausableCluster.multi(IntStream.of(groups).mapToObj(cluster::keyIn).toList());
   }
@@ -302,9 +362,12 @@ public final class SharingRuns {
   }
 
   private CompletableFuture<KvAnswer> queue(CallOptions options, Consumer<Runnable> sender) {
+    return cluster.base.port.process.router().executeCombined(writeInGroup1(), options, sender);
+  }
+
+  private KvRequest.Write writeInGroup1() {
     ByteString key = ByteString.copyFromUtf8("redis/0/" + cluster.keyIn(1));
-    var write = new KvRequest.Write(Command.newBuilder().setPut(Put.newBuilder().setKey(key)));
-    return cluster.base.port.process.router().executeCombined(write, options, sender);
+    return new KvRequest.Write(Command.newBuilder().setPut(Put.newBuilder().setKey(key)));
   }
 
   private static void require(boolean holds, String otherwise) {

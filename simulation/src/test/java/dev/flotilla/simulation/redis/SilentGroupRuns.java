@@ -28,7 +28,8 @@ public final class SilentGroupRuns {
           SilentGroupRuns::aGroupThatIsAlwaysSlowIsNotSilent,
           SilentGroupRuns::pipelinesThatShareAKeyByChanceStartNoRollCalls,
           SilentGroupRuns::aSingleCommandDoesNotMakeLongPipelinesWait,
-          SilentGroupRuns::pipelinesWithAHotKeyStartRollCalls);
+          SilentGroupRuns::pipelinesWithAHotKeyStartRollCalls,
+          SilentGroupRuns::aBatchInTheQueueIsInterruptedToo);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, /* groups= */ 3);
@@ -142,6 +143,26 @@ public final class SilentGroupRuns {
     var _ = cluster.awaitCommits();
     long prepares = steps.stream().filter(Command::hasPrepare).count();
     require(prepares == 1, prepares + " Prepares instead of one");
+  }
+
+  private void aBatchInTheQueueIsInterruptedToo() {
+    // After a slow answer, the queue holds writes for as long as it may while many are in flight.
+    cluster.resume();
+    cluster.pausesOnlyRollCalls = false;
+    cluster.pausedGroup = 3;
+    send(cluster.keyIn(3));
+    cluster.pass(NOTICE_MILLIS);
+    cluster.resume();
+    var _ = cluster.awaitCommits();
+    cluster.pausedGroup = SILENT_GROUP;
+    IntStream.range(0, 20).forEach(_ -> send(cluster.keyIn(SILENT_GROUP)));
+    cluster.pass(30);
+    String sharedKey = cluster.keyIn(1);
+    send(sharedKey, cluster.keyIn(SILENT_GROUP));
+    cluster.send(multi(List.of(sharedKey)), cluster::checkDelay);
+    cluster.pass(400);
+    cluster.resume();
+    var _ = cluster.awaitCommits();
   }
 
   private void aBlockedClientKeepsItsTurn() {
