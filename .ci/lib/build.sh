@@ -37,8 +37,12 @@ compile() {
 # The same with Error Prone and NullAway, but without their advice, which takes most of the time and fails no build.
 compile_with_checks() {
   # Maven would not check what an earlier build has compiled.
+  compile_from_nothing -Pfull -Derrorprone.more=-XepDisableAllWarnings
+}
+
+compile_from_nothing() {
   rm -rf ./*/target/{classes,test-classes} ./*/*/target/{classes,test-classes}
-  compile -Pfull -Derrorprone.more=-XepDisableAllWarnings
+  compile "$@"
 }
 
 # Runs compiled tests without Maven, which would take longer to start than many of them to end. The settings are those

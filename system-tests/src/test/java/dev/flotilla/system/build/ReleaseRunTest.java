@@ -57,6 +57,20 @@ final class ReleaseRunTest {
   }
 
   @Test
+  void aPartCountsForTheWholeRunButReleasesNothing() throws Exception {
+    repository.write("module/target/classes/Stale.class", "");
+
+    Ran part = repository.run(".ci/release --only raft ListIT && test ! -e module/target/classes");
+
+    assertThat(part.exitCode()).isZero();
+    assertThat(part.output()).doesNotContain("can be released");
+    assertThat(repository.takeCalls()).containsExactly("test-compile", "LogIT", "VoteIT", "ListIT");
+    assertPasses(".ci/release");
+    assertThat(repository.takeSuites()).containsExactly("CoreIT", "HashIT");
+    assertRefused(".ci/release --only typo", "typo");
+  }
+
+  @Test
   void aFixRunsTheGateTheFailedSuitesAndItsArea() throws Exception {
     repository.on("LogIT", "exit 1");
     Ran failed = repository.run(".ci/release");
