@@ -36,9 +36,8 @@
  * compacted events, and expires leases until the same number of keys are deleted. While work
  * remains, the state machine has the leader propose further entries. All keys of a lease are
  * deleted in one revision, up to the limit on changes per revision ({@code maxChanges}); later
- * entries delete the rest. From feature level 3 (the cluster-wide format version) on, a large
- * delete leaves its values in place, and later entries move them to the history ({@code
- * DeferredDeletes}).
+ * entries delete the rest. From feature level 3 on, a large delete leaves its values in place, and
+ * later entries move them to the history ({@code DeferredDeletes}).
  *
  * <h2>Leases</h2>
  *

@@ -16,8 +16,8 @@
  * logs reach the maximum size. If they then compact uncollected entries, the current chain
  * (gap-free run of segments) ends. The next cut begins a new chain, which needs a new backup.
  *
- * <p>From feature level (cluster-wide format version) 5 on, a newly added group joins the chain
- * with its first entry, and needs no new backup.
+ * <p>From feature level 5 on, a newly added group joins the chain with its first entry, and needs
+ * no new backup.
  *
  * <p>If the cluster's log diverges from the archived log, the nodes' data directories were rolled
  * back to a copy. The service then begins a new generation (timeline), so that the two histories

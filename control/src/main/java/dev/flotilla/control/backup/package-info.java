@@ -18,7 +18,7 @@
  *       after one minute, even if the service has stopped.
  *   <li>A target whose backups span an hour or more is late after twice the interval between the
  *       last two, but not before two days. This rule needs the history of backup times, which is
- *       recorded from feature level (cluster-wide format version) 5 on.
+ *       recorded from feature level 5 on.
  *   <li>If no target has a backup service, the target with the cluster's newest backup is late
  *       after two days. If that backup is the target's only one, the warning ends after two weeks.
  *   <li>No other target is ever late. The cluster monitors up to 64 targets.

@@ -52,8 +52,8 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
   }
 
   /**
-   * Returns the feature level (the cluster-wide version that enables new formats). If the level
-   * could not be fetched, returns the newest level, and every request fails with the cause.
+   * Returns the feature level. If the level could not be fetched, returns the newest level, and
+   * every request fails with the cause.
    */
   public synchronized int level() {
     BalancerService service = service();

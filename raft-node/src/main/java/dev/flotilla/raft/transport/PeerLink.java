@@ -310,7 +310,7 @@ final class PeerLink<M extends MessageLite> {
       if (!handshakeDone) {
         onFirstMessage(message);
       } else if (shared.handshake.isOutdated(peerHello)) {
-        // The cluster's feature level (its format version) has risen since the handshake.
+        // The cluster's feature level has risen since the handshake.
         refuse("node %d runs a release below the cluster's level".formatted(peer));
       } else if (shared.handshake.hasOtherGeneration(peerHello)) {
         refuse(shared.handshake.generationError(peerHello));

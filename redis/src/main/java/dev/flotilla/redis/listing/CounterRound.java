@@ -46,7 +46,7 @@ final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
     this.startNanos = environment.ticker().nanoTime();
   }
 
-  /** Returns whether the feature level (the cluster-wide format version) includes key counters. */
+  /** Returns whether the feature level includes key counters. */
   static boolean isSupported(KvService router) {
     return router.layout().level() >= QueryOperation.COUNT.level();
   }

@@ -46,7 +46,7 @@ public final class KeyspaceStatistics {
     this.environment = environment;
   }
 
-  /** Returns whether the feature level (the cluster-wide format version) includes key counters. */
+  /** Returns whether the feature level includes key counters. */
   public boolean isSupported() {
     return CounterRound.isSupported(router);
   }

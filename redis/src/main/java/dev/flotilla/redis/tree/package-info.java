@@ -56,10 +56,10 @@
  *
  * <h2>Consumer groups</h2>
  *
- * From feature level 6 (the feature level is the cluster-wide version that enables new formats), a
- * stream with consumer groups has six auxiliary trees, all in key order. Groups and consumers are
- * identified by 5-byte numbers, and {@code last-number} is the last one assigned. When all six
- * trees are empty they are omitted, so that release 0.4.0 can read the stream again.
+ * From feature level 6, a stream with consumer groups has six auxiliary trees, all in key order.
+ * Groups and consumers are identified by 5-byte numbers, and {@code last-number} is the last one
+ * assigned. When all six trees are empty they are omitted, so that release 0.4.0 can read the
+ * stream again.
  *
  * <table>
  *   <caption>Leaf entries of the consumer group trees</caption>

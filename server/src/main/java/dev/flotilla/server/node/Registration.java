@@ -69,7 +69,7 @@ final class Registration {
   }
 
   void update(ClusterState state) {
-    // Registration needs the feature level (the cluster-wide format version) of release 0.2.
+    // Registration needs the feature level of release 0.2.
     if (state.featureLevel() < Levels.V0_2) {
       return;
     }
