@@ -2,6 +2,7 @@ package dev.flotilla.bench.redis;
 
 import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.protocol.RespConnection;
+import dev.flotilla.bench.report.BystanderPage;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.StoredRun;
 import dev.flotilla.bench.report.Subject;
@@ -168,7 +169,7 @@ public final class BystanderBenchmark extends Benchmark {
       try (BystanderLoad _ = new BystanderLoad(port, WARM_UP_RATE_FACTOR * rate)) {
         Thread.sleep(Timing.duration(warmUpSeconds));
       }
-      measure("nothing else", () -> {});
+      measure(BystanderPage.NO_MAINTENANCE, () -> {});
       measure("KEYS", () -> call("KEYS", "*:777"));
       measure("ZUNIONSTORE", () -> call("ZUNIONSTORE", "copy", "1", "board"));
       measure("DEL of two large sets", () -> call("DEL", "copy", "board"));

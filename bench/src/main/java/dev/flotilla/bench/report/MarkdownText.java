@@ -50,6 +50,12 @@ public final class MarkdownText {
     return String.format(Locale.ROOT, format, arguments);
   }
 
+  /** Joins a non-empty list as a sentence does: "a, b and c". */
+  static String enumerate(List<String> items) {
+    List<String> leading = items.subList(0, items.size() - 1);
+    return (leading.isEmpty() ? "" : String.join(", ", leading) + " and ") + items.getLast();
+  }
+
   /**
    * Formats a number with at least about three significant digits: 0.72, 3.14, 31.4, 314, 31,416.
    */

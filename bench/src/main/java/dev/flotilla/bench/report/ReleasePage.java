@@ -2,6 +2,7 @@ package dev.flotilla.bench.report;
 
 import static dev.flotilla.bench.report.MarkdownText.formatNumber;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -10,11 +11,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Renders the results of {@code bench/run release} as Markdown, for the documentation's benchmark
- * page and for the README's summary table. A part is one of the benchmarks that the command runs;
- * {@code CLIENTS} covers HTTP, etcd clients and failover, and {@code BEYOND} covers data that
- * exceeds memory. A sample is one measured run of a subject (a system), in the configuration that
- * its variant names. A {@link Spread} is a metric's median and range over several samples.
+ * Renders the results of {@code bench/run release} as Markdown, for the manual's benchmark page and
+ * for the README. A {@link ReleasePart part} without stored results appears in neither.
  */
 record ReleasePage(Map<ReleasePart, StoredRun> runs) {
   private static final String NO_RESULTS =
@@ -75,9 +73,15 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
         run.conditions().commit(),
         run.conditions().memory(),
         competitorVersions(run));
-    // A failover has no throughput, so it is reported in a sentence instead of a table.
-    SampleTables.briefTables(text, run.withSamplesReplaced(Experiment.FAILOVER, List.of()));
-    failover(text, run);
+    switch (part) {
+      case BYSTANDER -> BystanderPage.briefTable(text, run);
+      case SCALE -> ScalePage.briefTables(text, run);
+      default -> {
+        // A failover has no throughput, so it is reported in a sentence instead of a table.
+        SampleTables.briefTables(text, run.withSamplesReplaced(Experiment.FAILOVER, List.of()));
+        failover(text, run);
+      }
+    }
   }
 
   private static String competitorVersions(StoredRun run) {
@@ -116,8 +120,59 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
         .filter(summary -> runs.containsKey(summary.part))
         .forEach(summary -> row(text, summary));
 
+    BystanderPage.sentence(text, run(ReleasePart.BYSTANDER), link(ReleasePart.BYSTANDER));
+    ScalePage.sentence(text, run(ReleasePart.SCALE), link(ReleasePart.SCALE));
     failover(text, run(ReleasePart.CLIENTS));
+    lostWrites(text);
     return text.toString();
+  }
+
+  private static String link(ReleasePart part) {
+    return ResultFiles.PAGE + "#" + part.anchor();
+  }
+
+  private void lostWrites(MarkdownText text) {
+    int runs = failovers(RedisRow.STALL, Subject.FLOTILLA).size();
+    if (runs == 0) {
+      return;
+    }
+    List<Sample> kills = new ArrayList<>(failovers(RedisRow.KILL, Subject.FLOTILLA));
+    kills.addAll(failovers(RedisRow.KILL, Subject.VALKEY));
+    String withoutPause =
+        total(kills, RedisRow.LOST) == 0 ? "none were lost" : losses(RedisRow.KILL);
+    text.paragraph(
+        "In %s of a [failover](%s), both followers were paused for two seconds under load, and then the leader was killed. **%s.** %s",
+        Rounds.runs(runs),
+        link(ReleasePart.REDIS),
+        losses(RedisRow.STALL),
+        kills.isEmpty() ? "" : "Without the pause, " + withoutPause + ".");
+  }
+
+  /** Returns a clause for each system that was measured with the fault. */
+  private String losses(RedisRow fault) {
+    List<String> clauses = new ArrayList<>();
+    for (Subject system : List.of(Subject.FLOTILLA, Subject.VALKEY)) {
+      List<Sample> samples = failovers(fault, system);
+      if (!samples.isEmpty()) {
+        long lost = total(samples, RedisRow.LOST);
+        clauses.add(
+            MarkdownText.format(
+                "%s%s lost %s of %,d acknowledged writes",
+                system.title(),
+                system == Subject.VALKEY ? ", replicating asynchronously without WAITAOF," : "",
+                lost == 0 ? "none" : MarkdownText.format("%,d", lost),
+                total(samples, RedisRow.ACKNOWLEDGED)));
+      }
+    }
+    return String.join("; ", clauses);
+  }
+
+  private List<Sample> failovers(RedisRow fault, Subject system) {
+    return samples(ReleasePart.REDIS, fault.experiment, system, fault.title);
+  }
+
+  private static long total(List<Sample> samples, String detail) {
+    return samples.stream().mapToLong(sample -> Math.round(sample.detail(detail))).sum();
   }
 
   /**

@@ -20,7 +20,12 @@ public enum ReleasePart {
 
   /** Measures random reads and writes of ten times more data than a node has memory. */
   BEYOND(
-      "Data beyond memory", "beyond --only compare --warmup 40 --rounds 3 --seconds 12", "beyond");
+      "Data beyond memory", "beyond --only compare --warmup 40 --rounds 3 --seconds 12", "beyond"),
+
+  /** Has one round, because each round must load and warm up a new cluster for minutes. */
+  BYSTANDER(
+      "Maintenance", "bystander --keys 500000 --warmup 120 --rounds 1 --seconds 20", "bystander"),
+  SCALE("Scale", "scale --groups 3,12,48 --rounds 3", "scale");
 
   final String heading;
   private final String arguments;
@@ -39,6 +44,11 @@ public enum ReleasePart {
   /** Returns the arguments to pass to {@code bench/run}. */
   public List<String> arguments() {
     return List.of(arguments.split(" ", -1));
+  }
+
+  /** Returns the anchor of the part's heading. */
+  String anchor() {
+    return heading.toLowerCase(Locale.ROOT).replace(",", "").replace(' ', '-');
   }
 
   @Override

@@ -22,10 +22,9 @@ import tools.jackson.databind.json.JsonMapper;
 public record ResultFiles(Path root) {
   static final String BEGIN = "<!-- written by bench/run -->\n";
   static final String END = "<!-- end of what bench/run writes -->\n";
+  static final String PAGE = "docs/internals/benchmarks.md";
 
   private static final String README = "README.md";
-  private static final String PAGE = "docs/internals/benchmarks.md";
-
   private static final String RESULTS_DIRECTORY = "docs/internals/benchmarks";
 
   private static final JsonMapper JSON =

@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
     name = "release",
     sortOptions = false,
     description = {
-      "Runs the benchmarks of the README one after the other, and writes its table and docs/internals/benchmarks.md. It takes about an hour, and needs root.",
+      "Runs the benchmarks of the README one after the other, and writes its figures and docs/internals/benchmarks.md. It takes about 90 minutes, and needs root.",
       "A part that fails keeps its previous results, and the exit code is then 1."
     })
 final class ReleaseCommand implements Callable<Integer> {
