@@ -16,7 +16,6 @@ import dev.flotilla.redis.view.NotReadYet;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayList;
-import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -55,8 +54,7 @@ final class BatchWorkspace {
 
   final RandomGenerator stamps;
 
-  /** See {@link DatabaseView#offerDecoded}. */
-  final IdentityHashMap<ByteString, Object> decodedParts = new IdentityHashMap<>(0);
+  final DecodedParts decodedParts = new DecodedParts();
 
   ExecutionTier tier = ExecutionTier.EVENT_LOOP;
 

@@ -40,9 +40,6 @@ class DatabaseView implements KeyView {
         }
       };
 
-  /** Enough for the pages that one command changes in a collection's trees. */
-  private static final int MAX_DECODED_PARTS = 8;
-
   final BatchWorkspace workspace;
   ByteString prefix;
 
@@ -351,16 +348,13 @@ class DatabaseView implements KeyView {
 
   @Override
   public boolean offerDecoded(ByteString part, Object decoded) {
-    if (workspace.decodedParts.size() == MAX_DECODED_PARTS) {
-      workspace.decodedParts.clear();
-    }
-    workspace.decodedParts.put(part, decoded);
+    workspace.decodedParts.add(part, decoded);
     return true;
   }
 
   @Override
   public @Nullable Object takeDecoded(ByteString part) {
-    return workspace.decodedParts.remove(part);
+    return workspace.decodedParts.take(part);
   }
 
   @Override

@@ -520,7 +520,7 @@ final class GroupRollCaller {
   private void end(RollCallRound ended) {
     rounds.remove(ended);
     unblockOtherGroups(ended);
-    rollCalls.scheduleRoundsIfWaiting();
+    rollCalls.scheduleRoundsIfNeeded();
   }
 
   private void unblockOtherGroups(RollCallRound current) {

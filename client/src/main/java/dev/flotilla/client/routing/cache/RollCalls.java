@@ -490,13 +490,13 @@ public final class RollCalls {
 
   void onRoundUnblocked() {
     blockingRounds--;
-    scheduleRoundsIfWaiting();
+    scheduleRoundsIfNeeded();
   }
 
-  /** Spares a lone reader a further turn of the event loop. Background rounds have a timer. */
-  void scheduleRoundsIfWaiting() {
+  /** Spares a lone reader a further turn of the event loop after each round. */
+  void scheduleRoundsIfNeeded() {
     for (GroupRollCaller group : active) {
-      if (group.hasWaiting()) {
+      if (warmingScheduled || group.hasWaiting()) {
         scheduleRounds();
         return;
       }
