@@ -520,7 +520,7 @@ final class GroupRollCaller {
   private void end(RollCallRound ended) {
     rounds.remove(ended);
     unblockOtherGroups(ended);
-    rollCalls.scheduleRoundsIfNeeded();
+    rollCalls.scheduleRoundsUnlessIdle();
   }
 
   private void unblockOtherGroups(RollCallRound current) {

@@ -479,9 +479,8 @@ public final class RollCalls {
               || (isWarm && now - group.lastRoundStartNanos >= group.refreshIntervalNanos);
       if (isDue && (group.hasWaiting() || group.acceptsReads(now)) && group.mayStartRound(now)) {
         blockingRounds += group.startRound(now) ? 1 : 0;
-      } else if (!isDue && !isWarm && !group.needsChecks()) {
-        active.remove(group);
-        group.isActive = false;
+      } else {
+        deactivateIfIdle(group, now);
       }
     }
     scheduleCheck();
@@ -490,18 +489,26 @@ public final class RollCalls {
 
   void onRoundUnblocked() {
     blockingRounds--;
-    scheduleRoundsIfNeeded();
+    scheduleRoundsUnlessIdle();
   }
 
   /** Spares a lone reader a further turn of the event loop after each round. */
-  void scheduleRoundsIfNeeded() {
-    for (GroupRollCaller group : active) {
-      if (warmingScheduled || group.hasWaiting()) {
-        scheduleRounds();
-        return;
-      }
+  void scheduleRoundsUnlessIdle() {
+    if (active.size() == 1) {
+      deactivateIfIdle(active.getFirst(), now());
     }
-    reportSize();
+    if (active.isEmpty()) {
+      reportSize();
+    } else {
+      scheduleRounds();
+    }
+  }
+
+  private void deactivateIfIdle(GroupRollCaller group, long now) {
+    if (!group.hasWaiting() && group.refreshUntilNanos - now <= 0 && !group.needsChecks()) {
+      active.remove(group);
+      group.isActive = false;
+    }
   }
 
   private void scheduleCheck() {
