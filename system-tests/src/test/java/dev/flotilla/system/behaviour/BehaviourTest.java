@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * -Dflotilla.behaviour=CHECKOUT} first records what that built checkout answers.
  */
 final class BehaviourTest {
-  private static final String RECORDING = "0.6.0.jsonl";
+  private static final String RECORDING = "0.7.0.jsonl";
   private static final Pattern ROUTE = Pattern.compile("(?m)^## `([A-Z]+ /\\S*)`$");
 
   @TempDir Path temp;
@@ -44,7 +44,7 @@ final class BehaviourTest {
 
   /** Also allows the intended changes of all later releases. */
   @ParameterizedTest
-  @CsvSource({"0.3.0, 0.4.0 0.5.0", "0.4.0, 0.5.0", "0.5.0, ''"})
+  @CsvSource({"0.3.0, 0.4.0 0.5.0 0.6.0", "0.4.0, 0.5.0 0.6.0", "0.5.0, 0.6.0", "0.6.0, ''"})
   @Timeout(600)
   void responsesMatchTheRecordingsOfEarlierReleases(String release, String later) throws Exception {
     List<String> inherited = new ArrayList<>(Answer.lines("intended.txt"));

@@ -43,7 +43,7 @@ class HelmUpgradeTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"})
+  @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"})
   void everyTemplateRendersAsInANewInstallation(String release) throws IOException {
     for (String values : List.of("{}", EVERYTHING)) {
       assertThat(reusing(release).render(values)).isEqualTo(Chart.copy(directory).render(values));
@@ -52,7 +52,16 @@ class HelmUpgradeTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {WITHOUT_TLS, "0.1.0-cac1a9d0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"})
+      strings = {
+        WITHOUT_TLS,
+        "0.1.0-cac1a9d0",
+        "0.2.0",
+        "0.3.0",
+        "0.4.0",
+        "0.5.0",
+        "0.6.0",
+        "0.7.0"
+      })
   void aValueThatWasAddedSinceHasItsDefault(String release) throws IOException {
     String rendered =
         reusing(release)
