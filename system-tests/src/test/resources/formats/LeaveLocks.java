@@ -1,4 +1,5 @@
 import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
 import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.GroupCalls;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -30,7 +32,8 @@ import java.util.stream.Stream;
  * destroy a list. The second has committed: it copies that list, and its lock is not resolved yet.
  * The nodes end both after two seconds.
  *
- * <p>Arguments: the cluster file, the key of the list, and a new key for each transaction.
+ * <p>Arguments: the cluster file, the key of the list, and a new key for each transaction. From
+ * level 8 on, the number of a Redis database may follow, for an undecided flush.
  */
 final class LeaveLocks {
   private static final long PATIENCE_NANOS = Duration.ofMinutes(1).toNanos();
@@ -47,11 +50,14 @@ final class LeaveLocks {
   public static void main(String[] arguments) throws IOException {
     Layout layout =
         CurrentLayout.lastKnown(ClusterYaml.read(Path.of(arguments[0]), Overrides.none())).layout();
-    new LeaveLocks(layout).run(bytes(arguments[1]), bytes(arguments[2]), bytes(arguments[3]));
+    OptionalInt flushed = Stream.of(arguments).skip(4).mapToInt(Integer::parseInt).findFirst();
+    new LeaveLocks(layout)
+        .run(bytes(arguments[1]), bytes(arguments[2]), bytes(arguments[3]), flushed);
     Runtime.getRuntime().halt(0);
   }
 
-  private void run(ByteString list, ByteString dropped, ByteString copy) throws IOException {
+  private void run(ByteString list, ByteString dropped, ByteString copy, OptionalInt flushed)
+      throws IOException {
     ByteString anchor =
         Stream.iterate(1, number -> number + 1)
             .map(number -> bytes("anchor-txn-" + number))
@@ -72,6 +78,9 @@ final class LeaveLocks {
     }
 
     long ballot = System.currentTimeMillis();
+    if (flushed.isPresent()) {
+      prepareFlush(attempt(ballot - 1, anchor), list, flushed.getAsInt());
+    }
     prepare(attempt(ballot, anchor), destroy, text(dropped));
     Attempt second = attempt(ballot + 1, anchor);
     Command.Builder commit = Command.newBuilder().setClientIdLow(ballot).setSeq(1);
@@ -104,6 +113,18 @@ final class LeaveLocks {
     Command.Builder step = Command.newBuilder();
     step.getPrepareBuilder().setAttempt(attempt).setKeep(Keep.KEEP_OUTCOME).setPart(part(writes));
     return send(writes[0].getKey(), step);
+  }
+
+  /** The step is built from text, because this file must also compile with earlier releases. */
+  private void prepareFlush(Attempt attempt, ByteString keyOfGroup, int database)
+      throws IOException {
+    int slot = layout.slots().ranges(groupOf(keyOfGroup)).getFirst().from();
+    Command.Builder step = Command.newBuilder();
+    TextFormat.merge(
+        "prepare_flush { attempt { %s } databases: %d slot: %d }"
+            .formatted(TextFormat.printer().printToString(attempt), 1 << database, slot),
+        step);
+    send(keyOfGroup, step);
   }
 
   private CommandResult send(ByteString key, Command.Builder step) throws IOException {

@@ -71,12 +71,44 @@ write_keys_of_format_7() {
   change "SELECT 14; MSET $(many 50 'flushed@ @')"
 }
 
-# The script writes more than one command can carry, so it runs as a large transaction. FLUSHDB deletes in batches.
+# The script writes more than one command can carry, so it runs as a large transaction. FLUSHDB deletes in batches
+# below level 8.
 change_keys_of_format_7() {
   change "HPERSIST fields FIELDS 1 field1; HPEXPIRE fields 1 FIELDS 1 field2; HGETDEL fields FIELDS 1 field3"
   change "FUNCTION LOAD \"#!lua name=large\\nredis.register_function('push', function(keys) \
     for i = 1, 5 do redis.call('RPUSH', keys[1], string.rep(i, 1000000)) end end)\"; FCALL push 1 large-list"
   change "SELECT 13; DELEX counted1 IFEQ 1; SELECT 14; FLUSHDB"
+}
+
+# What release 0.7 has added: values beyond 4 MiB, in overflow pages. Each page differs from the others, so that a
+# misplaced one shows, and yet they compress well.
+write_keys_of_format_8() {
+  change "FUNCTION LOAD \"#!lua name=paged\\nredis.register_function('page', function(keys) \
+    local runs = {} for i = 1, 500 do runs[i] = string.rep(string.format('%04d', i), 2500) end \
+    local value = table.concat(runs) redis.call('SET', keys[1], value) \
+    return redis.call('HSET', keys[2], 'field', value) end)\"; FCALL page 2 paged-string paged-hash"
+}
+
+# SETRANGE stores so few bytes as patches beside their page.
+change_keys_of_format_8() {
+  change "SETRANGE paged-string 3000000 patch; APPEND paged-string end; HSET paged-hash small 1"
+}
+
+# These keys are for leave_unswept_keys, and take many steps to sweep. Those of database 12 are in so many slots that
+# the flush marks every slot.
+write_keys_to_sweep() {
+  change "FCALL page 2 unswept-string unswept-hash"
+  change "SELECT 12; MSET $(many 700 'unswept@ @'); HSET after-flush-hash old 1"
+}
+
+# Leaves a flush and deleted large values whose records are still stored, if the recording ends at once. Prints what
+# the keys must come to. The argument is a command that logs in.
+leave_unswept_keys() {
+  local flush='SELECT 12; FLUSHDB; SET after-flush new; HSET after-flush-hash new 1'
+  change "${1:-PING}; $flush; SELECT 0; DEL unswept-string unswept-hash"
+  echo 'EXISTS unswept-string unswept-hash => :0 +OK'
+  echo 'SELECT 12; DBSIZE; EXISTS unswept1 unswept350 unswept700 => +OK :2 :0 +OK'
+  echo 'SELECT 12; GET after-flush; HGETALL after-flush-hash => +OK $3 new *2 $3 new $1 1 +OK'
 }
 
 # Prints lines of the form COMMANDS => REPLIES.
@@ -99,6 +131,10 @@ expect_typed_keys() {
     'HLEN fields' 'HPEXPIRETIME fields FIELDS 4 field1 field2 field3 field200' 'HGET fields field200'
     'LLEN large-list' 'SELECT 13; DBSIZE' 'SELECT 14; DBSIZE'
   )
+  ((format < 8)) || questions+=(
+    'STRLEN paged-string' 'GETRANGE paged-string 2999996 3000011' 'HSTRLEN paged-hash field' 'HGET paged-hash small'
+    'SELECT 13; GET counted'
+  )
   for key in string small-hash hash '{pages}list' set zset stream deleted expired; do
     questions+=("TYPE $key; PEXPIRETIME $key")
   done
@@ -109,13 +145,16 @@ expect_typed_keys() {
 }
 
 # Leaves an undecided and a committed transaction for two seconds, and prints what they must come to. Their keys have
-# "txn-" in their names. Arguments: the cluster file, and a new name.
+# "txn-" in their names. From format 8 on, it also leaves an undecided flush of database 13. Arguments: the cluster
+# file, and a new name.
 leave_locks() {
-  local dropped="{pages}txn-dropped-$2" copy="{pages}txn-copy-$2" lib
+  local dropped="{pages}txn-dropped-$2" copy="{pages}txn-copy-$2" lib flushed=()
+  ((format < 8)) || flushed=(13)
   echo "EXISTS $dropped => :0 +OK"
   echo "LRANGE $copy 0 -1; PEXPIRETIME $copy => $changed_list"
   lib=$(dirname "$(readlink -f "$flotilla")")
   [[ -d "$lib/lib" ]] || lib+=/launcher/target/flotilla
   "$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
-    -cp "$lib/lib/*" "$out/LeaveLocks.java" "$1" 'redis/0/{pages}list' "redis/0/$dropped" "redis/0/$copy" >&2
+    -cp "$lib/lib/*" "$out/LeaveLocks.java" "$1" 'redis/0/{pages}list' "redis/0/$dropped" "redis/0/$copy" \
+    "${flushed[@]}" >&2
 }

@@ -7,8 +7,11 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
 
 /**
  * The keys that {@code typed-keys.sh} in {@code formats} has written, from release 0.4 on.
@@ -18,8 +21,8 @@ import java.util.stream.Gatherers;
  */
 record RecordedRedisKeys(Path folder, int port) {
   /** Whether a key was written after the release had listed its keys. */
-  static boolean isOfAnUnfinishedTransaction(String key) {
-    return key.contains("txn-");
+  static boolean isWrittenAfterListing(String key) {
+    return key.contains("txn-") || key.startsWith("redis/12/after-flush");
   }
 
   /**
@@ -76,6 +79,27 @@ record RecordedRedisKeys(Path folder, int port) {
     assertSameReplies();
     assertThat(ask("XADD stream 100-1 a b")).as("the id of a deleted entry").startsWith("-ERR");
     assertThat(ask("XADD stream 100-* a b; XLEN stream")).isEqualTo("$5 100-2 :90 +OK");
+  }
+
+  /**
+   * Checks every byte of the values in overflow pages, which are too large for a recorded reply.
+   */
+  void assertPagedValues() throws IOException {
+    String value =
+        IntStream.rangeClosed(1, 500)
+            .mapToObj(run -> Integer.toString(10_000 + run).substring(1).repeat(2_500))
+            .collect(Collectors.joining());
+    assertLongReply("HGET paged-hash field", value);
+    StringBuilder changed = new StringBuilder(value).replace(3_000_000, 3_000_005, "patch");
+    assertLongReply("GET paged-string", changed.append("end").toString());
+  }
+
+  /** Reports only the position of a difference, because a failure would print megabytes. */
+  private void assertLongReply(String command, String value) throws IOException {
+    String expected = RedisOrders.bulk(value) + " +OK";
+    assertThat(Arrays.mismatch(ask(command).toCharArray(), expected.toCharArray()))
+        .as("the first wrong character in the reply to %s", command)
+        .isEqualTo(-1);
   }
 
   /** Sends commands that have {@code "; "} between them, and then QUIT. */

@@ -44,6 +44,8 @@ import tools.jackson.databind.JsonNode;
  * command's semantics have changed: never re-record such a backup.
  */
 final class StoredBackupTest {
+  private static final String OF_LEVEL_8 = "backup-0.7.0";
+
   @TempDir Path temp;
 
   @ParameterizedTest
@@ -53,7 +55,8 @@ final class StoredBackupTest {
         "backup-0.3.0-every-operation",
         "backup-0.4.0",
         "backup-0.5.0",
-        "backup-0.6.0"
+        "backup-0.6.0",
+        "backup-0.7.0"
       })
   void itsLogReplaysToWhatItsReleaseAnswered(String name) throws IOException {
     var _ = RecordedData.unpack(name, temp);
@@ -65,6 +68,7 @@ final class StoredBackupTest {
     Map<String, String> replayed = new TreeMap<>();
     StringBuilder etcd = new StringBuilder();
     UnfinishedPage.Builder unfinished = UnfinishedPage.newBuilder();
+    UnsweptRecords unswept = new UnsweptRecords();
     try (OpenArchive open = new TargetOptions().open(temp.resolve("target").toString());
         WorkDirectory work = new WorkDirectory(temp)) {
       RestorePoint point = open.archive().choose(new RestoreGoal.NewestCut(), (String) null);
@@ -78,18 +82,24 @@ final class StoredBackupTest {
                 .forEach(key ->
                     replayed.put(key.getKey().toStringUtf8(), key.getValue().toStringUtf8()));
             unfinished.mergeFrom(unfinished(group, point.cut().getMillis()));
+            unswept.add(group.engine());
           } else if (group.name().equals("etcd")) {
             etcd.append(asEtcdctlPrints(group));
           }
         }
       }
     }
-    if (!name.startsWith("backup-0.3")) {
+    if (name.equals(OF_LEVEL_8)) {
+      // The additional lock is that of the flush, and the additional decision that of the last DEL.
+      assertThat(unfinished.getLocksList()).as("the locks at the last cut").hasSize(3);
+      assertThat(unfinished.getDecisionsList()).hasSize(2);
+      unswept.assertEveryKindIsStored();
+    } else if (!name.startsWith("backup-0.3")) {
       assertThat(unfinished.getLocksList()).as("the locks at the last cut").hasSize(2);
       assertThat(unfinished.getDecisionsList()).hasSize(1);
     }
-    exported.keySet().removeIf(RecordedRedisKeys::isOfAnUnfinishedTransaction);
-    replayed.keySet().removeIf(RecordedRedisKeys::isOfAnUnfinishedTransaction);
+    exported.keySet().removeIf(RecordedRedisKeys::isWrittenAfterListing);
+    replayed.keySet().removeIf(RecordedRedisKeys::isWrittenAfterListing);
     assertThat(replayed.keySet()).isEqualTo(exported.keySet());
     exported.keySet().removeIf(RecordedRedisKeys::isLarge);
     replayed.keySet().removeIf(RecordedRedisKeys::isLarge);
@@ -113,7 +123,8 @@ final class StoredBackupTest {
         "backup-0.3.0-every-operation",
         "backup-0.4.0",
         "backup-0.5.0",
-        "backup-0.6.0"
+        "backup-0.6.0",
+        "backup-0.7.0"
       })
   void itIsListedAndVerifiedAndStaysAsItIs(String name) throws IOException {
     var _ = RecordedData.unpack(name, temp);
@@ -163,7 +174,7 @@ final class StoredBackupTest {
 
   @Tag("slow")
   @ParameterizedTest
-  @ValueSource(strings = {"backup-0.4.0", "backup-0.5.0", "backup-0.6.0"})
+  @ValueSource(strings = {"backup-0.4.0", "backup-0.5.0", "backup-0.6.0", "backup-0.7.0"})
   void aRestoreKeepsTypedKeysAndEndsTheTransactionsOfItsCut(String name) throws Exception {
     var _ = RecordedData.unpack(name, temp);
     String target = temp.resolve("target").toString();
@@ -186,6 +197,9 @@ final class StoredBackupTest {
           .untilAsserted(() -> assertThat(typed.ask("EXISTS hash")).isEqualTo(":1 +OK"));
       typed.assertSameReplies();
       typed.assertTheyGrow();
+      if (name.equals(OF_LEVEL_8)) {
+        typed.assertPagedValues();
+      }
       if (!name.equals("backup-0.4.0")) {
         assertThat(json("quota", "-c", file).findValuesAsString("prefix"))
             .containsExactly("redis/15/");

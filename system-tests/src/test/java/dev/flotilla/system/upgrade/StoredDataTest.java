@@ -3,6 +3,10 @@ package dev.flotilla.system.upgrade;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.engine.RocksDbEngine;
+import dev.flotilla.kv.engine.RocksDbLibrary;
+import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.server.config.ClusterConfig;
@@ -37,6 +41,9 @@ import tools.jackson.databind.JsonNode;
 /**
  * The data of every release opens whole: keys, values, revisions and expiry, and from format 5 on
  * typed keys and the locks of transactions. The cluster can then be finalized and grow.
+ *
+ * <p>The recordings {@code format-8-early} come from a build between 0.6.0 and 0.7.0, which had
+ * neither overflow pages nor the atomic flush.
  */
 final class StoredDataTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -81,11 +88,30 @@ final class StoredDataTest {
         "format-6-stopped",
         "format-7-killed",
         "format-7-stopped",
+        "format-8-early-killed",
+        "format-8-early-stopped",
         "format-8-killed",
         "format-8-stopped"
       })
   void opensWithItsTypedKeysAndEndsItsTransactions(String name) throws Exception {
     open(name, true);
+  }
+
+  /** Only a clean stop leaves all records in the engine, where they can be read without a node. */
+  @Tag("slow")
+  @Test
+  void format8IsRecordedInTheMiddleOfItsSweeps() throws IOException {
+    Path node = RecordedData.unpack("format-8-stopped", temp).resolve("n1");
+    UnsweptRecords records = new UnsweptRecords();
+    RocksDbLibrary.load(List.of(temp));
+    try (RocksDbResources resources = new RocksDbResources()) {
+      for (String group : List.of("g1", "g2")) {
+        try (KvEngine engine = new RocksDbEngine(node, "groups/" + group + "/state", resources)) {
+          records.add(engine);
+        }
+      }
+    }
+    records.assertEveryKindIsStored();
   }
 
   private void open(String name, boolean hasTypesAndLocks) throws Exception {
@@ -95,12 +121,16 @@ final class StoredDataTest {
     ClusterConfig.Endpoint redis = LocalLayout.defaultRedisEndpoint(port).orElseThrow();
     ClusterConfig config = stored.with(stored.balancer().withRedis(redis));
     RecordedRedisKeys typed = new RecordedRedisKeys(temp, redis.listen().port());
+    boolean hasPagedValues = name.matches("format-8-(killed|stopped)");
     balancer = "http://" + config.balancer().advertise();
     try (InJvmCluster cluster = ClusterBuilder.inThisJvm(config)) {
       cluster.awaitReady();
       if (hasTypesAndLocks) {
         awaitAnAbort(config);
         typed.assertSameReplies();
+      }
+      if (hasPagedValues) {
+        typed.assertPagedValues();
       }
       JsonNode keys = Json.MAPPER.readTree(temp.resolve("keys.json")).path("keys");
       List<String> values = Files.readAllLines(temp.resolve("values.txt"));
@@ -128,6 +158,9 @@ final class StoredDataTest {
       assertSameKeys(keys, values);
       if (hasTypesAndLocks) {
         typed.assertTheyGrow();
+      }
+      if (hasPagedValues) {
+        typed.assertPagedValues();
       }
       assertThat(
               send("POST", "/api/write", "{\"data\":\"4\"}", "Content-Type", "application/json")
@@ -172,8 +205,8 @@ final class StoredDataTest {
       String value = RecordedRedisKeys.isOfRedis(name) ? "" : send("GET", path(key), "").body();
       found.put(name, describe(key, value));
     }
-    expected.keySet().removeIf(RecordedRedisKeys::isOfAnUnfinishedTransaction);
-    found.keySet().removeIf(RecordedRedisKeys::isOfAnUnfinishedTransaction);
+    expected.keySet().removeIf(RecordedRedisKeys::isWrittenAfterListing);
+    found.keySet().removeIf(RecordedRedisKeys::isWrittenAfterListing);
     assertThat(found).isEqualTo(expected);
   }
 

@@ -30,7 +30,7 @@ final class UndeleteOfReleasesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"0.3.0", "0.4.0", "0.5.0", "0.6.0"})
+  @ValueSource(strings = {"0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"})
   void keysGetTheirNewPrefixAndNoFileIsOverwritten(String release) throws IOException {
     var _ = RecordedData.unpack("backup-" + release, temp);
     assertThat(undelete("--prefix=", "--into-prefix=old/")).as(run::err).isEqualTo(ExitCode.DONE);
