@@ -3,9 +3,11 @@ package dev.flotilla.system.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
+import dev.flotilla.system.cluster.ProcessCluster;
 import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.cluster.ServerProcess;
 import dev.flotilla.testing.FreePorts;
@@ -55,7 +57,8 @@ final class RollingUpgradeIT {
   /**
    * From feature level 5 on, transactions and Redis commands work with any mix of old and new
    * balancers and nodes, and their data remains usable after a rollback. At the end, every key is
-   * verified in the cluster and in each backup that the earlier release took.
+   * verified in the cluster and in the backups that either release took. The earlier release must
+   * also restore the one that this release took before finalizing, or a rollback would lose it.
    */
   private void upgradeUnderRedisClients(Release old, String version, String level)
       throws Exception {
@@ -68,6 +71,7 @@ final class RollingUpgradeIT {
     collections = new RedisCollections(port, "ann", token);
     orders = new RedisOrders(port, "ann", token);
     List<Backup> backups = new ArrayList<>();
+    Backup beforeFinalizing;
     try (ClientApplication oldDirect = everyOperation(old, cluster.grpcAddress(1));
         ClientApplication newDirect = everyOperation(Release.THIS, cluster.grpcAddress(1));
         ClientApplication oldWithToken = everyOperation(old, url, token);
@@ -103,6 +107,8 @@ final class RollingUpgradeIT {
       cluster.roll("n2", "n3");
       cluster.assertRunning(level);
       assertAllWorks.accept("new");
+      beforeFinalizing = backUp(Release.THIS, "new");
+      backups.add(beforeFinalizing);
 
       cluster.restartBalancer(old);
       cluster.install(old);
@@ -121,6 +127,7 @@ final class RollingUpgradeIT {
       awaitOnlyTheNewBalancer();
       finalizeUpgrade();
       assertAllWorks.accept("finalized");
+      backups.add(backUp(Release.THIS, "finalized"));
     }
     PlainKeys finalized = PlainKeys.read(cluster.grpcAddress(1));
     cluster.stopLoad();
@@ -133,6 +140,7 @@ final class RollingUpgradeIT {
     for (Backup backup : backups) {
       assertRestores(backup, token);
     }
+    assertRestoresWith(old, beforeFinalizing, token);
   }
 
   /** Verifies every key through a Redis port, and returns the number of orders. */
@@ -167,26 +175,46 @@ final class RollingUpgradeIT {
     return new Backup(target, before, contents());
   }
 
+  private ClusterBuilder emptyCluster() throws IOException {
+    return ClusterBuilder.in(Files.createTempDirectory(temp, "restored"))
+        .named("upgraded")
+        .withoutBootstrap()
+        .nodes(1)
+        .group("g1", "n1")
+        .redisPort();
+  }
+
   private void assertRestores(Backup backup, String token) throws IOException {
-    ClusterBuilder builder =
-        ClusterBuilder.in(Files.createTempDirectory(temp, "restored"))
-            .named("upgraded")
-            .withoutBootstrap()
-            .nodes(1)
-            .group("g1", "n1")
-            .redisPort();
+    ClusterBuilder builder = emptyCluster();
     String file = builder.file().toString();
     try (InJvmCluster restored = builder.inThisJvm()) {
       CommandRun run = new CommandRun();
       assertThat(run.run("restore", backup.target().toString(), "--open", "-c", file))
           .as(run::err)
           .isZero();
-      int port = restored.config().balancer().redis().listen().port();
-      assertThat(readRedisKeys(port, token, backup.before().elements()))
-          .isBetween(backup.before().orders(), backup.after().orders());
-      PlainKeys.read(restored.config().node(1).grpcAddress())
-          .assertBetween(backup.before().keys(), backup.after().keys());
+      assertHolds(restored.config(), backup, token);
     }
+  }
+
+  /** The command, the node and the balancer all run the earlier release. */
+  private void assertRestoresWith(Release old, Backup backup, String token) throws Exception {
+    try (ProcessCluster restored = emptyCluster().release(old).processes()) {
+      restored.node(1).start();
+      String target = backup.target().toString();
+      String file = restored.file().toString();
+      Release.Ran ran = old.run("restore", target, "--open", "--timeout", "2m", "-c", file);
+      assertThat(ran.exitCode()).as(ran.output()).isZero();
+      restored.balancer().start();
+      assertHolds(restored.config(), backup, token);
+    }
+  }
+
+  private void assertHolds(ClusterConfig restored, Backup backup, String token) throws IOException {
+    int port = restored.balancer().redis().listen().port();
+    assertThat(readRedisKeys(port, token, backup.before().elements()))
+        .isBetween(backup.before().orders(), backup.after().orders());
+    PlainKeys.read(restored.node(1).grpcAddress())
+        .assertBetween(backup.before().keys(), backup.after().keys());
   }
 
   /**
