@@ -12,13 +12,14 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 
 /**
  * Background threads that write keys and increment counters with the Java client. Despite leader
  * failures, no request may fail, and each must take effect exactly once.
  */
-final class CountingWriters implements AutoCloseable {
+public final class CountingWriters implements AutoCloseable {
   private static final int THREADS = 6;
 
   private final AtomicBoolean stopped = new AtomicBoolean();
@@ -26,17 +27,24 @@ final class CountingWriters implements AutoCloseable {
   private final AtomicLong slowestNanos = new AtomicLong();
   private final List<Writer> writers = new ArrayList<>();
   private final FlotillaClient client;
+  private final Duration pause;
 
   /** Starts the writers. No other test step may use the key prefix. */
   CountingWriters(SharedCluster cluster, String prefix) {
-    client = cluster.client();
+    this(cluster.client(), prefix, Duration.ZERO);
+  }
+
+  /** Starts writers that pause after each round. Closing them closes the client. */
+  public CountingWriters(FlotillaClient client, String prefix, Duration pause) {
+    this.client = client;
+    this.pause = pause;
     for (int i = 0; i < THREADS; i++) {
       writers.add(new Writer(prefix + i));
     }
   }
 
   /** Waits until each writer has completed a round that started after this call. */
-  void awaitProgress() {
+  public void awaitProgress() {
     for (Writer writer : writers) {
       long wanted = writer.rounds.get() + 2;
       Awaitility.await(writer.name + " goes on")
@@ -48,7 +56,7 @@ final class CountingWriters implements AutoCloseable {
   }
 
   /** Stops the writers, verifies every key, and returns a one-line summary. */
-  String finish() throws InterruptedException {
+  public String finish() throws InterruptedException {
     stopped.set(true);
     for (Writer writer : writers) {
       writer.thread.join();
@@ -102,6 +110,7 @@ final class CountingWriters implements AutoCloseable {
           timed(() -> client.add(counter((int) (rounds.get() % COUNTERS)), 1));
           timed(() -> client.put(name + "/last", Long.toString(rounds.get() + 1)));
           rounds.incrementAndGet();
+          LockSupport.parkNanos(pause.toNanos());
         } catch (FlotillaException e) {
           failures.add(name + ", round " + rounds + ": " + e);
           return;

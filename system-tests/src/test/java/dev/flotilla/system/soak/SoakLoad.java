@@ -1,11 +1,13 @@
-package dev.flotilla.system.e2e;
+package dev.flotilla.system.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Keyspace;
+import dev.flotilla.client.KeyspaceEntry;
 import dev.flotilla.client.Request;
+import dev.flotilla.client.StoredValue;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.proto.etcd.v3.CompactionRequest;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
@@ -17,6 +19,7 @@ import io.grpc.ManagedChannel;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -24,6 +27,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /** A soak workload that imitates months of use in rounds. Each round removes its temporary keys. */
@@ -40,6 +44,8 @@ final class SoakLoad implements AutoCloseable {
   /** The total size of the permanent values, sharded and in the etcd keyspace. */
   static final long LIVE_BYTES = 2L * STABLE_KEYS * STABLE_BYTES;
 
+  private final List<String> stableValues =
+      Stream.generate(() -> text(STABLE_BYTES)).limit(STABLE_KEYS).toList();
   private final String[] nodes;
   private final FlotillaClient client;
   private final Keyspace keyspace;
@@ -78,9 +84,21 @@ final class SoakLoad implements AutoCloseable {
     inParallel(
         STABLE_KEYS,
         i -> {
-          client.put("config/" + i, text(STABLE_BYTES));
-          keyspace.put("config/" + i, text(STABLE_BYTES));
+          client.put("config/" + i, stableValues.get(i));
+          keyspace.put("config/" + i, stableValues.get(i));
         });
+  }
+
+  void assertStableKeysAreIntact() {
+    assertThat(IntStream.range(0, STABLE_KEYS).filter(i -> !isIntact(i)))
+        .as("stable keys that are lost or changed")
+        .isEmpty();
+  }
+
+  private boolean isIntact(int stableKey) {
+    Optional<String> written = Optional.of(stableValues.get(stableKey));
+    return client.get("config/" + stableKey).map(StoredValue::text).equals(written)
+        && keyspace.get("config/" + stableKey).map(KeyspaceEntry::text).equals(written);
   }
 
   void round(int round) {
@@ -116,7 +134,7 @@ final class SoakLoad implements AutoCloseable {
     assertThat(client.add("visits", 0)).isEqualTo((round + 1L) * SHORT_CLIENTS);
   }
 
-  private static RangeRequest.Builder prefix(String prefix) {
+  static RangeRequest.Builder prefix(String prefix) {
     ByteString start = ByteString.copyFromUtf8(prefix);
     return RangeRequest.newBuilder().setKey(start).setRangeEnd(KeyInterval.afterPrefix(start));
   }
