@@ -1,5 +1,7 @@
 package dev.flotilla.kv.engine;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -7,13 +9,16 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.Properties;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.Checkpoint;
+import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
+import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
@@ -262,10 +267,23 @@ final class RocksDatabase implements AutoCloseable {
         .setPinL0FilterAndIndexBlocksInCache(resources.canPinLevel0());
   }
 
+  /** Returns the defaults, with the option that has no setter in Java. */
+  private Options baseOptions() {
+    Properties properties = new Properties();
+    // Blocks of deleted files would otherwise stay until the cache is full, so the memory of a
+    // node with little data would grow for hours. The value is the one that RocksDB suggests.
+    properties.setProperty("uncache_aggressiveness", "300");
+    try (DBOptions database = new DBOptions();
+        ColumnFamilyOptions family =
+            requireNonNull(ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties))) {
+      return register(new Options(database, family));
+    }
+  }
+
   @SuppressWarnings("deprecation") // No other option limits flushes and compactions separately.
   private Options options(RocksDbResources resources, int staggerIndex) {
     long memtableBytes = resources.options().memtableBytesPerEngine();
-    return register(new Options())
+    return baseOptions()
         .setEnv(resources.env())
         .setWriteBufferManager(resources.writeBufferManager())
         .setWriteBufferSize(memtableBytes)

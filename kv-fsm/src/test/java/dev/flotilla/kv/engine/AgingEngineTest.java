@@ -168,6 +168,21 @@ final class AgingEngineTest {
   }
 
   @Test
+  void blocksOfDeletedTablesLeaveTheCache() {
+    int liveKeys = 1_000;
+    int valueBytes = 2_000;
+    for (int round = 0; round < 6; round++) {
+      put("live", 0, liveKeys, valueBytes);
+      engine.flush();
+      engine.reclaimSpace();
+      resources.reclaimRequestedSpace();
+      read("live", liveKeys, liveKeys);
+    }
+
+    assertThat(resources.cache().getUsage()).isLessThan(2L * liveKeys * valueBytes);
+  }
+
+  @Test
   void spaceThatWasFreedBeforeARestartIsGivenBack() throws IOException {
     put("large", 0, 12, MEGABYTE);
     engine.flush();
