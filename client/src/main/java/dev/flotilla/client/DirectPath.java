@@ -186,6 +186,8 @@ final class DirectPath implements ClusterPath {
 
   @Override
   public void close() {
+    // The closed connections would start a rediscovery on the network that is about to end.
+    router.setUnreachableAction(() -> {});
     watches.close();
     // Transactions release their locks in the background. Wait for that, so that a program that
     // exits after a transaction leaves no keys locked.
