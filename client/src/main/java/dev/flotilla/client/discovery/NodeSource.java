@@ -75,6 +75,9 @@ record NodeSource(NodeAddress address, Network network, boolean tls) implements 
   }
 
   private CompletableFuture<String> diagnoseConnection(Status status, Duration timeout) {
+    if (network.nextLoop().isShuttingDown()) {
+      return completedFuture("this client was closed");
+    }
     if (DiscoveryException.isRefusedConnection(status.getCause())) {
       return completedFuture("nothing listens there");
     }
