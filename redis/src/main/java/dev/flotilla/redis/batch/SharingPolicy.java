@@ -47,7 +47,7 @@ final class SharingPolicy {
    */
   private static final long SUSPENSION_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** So many shared commits pay for a rejection. Many groups have hundreds of them each second. */
+  /** The shared commits that pay for one rejection without a suspension. */
   private static final int COMMITS_PER_REJECTION = 4;
 
   private static final int MAX_CREDITS = 8 * COMMITS_PER_REJECTION;
@@ -72,7 +72,7 @@ final class SharingPolicy {
   /** The moving average of each group's time for a Prepare or Commit, by group id. */
   private long[] usualStepNanos = new long[0];
 
-  /** The recent shared commits that have not paid for a rejection. */
+  /** The shared commits that have not yet paid for a rejection. */
   private int credits;
 
   private volatile long suspendedUntilNanos;
