@@ -129,7 +129,7 @@ final class RedisOrders implements AutoCloseable {
       String all = array(count, RedisOrders::bulk);
       assertThat(redis.call("LRANGE queue 0 -1")).isEqualTo(all);
       assertThat(redis.call("ZRANGE due 0 -1")).isEqualTo(all);
-      assertThat(redis.call("SORT open")).isEqualTo(all);
+      assertThat(redis.call("SMEMBERS open").split(" ")).containsExactlyInAnyOrder(all.split(" "));
       assertThat(redis.call("HLEN orders")).isEqualTo(":" + count);
       assertThat(redis.call("HMGET orders " + joined(count, Integer::toString))).isEqualTo(all);
       assertThat(redis.call("MGET " + joined(count, n -> "order:" + n))).isEqualTo(all);
