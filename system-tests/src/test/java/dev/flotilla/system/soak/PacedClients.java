@@ -30,7 +30,9 @@ import org.awaitility.Awaitility;
  * result, and fails the test.
  */
 final class PacedClients implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+
+  /** The back-off of a client, which would otherwise reconnect in a busy loop during an outage. */
   private static final Duration PAUSE_AFTER_ERROR = Duration.ofMillis(200);
 
   /** A busy machine can time a request out without any fault, so a few errors are allowed. */
@@ -92,7 +94,7 @@ final class PacedClients implements AutoCloseable {
     Map<Client<?>, Long> before = new LinkedHashMap<>();
     clients.forEach(client -> before.put(client, client.operations.get()));
     Awaitility.await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .failFast(this::assertNoViolation)
         .untilAsserted(() ->
             assertThat(clients)
@@ -104,8 +106,8 @@ final class PacedClients implements AutoCloseable {
   void assertHealthy() {
     assertNoViolation();
     assertThat(clients)
-        .filteredOn(client -> System.nanoTime() - client.lastSuccessNanos > PATIENCE.toNanos())
-        .as("clients without a success for %s", PATIENCE)
+        .filteredOn(client -> System.nanoTime() - client.lastSuccessNanos > TIMEOUT.toNanos())
+        .as("clients without a success for %s", TIMEOUT)
         .isEmpty();
   }
 
@@ -120,7 +122,7 @@ final class PacedClients implements AutoCloseable {
   void finish() throws Exception {
     for (Client<?> client : clients.reversed()) {
       client.stopped = true;
-      assertThat(client.thread.join(PATIENCE)).as("%s stops", client).isTrue();
+      assertThat(client.thread.join(TIMEOUT)).as("%s stops", client).isTrue();
     }
     assertNoViolation();
     for (Client<?> client : clients) {

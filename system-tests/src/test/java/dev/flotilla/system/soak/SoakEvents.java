@@ -14,7 +14,7 @@ import java.time.Duration;
 
 /** What happens to the cluster while its clients run. */
 final class SoakEvents {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final TestCluster cluster;
   private final SoakProcesses processes;
@@ -49,7 +49,7 @@ final class SoakEvents {
   /** Kills the balancer and the node that leads g1 and etcd, and starts both again. */
   void killMachine() throws IOException {
     String node = cluster.awaitLeaderOf("g1");
-    cluster.makeLeader("etcd", ProcessCluster.id(node), PATIENCE);
+    cluster.makeLeader("etcd", ProcessCluster.id(node), TIMEOUT);
     processes.assertAllAlive();
     clients.beginOutage();
     cluster.killWithBalancer(node);
