@@ -56,7 +56,7 @@ final class SoakEvents {
     // The other nodes must serve without the machine, and it must have writes to catch up on.
     counters.awaitProgress();
     cluster.startBalancer();
-    cluster.startNode(node);
+    cluster.startNode(node, "--set", SoakIT.SMALL_LOG);
     processes.awaitSuccessor(node);
     processes.awaitSuccessor(Supervisor.BALANCER);
     cluster.awaitCaughtUp();

@@ -49,7 +49,7 @@ final class SoakIT {
    * A log grows to its limit and then shrinks. With the default limit, one such cycle would take
    * longer than a quarter of an hour, and quarters could not be compared.
    */
-  private static final String SMALL_LOG = "limits.wal-bytes=64MiB";
+  static final String SMALL_LOG = "limits.wal-bytes=64MiB";
 
   private interface Action {
     void run() throws IOException;
