@@ -211,13 +211,13 @@ public final class SampleTables {
         .toList();
   }
 
-  /** Formats an experiment-specific metric as its median. */
+  /** Formats an experiment-specific metric as its median, without decimals if that is whole. */
   private static String detail(List<Sample> samples, String name) {
     ToDoubleFunction<Sample> metric = sample -> sample.detail(name);
-    Spread spread = Spread.of(samples, metric);
-    if (spread.highest() == 0
+    double median = Spread.of(samples, metric).median();
+    if (median == Math.rint(median)
         && samples.stream().allMatch(each -> each.details().containsKey(name))) {
-      return "0";
+      return format("%,.0f", median);
     }
     return median(samples, metric);
   }

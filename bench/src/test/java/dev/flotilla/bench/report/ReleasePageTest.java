@@ -113,6 +113,13 @@ final class ReleasePageTest {
   }
 
   @Test
+  void countOfLostWritesHasNoDecimals() {
+    addFailover(VALKEY, RedisRow.KILL, /* acknowledged= */ 4_000, /* lost= */ 1);
+
+    assertThat(release(ReleasePart.REDIS).page()).contains("| 4,000 | 1 |");
+  }
+
+  @Test
   void partWithoutResultsPrintsNothing() {
     assertThat(release(ReleasePart.CLIENTS).page()).doesNotContain("Maintenance", "Scale");
     assertThat(readme(ReleasePart.CLIENTS)).doesNotContain("maintenance", "group", "lost");
