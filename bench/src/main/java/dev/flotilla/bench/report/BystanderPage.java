@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** The published figures of {@code bench/run bystander}. A sample's variant is the maintenance. */
 public final class BystanderPage {
@@ -33,17 +34,33 @@ public final class BystanderPage {
     return samples.isEmpty() ? "–" : formatNumber(p99(samples)) + rounds.afterCell(samples);
   }
 
-  /**
-   * Adds the README's sentence. It counts a system's failures during all maintenance, because
-   * requests that fail quickly do not raise the p99.
-   */
+  /** Adds the README's paragraph. */
   static void sentence(MarkdownText text, StoredRun run, String link) {
+    List<String> disturbed = highestP99s(run, work -> !work.equals(NO_MAINTENANCE));
+    List<String> undisturbed = highestP99s(run, NO_MAINTENANCE::equals);
+    if (!disturbed.isEmpty()) {
+      text.paragraph(
+          "During [maintenance](%s) (%s), a small application's highest p99 was %s.%s",
+          link,
+          Rounds.of(run).basis(),
+          MarkdownText.enumerate(disturbed),
+          undisturbed.isEmpty()
+              ? ""
+              : " Without maintenance, it was " + MarkdownText.enumerate(undisturbed) + ".");
+    }
+  }
+
+  /**
+   * Returns a phrase for each system. It counts the system's failures during all included work,
+   * because requests that fail quickly do not raise the p99.
+   */
+  private static List<String> highestP99s(StoredRun run, Predicate<String> includesWork) {
     Rounds rounds = Rounds.of(run);
     List<String> figures = new ArrayList<>();
     for (Subject system : systems(run)) {
       List<List<Sample>> cells =
           kindsOfWork(run).stream()
-              .filter(work -> !work.equals(NO_MAINTENANCE))
+              .filter(includesWork)
               .map(work -> samples(run, system, work))
               .filter(samples -> !samples.isEmpty())
               .toList();
@@ -54,11 +71,7 @@ public final class BystanderPage {
         figures.add(formatNumber(p99(worst)) + " ms with " + system.title() + remarks);
       }
     }
-    if (!figures.isEmpty()) {
-      text.paragraph(
-          "During [maintenance](%s) (%s), a small application's highest p99 was %s.",
-          link, rounds.basis(), MarkdownText.enumerate(figures));
-    }
+    return figures;
   }
 
   private static double p99(List<Sample> samples) {

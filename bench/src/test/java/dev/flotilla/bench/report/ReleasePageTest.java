@@ -58,6 +58,17 @@ final class ReleasePageTest {
   }
 
   @Test
+  void readmeComparesMaintenanceWithTheUndisturbedLatency() {
+    addP99(FLOTILLA, NO_MAINTENANCE, 5);
+    addP99(FLOTILLA, "KEYS", 8);
+    addP99(VALKEY, NO_MAINTENANCE, 1);
+    addP99(VALKEY, "KEYS", 20);
+
+    assertThat(readme(ReleasePart.BYSTANDER))
+        .contains("Without maintenance, it was 5.00 ms with Flotilla and 1.00 ms with Valkey.");
+  }
+
+  @Test
   void scaleTableNamesFailuresAndMissingRounds() {
     addSetMicros(/* balancers= */ 1, /* groups= */ 3, 100, 300, 200);
     addSetMicros(/* balancers= */ 4, /* groups= */ 3, 8_000);
