@@ -179,7 +179,8 @@ final class AgingEngineTest {
       read("live", liveKeys, liveKeys);
     }
 
-    assertThat(resources.cache().getUsage()).isLessThan(2L * liveKeys * valueBytes);
+    long liveBytes = (long) liveKeys * valueBytes;
+    assertThat(resources.cache().getUsage()).isStrictlyBetween(liveBytes / 2, 2 * liveBytes);
   }
 
   @Test
