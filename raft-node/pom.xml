@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.flotilla</groupId>
     <artifactId>flotilla</artifactId>
-    <version>0.7.0</version>
+    <version>0.8.0</version>
   </parent>
 
   <artifactId>flotilla-raft-node</artifactId>

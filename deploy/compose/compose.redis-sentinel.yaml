@@ -12,7 +12,7 @@ x-environment: &environment
 
 # These settings repeat the balancer of compose.yaml, because "extends" would also copy its published ports.
 x-balancer: &balancer
-  image: ${FLOTILLA_IMAGE:-flotilla:0.7.0}
+  image: ${FLOTILLA_IMAGE:-flotilla:0.8.0}
   pull_policy: ${FLOTILLA_PULL_POLICY:-never}
   restart: unless-stopped
   depends_on:

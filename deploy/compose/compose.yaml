@@ -11,7 +11,7 @@
 name: flotilla
 
 x-service: &service
-  image: ${FLOTILLA_IMAGE:-flotilla:0.7.0}
+  image: ${FLOTILLA_IMAGE:-flotilla:0.8.0}
   # The image is built here. Never pull another one of the same name.
   pull_policy: ${FLOTILLA_PULL_POLICY:-never}
   restart: unless-stopped

@@ -9,7 +9,7 @@
 
   <groupId>dev.flotilla.compare</groupId>
   <artifactId>compare-mongodb</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
 
   <name>Comparison with MongoDB</name>
 
@@ -18,7 +18,7 @@
     <mongodb.version>5.13.0</mongodb.version>
     <!-- The directory of Flotilla's own jars, set by bench/run. -->
     <flotilla.lib>${project.basedir}/../../../bench/target/flotilla/lib</flotilla.lib>
-    <flotilla.version>0.7.0</flotilla.version>
+    <flotilla.version>0.8.0</flotilla.version>
   </properties>
 
   <dependencies>

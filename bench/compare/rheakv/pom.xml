@@ -9,7 +9,7 @@
 
   <groupId>dev.flotilla.compare</groupId>
   <artifactId>compare-rheakv</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
 
   <name>Comparison with RheaKV</name>
 
@@ -19,7 +19,7 @@
     <slf4j.version>2.0.18</slf4j.version>
     <!-- The directory of Flotilla's own jars, set by ../run. -->
     <flotilla.lib>${project.basedir}/../../../launcher/target/flotilla/lib</flotilla.lib>
-    <flotilla.version>0.7.0</flotilla.version>
+    <flotilla.version>0.8.0</flotilla.version>
   </properties>
 
   <dependencies>

@@ -31,11 +31,14 @@ public final class Levels {
   /** Release 0.7. All of its features share this level. */
   public static final int V0_7 = 8;
 
+  /** Release 0.8. All of its features share this level. */
+  public static final int V0_8 = 9;
+
   /**
    * The highest level that this version supports. A feature check must use the level that
    * introduced the feature, never this constant.
    */
-  public static final int NEWEST = V0_7;
+  public static final int NEWEST = V0_8;
 
   private Levels() {}
 
