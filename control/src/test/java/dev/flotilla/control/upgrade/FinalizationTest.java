@@ -68,7 +68,7 @@ final class FinalizationTest implements StateStore {
     assertThat(run(false)).isEqualTo(new Finalization.Done(true));
     assertThat(run(false)).isEqualTo(new Finalization.Done(false));
     assertThat(steps).containsExactly("n1", "n3", "n2", "meta");
-    assertThat(state.featureLevel()).isEqualTo(8);
+    assertThat(state.featureLevel()).isEqualTo(9);
     assertThat(state.slotMigrationEnabled()).isFalse();
   }
 
@@ -90,7 +90,7 @@ final class FinalizationTest implements StateStore {
     assertThat(run(false)).isEqualTo(new Finalization.Done(true));
 
     assertThat(steps).containsExactly("n1", "n2", "n3", "meta");
-    assertThat(state.featureLevel()).isEqualTo(8);
+    assertThat(state.featureLevel()).isEqualTo(9);
     assertThat(state.slotMigrationEnabled()).isTrue();
     assertThat(state.groupSpecs()).isEqualTo(before.groupSpecs());
   }
@@ -109,7 +109,7 @@ final class FinalizationTest implements StateStore {
   }
 
   @ParameterizedTest
-  @CsvSource({"4, 0.3", "5, 0.4", "6, 0.5", "7, 0.6"})
+  @CsvSource({"4, 0.3", "5, 0.4", "6, 0.5", "7, 0.6", "8, 0.7"})
   void theLevelRisesOnlyWhenNoProcessRunsAnEarlierRelease(int level, String release) {
     atLevel(level);
     nodes.get(2).setNewestLevel(level);
@@ -121,17 +121,17 @@ final class FinalizationTest implements StateStore {
                     "n2 runs release " + release, "the balancer at b:9 runs release " + release)));
     assertThat(steps).isEmpty();
 
-    nodes.get(2).setNewestLevel(8);
+    nodes.get(2).setNewestLevel(9);
     nodes.get(3).clearBalancers();
     assertThat(run(false)).isEqualTo(new Finalization.Done(true));
     assertThat(steps).containsExactly("n1", "n2", "n3", "meta");
-    assertThat(state.featureLevel()).isEqualTo(8);
+    assertThat(state.featureLevel()).isEqualTo(9);
   }
 
   @Test
   void theCommonLevelIsThatOfTheOldestNodeAndAtMostOurs() {
-    nodes.values().forEach(node -> node.setNewestLevel(9));
-    assertThat(report().commonLevel()).isEqualTo(8);
+    nodes.values().forEach(node -> node.setNewestLevel(10));
+    assertThat(report().commonLevel()).isEqualTo(9);
     nodes.get(2).setNewestLevel(4);
     assertThat(report().commonLevel()).isEqualTo(4);
   }
@@ -232,7 +232,7 @@ final class FinalizationTest implements StateStore {
             .setNode(id)
             .setName("n" + id)
             .setCluster("c")
-            .setNewestLevel(8)
+            .setNewestLevel(9)
             .setFormat(2)
             .setLevel(2);
     for (RingGroup group : RING) {
