@@ -22,6 +22,11 @@ import org.jspecify.annotations.Nullable;
  */
 record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
   private static final Pattern TOKEN = Pattern.compile("sha256:([0-9a-f]{64})");
+
+  /** What {@code sha256sum} prints for an unset shell variable. */
+  private static final String HASH_OF_NOTHING =
+      "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+
   private static final String ROOT = "root";
 
   /** The cumulative privileges: reading the status, operating the cluster, and managing users. */
@@ -54,8 +59,8 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
   record RoleEntry(
       String name,
       @Nullable RoleLevel level,
-      @Setting List<String> read,
-      @Setting List<String> write,
+      @Setting(mayBeEmpty = true) List<String> read,
+      @Setting(mayBeEmpty = true) List<String> write,
       @Setting("false") boolean denyMassDeletion) {}
 
   AccessTable toTable() {
@@ -112,6 +117,10 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
         throw new InvalidSetting(
             path + ".tokens", "expected sha256: and 64 hex digits, as sha256sum prints them");
       }
+      InvalidSetting.throwUnless(
+          !hash.group(1).equals(HASH_OF_NOTHING),
+          path + ".tokens",
+          "this is the hash of an empty token");
       user.addTokenHashes(ByteString.copyFrom(HexFormat.of().parseHex(hash.group(1))));
     }
     return user.build();

@@ -173,7 +173,7 @@ public record ClusterConfig(
    * @param auditRequired whether an action is rejected if it cannot be logged
    */
   public record Balancer(
-      @Nullable String name,
+      @Setting(mayBeEmpty = true) @Nullable String name,
       @Setting(Balancer.DEFAULT_HTTP) Endpoint http,
       @Nullable Endpoint etcd,
       @Setting List<Namespace> namespaces,

@@ -75,7 +75,7 @@ public record ClusterDocument(
       @Nullable Endpoint http,
       @Nullable String directory,
       @Setting List<String> join,
-      @Nullable String zone) {}
+      @Setting(mayBeEmpty = true) @Nullable String zone) {}
 
   static ClusterDocument of(ClusterConfig config) {
     return new ClusterDocument(

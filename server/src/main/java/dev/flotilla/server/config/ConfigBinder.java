@@ -53,7 +53,9 @@ final class ConfigBinder {
   private static final ObjectNode EMPTY = JsonNodeFactory.instance.objectNode();
 
   /** An endpoint that is written as a mapping instead of a single address. */
-  record EndpointKeys(HostPort listen, @Nullable HostPort advertise) {}
+  record EndpointKeys(
+      @Setting(mayBeEmpty = true) HostPort listen,
+      @Setting(mayBeEmpty = true) @Nullable HostPort advertise) {}
 
   private final YamlTree file;
   private final ObjectReader reader;
@@ -113,8 +115,12 @@ final class ConfigBinder {
   }
 
   /**
-   * Returns a key's override, or else its value in the file, or null if the value is missing or
-   * empty. Records the key's origin.
+   * Returns a key's override, or else its value in the file, or null if there is none. Records the
+   * key's origin.
+   *
+   * <p>An empty value is usually an unset shell variable or a comment. It must not select the
+   * default, which is often "no protection". So it is refused, except where it takes nothing away:
+   * an empty list or section of the file holds nothing, and an empty optional port is closed.
    */
   private @Nullable JsonNode configuredValue(
       RecordComponent component, JsonNode section, String prefix, String origin) {
@@ -125,9 +131,34 @@ final class ConfigBinder {
     if (override != null) {
       origins.put(path, override.where());
       String text = override.text();
-      value = component.getType() == List.class ? splitList(text) : new StringNode(text);
+      boolean isList = component.getType() == List.class && !text.isBlank();
+      value = isList ? splitList(text) : new StringNode(text);
     }
-    return value instanceof StringNode text && text.stringValue().isEmpty() ? null : value;
+    if (value == null || !isBlank(value)) {
+      return value;
+    }
+    Class<?> type = component.getType();
+    boolean meansNone =
+        type == Endpoint.class
+            ? isOptional(component)
+            : type == List.class || mayBeEmpty(component) || (isSection(type) && override == null);
+    if (!meansNone) {
+      throw error(path, "the value is missing; give " + describeType(type) + ", or remove the key");
+    }
+    return null;
+  }
+
+  private static boolean isBlank(JsonNode value) {
+    return value instanceof StringNode text && text.stringValue().isBlank();
+  }
+
+  private static boolean isOptional(RecordComponent component) {
+    return component.getAnnotatedType().isAnnotationPresent(Nullable.class);
+  }
+
+  private static boolean mayBeEmpty(RecordComponent component) {
+    Setting setting = component.getAnnotation(Setting.class);
+    return setting != null && setting.mayBeEmpty();
   }
 
   /** Returns whether the file or an override sets anything in the section. */
@@ -144,7 +175,7 @@ final class ConfigBinder {
       RecordComponent component, @Nullable JsonNode configured, String path) {
     Class<?> type = component.getType();
     JsonNode value = configured == null ? defaultOf(component) : configured;
-    boolean isOptional = component.getAnnotatedType().isAnnotationPresent(Nullable.class);
+    boolean isOptional = isOptional(component);
     if (type == Endpoint.class && !(value instanceof ArrayNode)) {
       ObjectNode keys = endpointKeys(value, defaultOf(component));
       if (isSet(EndpointKeys.class, keys, path)) {
@@ -166,6 +197,9 @@ final class ConfigBinder {
     }
     if (value.isArray() && component.getGenericType() instanceof ParameterizedType list) {
       Class<?> itemType = (Class<?>) list.getActualTypeArguments()[0];
+      if (!mayBeEmpty(component) && value.valueStream().anyMatch(ConfigBinder::isBlank)) {
+        throw error(path, "an item is empty");
+      }
       return value.valueStream().map(item -> bindItem(itemType, item, path)).toList();
     }
     Object scalar = bindScalar(type, value, path);

@@ -31,7 +31,7 @@ public record PlacementSection(
     @Nullable String backgroundPercent,
     @Nullable List<String> sites,
     @Nullable String colocateLeaders,
-    @Nullable String nodeSet) {
+    @Setting(mayBeEmpty = true) @Nullable String nodeSet) {
 
   /** Parses the section's values, or throws {@link InvalidSetting}. */
   PlacementSettings settings() {

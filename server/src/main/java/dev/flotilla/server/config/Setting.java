@@ -16,4 +16,7 @@ public @interface Setting {
   String min() default "";
 
   String max() default "";
+
+  /** Whether the empty text is allowed: as a list's item, or else with the meaning "none". */
+  boolean mayBeEmpty() default false;
 }

@@ -22,7 +22,8 @@ import tools.jackson.dataformat.yaml.YAMLParser;
 /**
  * A parsed YAML or JSON document that records the line of each value, for error messages. Every
  * scalar is kept as text, because the type of its key decides what {@code 1e3} or {@code no} means.
- * Keys are case-insensitive.
+ * Keys are case-insensitive. A list item without a value is refused. A key without one has the
+ * empty text, which {@link ConfigBinder} refuses for most types.
  */
 final class YamlTree {
   /** Matches indentation, a quoted string (whose tabs must be preserved), or any other tab. */
@@ -120,7 +121,7 @@ final class YamlTree {
             name, "the file is empty; expected the groups and nodes of a cluster");
       }
       String origin = formatLocation(parser.currentTokenLocation());
-      if (!(parseValue(parser, origin) instanceof ObjectNode mapping)) {
+      if (!(parseValue(parser, text, origin) instanceof ObjectNode mapping)) {
         throw new ConfigException(
             origin, "expected a mapping with the keys cluster, groups, nodes");
       }
@@ -142,17 +143,22 @@ final class YamlTree {
     }
   }
 
-  private JsonNode parseValue(JsonParser parser, String origin) {
+  private JsonNode parseValue(JsonParser parser, String text, String origin) {
     if (parser instanceof YAMLParser yaml && yaml.isCurrentAlias()) {
       throw new ConfigException(origin, "aliases are not supported; repeat the value");
     }
     JsonNode node =
         switch (parser.currentToken()) {
-          case START_OBJECT -> parseMapping(parser);
+          case START_OBJECT -> parseMapping(parser, text);
           case START_ARRAY -> {
             ArrayNode list = JsonNodeFactory.instance.arrayNode();
             while (parser.nextToken() != JsonToken.END_ARRAY) {
-              list.add(parseValue(parser, formatLocation(parser.currentTokenLocation())));
+              String itemOrigin = formatLocation(parser.currentTokenLocation());
+              if (isMissing(parser, text)) {
+                throw new ConfigException(
+                    itemOrigin, "the list item has no value; give it one, or remove its dash");
+              }
+              list.add(parseValue(parser, text, itemOrigin));
             }
             yield list;
           }
@@ -163,7 +169,20 @@ final class YamlTree {
     return node;
   }
 
-  private ObjectNode parseMapping(JsonParser parser) {
+  /**
+   * Returns whether the current value is null, or is empty without being written as a pair of
+   * quotes. YAML also reads a lone tag, anchor or block indicator, such as {@code !archive/}, as an
+   * empty string.
+   */
+  private static boolean isMissing(JsonParser parser, String text) {
+    if (parser.currentToken() != JsonToken.VALUE_STRING || !parser.getString().isEmpty()) {
+      return parser.currentToken() == JsonToken.VALUE_NULL;
+    }
+    int start = text.offsetByCodePoints(0, (int) parser.currentTokenLocation().getCharOffset());
+    return !text.startsWith("\"\"", start) && !text.startsWith("''", start);
+  }
+
+  private ObjectNode parseMapping(JsonParser parser, String text) {
     ObjectNode mapping = JsonNodeFactory.instance.objectNode();
     while (parser.nextToken() != JsonToken.END_OBJECT) {
       String key = parser.currentName().toLowerCase(Locale.ROOT);
@@ -173,7 +192,7 @@ final class YamlTree {
       if (earlier != null) {
         throw new ConfigException(origin, key + ": given twice, first at " + origins.get(earlier));
       }
-      mapping.set(key, parseValue(parser, origin));
+      mapping.set(key, parseValue(parser, text, origin));
     }
     return mapping;
   }

@@ -277,12 +277,11 @@ class ClusterYamlTest {
   }
 
   @Test
-  void anOverrideTurnsAnOptionalSectionOnUnlessItIsEmpty() {
+  void anOverrideTurnsAnOptionalSectionOn() {
     assertThat(read(SMALL, List.of("tls.ca=/s/ca.crt"), Map.of()).security().tls())
         .isEqualTo(
             new ClusterConfig.Tls(
                 BASE.resolve("tls"), Path.of("/s/ca.crt"), null, null, null, null));
-    assertThat(read(SMALL, List.of("tls.ca="), Map.of()).security().tls()).isNull();
     assertThatThrownBy(() -> read(SMALL + "balancer: {jwt: {isuer: x}}\n"))
         .hasMessageContaining("balancer.jwt.isuer: there is no such key (did you mean issuer?)");
   }
