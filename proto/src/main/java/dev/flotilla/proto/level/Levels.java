@@ -40,6 +40,12 @@ public final class Levels {
    */
   public static final int NEWEST = V0_8;
 
+  /**
+   * The lowest level at which a cluster serves, which is that of the previous release. Older data
+   * is raised to it when it is opened.
+   */
+  public static final int MINIMUM = V0_7;
+
   private Levels() {}
 
   /** Returns the release that introduced a level, such as {@code 0.2}. Release 0.1 reports 0. */

@@ -2,30 +2,26 @@ package dev.flotilla.system.behaviour;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.base.Splitter;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.system.cluster.Release;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * This build answers requests and commands as earlier releases did. At a release, {@code
+ * This build answers requests and commands as the previous release did. At a release, {@code
  * -Dflotilla.behaviour=CHECKOUT} first records what that built checkout answers.
  */
 final class BehaviourTest {
-  private static final String RECORDING = "0.7.0.jsonl";
+  private static final String RELEASE = "0.7.0";
+  private static final String RECORDING = RELEASE + ".jsonl";
   private static final Pattern ROUTE = Pattern.compile("(?m)^## `([A-Z]+ /\\S*)`$");
 
   @TempDir Path temp;
@@ -42,27 +38,6 @@ final class BehaviourTest {
         .isEmpty();
   }
 
-  /** Also allows the intended changes of all later releases. */
-  @ParameterizedTest
-  @CsvSource({"0.3.0, 0.4.0 0.5.0 0.6.0", "0.4.0, 0.5.0 0.6.0", "0.5.0, 0.6.0", "0.6.0, ''"})
-  @Timeout(600)
-  void responsesMatchTheRecordingsOfEarlierReleases(String release, String later) throws Exception {
-    List<String> inherited = new ArrayList<>(Answer.lines("intended.txt"));
-    for (String version : Splitter.on(' ').omitEmptyStrings().split(later)) {
-      inherited.addAll(Answer.lines(version + "-intended.txt"));
-    }
-    List<String> intended = new ArrayList<>(inherited);
-    intended.addAll(Answer.lines(release + "-intended.txt"));
-
-    List<String> problems = replay(release + ".jsonl", intended);
-
-    // Inherited lines may refer to steps that this release did not have.
-    inherited.forEach(line -> problems.remove(Comparison.UNNEEDED + line));
-    assertThat(problems)
-        .as("differences from %s; target has this build's answers", release)
-        .isEmpty();
-  }
-
   private List<String> replay(String recording, List<String> intended) throws Exception {
     List<Answer> released = Answer.lines(recording).stream().map(Answer::parse).toList();
     List<Answer> today = play(released.stream().map(Answer::step).toList());
@@ -73,19 +48,14 @@ final class BehaviourTest {
   /** Scripts may cut a table by column, so a new column may only follow the released ones. */
   @Test
   @Timeout(600)
-  void theTablesOfEveryReleaseKeepTheirColumns() throws Exception {
+  void theTablesKeepTheirColumns() throws Exception {
     List<String> today = Columns.of(play(Answer.lines("tables.txt")));
 
-    try (DirectoryStream<Path> recordings = Files.newDirectoryStream(Answer.FOLDER, "*.jsonl")) {
-      for (Path recording : recordings) {
-        String file = recording.getFileName().toString().replace(".jsonl", "-tables.txt");
-        List<String> released = Answer.lines(file);
-        assertThat(released).as(file).hasSizeGreaterThan(10);
-        assertThat(Columns.broken(released, today))
-            .as("changed tables of %s; this build prints%n%s", file, String.join("\n", today))
-            .isEmpty();
-      }
-    }
+    List<String> released = Answer.lines(RELEASE + "-tables.txt");
+    assertThat(released).hasSizeGreaterThan(10);
+    assertThat(Columns.broken(released, today))
+        .as("changed tables; this build prints%n%s", String.join("\n", today))
+        .isEmpty();
   }
 
   /** The option {@code -Dflotilla.tables=CHECKOUT} names the built release to record. */

@@ -70,17 +70,6 @@ final class LinksTest {
     assertThat(named).hasSizeGreaterThan(30).allMatch(LinksTest::exists);
   }
 
-  /**
-   * Old links must keep working, because users keep their alert rules and run earlier releases for
-   * some time.
-   */
-  @Test
-  void linksPrintedByEarlierReleasesStillResolve() throws IOException {
-    assertThat(pathsIn(ROOT.resolve(ManualNote.FILE).resolveSibling("printed-links.txt")))
-        .hasSizeGreaterThan(50)
-        .allMatch(LinksTest::exists);
-  }
-
   @Test
   void theIndexNamesEveryPage() throws IOException {
     Path docs = ROOT.resolve("docs");

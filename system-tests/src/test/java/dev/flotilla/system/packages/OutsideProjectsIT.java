@@ -129,14 +129,15 @@ final class OutsideProjectsIT {
 
   /** The programs are not compiled again, so their class files must link against the new jar. */
   @Test
-  void programsCompiledAgainstRelease05RunWithTheNewJar(@TempDir Path folder) throws Exception {
+  void programsCompiledAgainstThePreviousReleaseRunWithTheNewJar(@TempDir Path folder)
+      throws Exception {
     Workplace project = new Workplace(folder, Map.of());
     project.run(
         THIS_JAVA.resolve("bin/javac"),
         "-J-XX:TieredStopAtLevel=1",
         "-proc:none",
         "-cp",
-        Release.ofFormat6().classPath(),
+        Release.previous().classPath(),
         "-d",
         "classes",
         PROJECT.resolveSibling("upgrade/EveryOperation.java"),

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.system.cluster.HostTools;
-import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.cluster.SuiteAdmin;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
@@ -21,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests hash field expiry with real processes, client libraries and the previous release. */
+/** Tests hash field expiry with real processes and client libraries. */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class FieldExpiryIT {
   private static final int MILLION = 1_000_000;
@@ -129,62 +128,5 @@ final class FieldExpiryIT {
       out.write(line.formatted(MILLION, false, "{\"field\":\"stays\",\"value\":\"1\"}"));
     }
     return file;
-  }
-
-  @Test
-  void theyNeedLevel7AndABalancerOfTheLastReleaseLeavesThemAlone() throws Exception {
-    try (RedisCluster cluster =
-            RedisCluster.start(
-                RedisCluster.describe(temp, 1, Release.ofFormat6()),
-                stopped -> stopped.balancers().getLast().start(Release.THIS));
-        RespSocket earlier = cluster.connect(0);
-        RespSocket current = cluster.connect(1)) {
-      String write =
-          "HSETEX h PXAT 4000000000000 FIELDS 900"
-              + IntStream.range(0, 900)
-                  .mapToObj(i -> " f" + i + " v")
-                  .collect(Collectors.joining());
-      awaitReply(
-          current,
-          write,
-          "at level 6; once all processes run release 0.6, run `flotilla upgrade finalize`");
-      assertThat(current.call("HELLO 2")).contains("7.2.4");
-      cluster.node(1).stop();
-      cluster.node(1).start(Release.THIS);
-      cluster.awaitHealthy();
-      cluster.run("upgrade", "finalize", "--force");
-      awaitReply(current, write, ":1");
-      assertThat(current.call("HELLO 2")).contains("7.4.0");
-      String dump = current.call("DUMP h");
-
-      assertThat(earlier.call("INFO server")).contains("flotilla_version:0.5");
-      awaitReply(earlier, "EXISTS h", ":1");
-      for (String line :
-          List.of(
-              "HGET h f1",
-              "HLEN h",
-              "HGETALL h",
-              "HSET h a 1",
-              "HDEL h f1",
-              "HINCRBY h n 1",
-              "RENAME h other",
-              "COPY h other",
-              "MOVE h 1",
-              "DUMP h")) {
-        assertThat(earlier.call(line)).as(line).startsWith("-ERR").contains("a later release");
-      }
-      assertThat(earlier.call("PEXPIREAT h 5000000000000")).isEqualTo(":1");
-      assertThat(current.call("PEXPIRETIME h")).isEqualTo(":5000000000000");
-      assertThat(earlier.call("PERSIST h")).isEqualTo(":1");
-      assertThat(earlier.call("PEXPIRETIME h")).isEqualTo(":4000000000000");
-
-      // Balancers cache pages, so only a new one shows that the nodes still have them.
-      cluster.balancers().getLast().kill();
-      cluster.bringBack();
-      try (RespSocket fresh = cluster.connect(1)) {
-        awaitReply(fresh, "TTL h", ":-1");
-        assertThat(fresh.call("DUMP h")).isEqualTo(dump);
-      }
-    }
   }
 }

@@ -19,7 +19,10 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The public Java classes and the protobuf messages on the class path. */
+/**
+ * The public Java classes, and the gRPC methods, which the previous release's jars and nodes call
+ * by name.
+ */
 final class JavaSurface {
   /** A class of each public package. */
   static final List<String> PUBLIC =
@@ -27,12 +30,7 @@ final class JavaSurface {
           "dev.flotilla.client.FlotillaClient",
           "dev.flotilla.client.shedlock.FlotillaLockProvider",
           "dev.flotilla.client.opentelemetry.OpenTelemetryTracer",
-          "dev.flotilla.spring.FlotillaCache",
-          "dev.flotilla.raft.RaftNode",
-          "dev.flotilla.raft.fsm.StateMachine");
-
-  /** Classes of internal packages that public ones take as arguments. */
-  private static final List<String> ARGUMENTS = List.of("dev.flotilla.raft.core.RaftOptions");
+          "dev.flotilla.spring.FlotillaCache");
 
   private static final List<String> PROTOS =
       List.of(
@@ -58,9 +56,6 @@ final class JavaSurface {
     JavaSurface surface = new JavaSurface();
     for (String name : PUBLIC) {
       classesIn(load(name), load(name).getPackageName()).forEach(surface::describe);
-    }
-    for (String name : ARGUMENTS) {
-      surface.describe(load(name));
     }
     for (String proto : PROTOS) {
       for (Class<?> type : generatedIn("dev.flotilla.proto." + proto + ".v1")) {
@@ -189,44 +184,10 @@ final class JavaSurface {
   }
 
   private void describe(Descriptors.FileDescriptor file) {
-    file.getMessageTypes().forEach(this::describe);
-    file.getEnumTypes().forEach(this::describe);
     for (Descriptors.ServiceDescriptor service : file.getServices()) {
       for (Descriptors.MethodDescriptor call : service.getMethods()) {
-        lines.add(
-            "proto %s(%s%s): %s%s"
-                .formatted(
-                    call.getFullName(),
-                    call.isClientStreaming() ? "stream " : "",
-                    call.getInputType().getName(),
-                    call.isServerStreaming() ? "stream " : "",
-                    call.getOutputType().getName()));
+        lines.add("proto " + call.getFullName());
       }
     }
-  }
-
-  private void describe(Descriptors.Descriptor message) {
-    for (Descriptors.FieldDescriptor field : message.getFields()) {
-      String type =
-          switch (field.getType()) {
-            case MESSAGE -> field.getMessageType().getName();
-            case ENUM -> field.getEnumType().getName();
-            default -> field.getType().name();
-          };
-      lines.add(
-          "proto %s = %d: %s%s"
-              .formatted(
-                  field.getFullName(),
-                  field.getNumber(),
-                  field.isRepeated() ? "repeated " : "",
-                  type));
-    }
-    message.getNestedTypes().forEach(this::describe);
-    message.getEnumTypes().forEach(this::describe);
-  }
-
-  private void describe(Descriptors.EnumDescriptor type) {
-    type.getValues()
-        .forEach(value -> lines.add("proto " + value.getFullName() + " = " + value.getNumber()));
   }
 }

@@ -49,7 +49,7 @@ final class OperatorSurface {
   private void command(String path, CommandLine command) {
     lines.add("command " + path);
     for (CommandLine.Model.OptionSpec option : command.getCommandSpec().options()) {
-      for (String name : option.names()) {
+      for (String name : option.hidden() ? new String[0] : option.names()) {
         lines.add("flag " + path + " " + name);
       }
     }

@@ -11,17 +11,17 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Everything that a release offered is still there. At a release, {@code
- * -Dflotilla.surface=VERSION} records what it offers.
+ * Everything that the previous release documented is still there. At a release, {@code
+ * -Dflotilla.surface=VERSION} records what it offers. A removal that the changelog announces takes
+ * its lines out of the recording.
  */
 final class PublicSurfaceTest {
-  private static final Path RELEASES = Path.of("src/test/resources/surface");
+  private static final Path RECORDING = Path.of("src/test/resources/surface/0.7.0.txt");
 
   @Test
   void noClassMessageFlagSettingRouteOrMetricIsGone() throws Exception {
@@ -36,7 +36,7 @@ final class PublicSurfaceTest {
     String version = System.getProperty("flotilla.surface");
     if (version != null) {
       today.addAll(declared());
-      Files.write(RELEASES.resolve(version + ".txt"), today);
+      Files.write(RECORDING.resolveSibling(version + ".txt"), today);
     }
   }
 
@@ -47,15 +47,10 @@ final class PublicSurfaceTest {
   }
 
   private static void compare(Set<String> today, Predicate<String> compared) throws IOException {
-    try (Stream<Path> files = Files.list(RELEASES)) {
-      List<Path> releases = files.toList();
-      assertThat(releases).hasSizeGreaterThanOrEqualTo(2);
-      for (Path release : releases) {
-        Set<String> released = read(release);
-        released.removeIf(compared.negate());
-        assertThat(breaks(released, today)).as("changes since " + release).isEmpty();
-      }
-    }
+    Set<String> released = read(RECORDING);
+    released.removeIf(compared.negate());
+    assertThat(released).isNotEmpty();
+    assertThat(breaks(released, today)).as("changes since " + RECORDING).isEmpty();
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.ProcessCluster;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * An earlier release starts writing to a backup target, and this build continues through the
+ * The previous release starts writing to a backup target, and this build continues through the
  * upgrade. Until the upgrade is finalized, each release can read what the other has written.
  */
 final class ContinuedBackupIT {
@@ -32,32 +33,8 @@ final class ContinuedBackupIT {
   @AutoClose private ProcessCluster cluster;
 
   @Test
-  void aTargetOfRelease03IsContinuedRestoredAndPrunedBeforeAndAfterFinalizing() throws Exception {
-    Release old = Release.ofFormat4();
-    continueAndFinalize(old);
-    assertRefuses(old);
-    restoreAndPrune(old);
-  }
-
-  @Test
-  void aTargetOfRelease04IsContinuedRestoredAndPrunedBeforeAndAfterFinalizing() throws Exception {
-    Release old = Release.ofFormat5();
-    continueAndFinalize(old);
-    assertRestoresNothingNew(old);
-    restoreAndPrune(old);
-  }
-
-  @Test
-  void aTargetOfRelease05IsContinuedRestoredAndPrunedBeforeAndAfterFinalizing() throws Exception {
-    Release old = Release.ofFormat6();
-    continueAndFinalize(old);
-    assertRestoresNothingNew(old);
-    restoreAndPrune(old);
-  }
-
-  @Test
-  void aTargetOfRelease06IsContinuedRestoredAndPrunedBeforeAndAfterFinalizing() throws Exception {
-    Release old = Release.ofFormat7();
+  void aTargetIsContinuedRestoredAndPrunedBeforeAndAfterFinalizing() throws Exception {
+    Release old = Release.previous();
     continueAndFinalize(old);
     assertRestoresNothingNew(old);
     restoreAndPrune(old);
@@ -164,7 +141,7 @@ final class ContinuedBackupIT {
       CommandRun run = new CommandRun();
       assertThat(run.run(words("restore TARGET --open --timeout 2m -c " + empty.file())))
           .isEqualTo(ExitCode.BAD_CONFIGURATION);
-      assertThat(run.err()).contains("Nothing was changed", "level 8");
+      assertThat(run.err()).contains("Nothing was changed", "level " + Levels.NEWEST);
     }
   }
 
@@ -175,18 +152,8 @@ final class ContinuedBackupIT {
       Release.Ran ran =
           old.run(words("restore TARGET --to latest --open --timeout 2m -c " + empty.file()));
       assertThat(ran.exitCode()).as(ran.output()).isNotZero();
-      assertThat(ran.output()).contains("level 8");
+      assertThat(ran.output()).contains("level " + Levels.NEWEST);
     }
-  }
-
-  private void assertRefuses(Release old) throws Exception {
-    var before = RecordedData.checksums(temp.resolve("target"));
-    for (String command :
-        List.of("backup create TARGET -c FILE", "backup prune TARGET --keep 1s -c FILE")) {
-      Release.Ran ran = old.run(words(command));
-      assertThat(ran.exitCode()).as(ran.output()).isNotZero();
-    }
-    assertThat(RecordedData.checksums(temp.resolve("target"))).isEqualTo(before);
   }
 
   private String run(Release release, String command) throws IOException, InterruptedException {

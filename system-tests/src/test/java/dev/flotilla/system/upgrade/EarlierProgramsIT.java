@@ -2,9 +2,7 @@ package dev.flotilla.system.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.system.cluster.ClusterBuilder;
-import dev.flotilla.system.cluster.InJvmCluster;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.cluster.ServerProcess;
 import dev.flotilla.testing.FreePorts;
@@ -19,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Earlier programs refuse data of this version and change nothing in it, or are told to update. */
+/** {@code flotilla up} upgrades old data, which the previous release then refuses to touch. */
 final class EarlierProgramsIT {
   @TempDir Path temp;
   private final int base = FreePorts.base();
@@ -32,16 +30,7 @@ final class EarlierProgramsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "format-1-killed",
-        "format-2-killed",
-        "format-3-killed",
-        "format-4-killed",
-        "format-5-killed",
-        "format-6-killed",
-        "format-7-killed"
-      })
+  @ValueSource(strings = {"format-1-killed", "format-2-killed", "format-8-killed"})
   void upMigratesAndFinalizesADirectoryByItself(String name) throws Exception {
     assertRefusedAfterUp(RecordedData.unpack(name, temp));
   }
@@ -52,27 +41,9 @@ final class EarlierProgramsIT {
     Files.writeString(
         data.resolve("flotilla.yaml"), "bootstrap: true\n", StandardOpenOption.APPEND);
     startAndStop(up(data));
-    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 8 ");
-  }
-
-  @Test
-  void aProgramOfRelease01ThatStartsAfterAMoveIsToldToUpdateItsJar() throws Exception {
-    Release old = Release.ofFormat2();
-    ClusterBuilder builder =
-        ClusterBuilder.in(temp).nodes(1).group("g1", "n1").keyspace("etcd", 2, "n1");
-    try (InJvmCluster cluster = builder.inThisJvm().awaitReady()) {
-      CommandRun add = new CommandRun();
-      assertThat(add.run("groups", "add", "g2", "--nodes", "n1", "-c", builder.file().toString()))
-          .as(add::err)
-          .isZero();
-      String node = cluster.config().node(1).grpcAddress();
-      try (ClientApplication program =
-          new ClientApplication(old, temp.resolve("program.out"), "SingleCalls.java", node)) {
-        for (String call : List.of("get", "put", "list", "watch", "etcd")) {
-          assertThat(program.ask(call)).as(call).contains("Exception", "update the jar");
-        }
-      }
-    }
+    assertThat(data.resolve("n1/IDENTITY"))
+        .content()
+        .startsWith("flotilla-node " + Levels.NEWEST + " ");
   }
 
   private String[] up(Path data) {
@@ -84,16 +55,17 @@ final class EarlierProgramsIT {
   private void assertRefusedAfterUp(Path data) throws Exception {
     String[] up = up(data);
     startAndStop(up);
-    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 8 ");
+    assertThat(data.resolve("n1/IDENTITY"))
+        .content()
+        .startsWith("flotilla-node " + Levels.NEWEST + " ");
 
     var before = RecordedData.checksums(data);
-    for (Release earlier : Release.allEarlier()) {
-      assertThat(earlier.run(up).exitCode()).isEqualTo(78);
-      Release.Ran node = earlier.run("node", "--name", "n1", "--config", fileFor(data));
-      assertThat(node.exitCode()).as(node.output()).isEqualTo(70);
-      assertThat(node.output()).contains("keep this folder");
-      assertThat(RecordedData.checksums(data)).isEqualTo(before);
-    }
+    Release earlier = Release.previous();
+    assertThat(earlier.run(up).exitCode()).isEqualTo(78);
+    Release.Ran node = earlier.run("node", "--name", "n1", "--config", fileFor(data));
+    assertThat(node.exitCode()).as(node.output()).isEqualTo(70);
+    assertThat(node.output()).contains("keep this folder");
+    assertThat(RecordedData.checksums(data)).isEqualTo(before);
   }
 
   private void startAndStop(String[] up) throws Exception {
@@ -110,7 +82,7 @@ final class EarlierProgramsIT {
     assertThat(launcher.printed()).doesNotContain("warning");
   }
 
-  /** An operator's own file, which every release can read. */
+  /** An operator's own file, which both releases can read. */
   private String fileFor(Path data) throws IOException {
     String cluster = Files.readAllLines(data.resolve("n1/IDENTITY")).get(1).replace("cluster ", "");
     String text =

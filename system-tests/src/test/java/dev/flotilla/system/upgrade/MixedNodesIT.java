@@ -27,9 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Nodes of 0.5.0 and of this build reach the same state hash when a new balancer combines
- * concurrent writes. The cluster keeps the default limits of its logs, so every replica applies
- * every entry itself, and no snapshot hides a difference.
+ * Nodes of the previous release and of this build reach the same state hash when a new balancer
+ * combines concurrent writes. The cluster keeps the default limits of its logs, so every replica
+ * applies every entry itself, and no snapshot hides a difference.
  */
 final class MixedNodesIT {
   private static final int NEW_NODE = 1;
@@ -71,8 +71,8 @@ final class MixedNodesIT {
   }
 
   @Test
-  void nodesOfRelease05ReachTheSameStateUnderSharedCommits() throws Exception {
-    startMixedWith(Release.ofFormat6());
+  void nodesOfBothReleasesReachTheSameStateUnderSharedCommits() throws Exception {
+    startMixedWith(Release.previous());
     connect();
     hashTags = List.of(hashTagIn("g1"), hashTagIn("g2"));
 

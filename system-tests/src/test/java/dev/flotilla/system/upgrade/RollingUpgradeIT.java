@@ -3,6 +3,7 @@ package dev.flotilla.system.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.ClusterBuilder;
@@ -10,17 +11,13 @@ import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.system.cluster.ProcessCluster;
 import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.cluster.ServerProcess;
-import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Stream;
 import org.assertj.core.api.ThrowingConsumer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
@@ -28,10 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades real processes from each earlier release to this one with {@code flotilla restart},
+ * Upgrades real processes from the previous release to this one with {@code flotilla restart},
  * under load from the old client and the new one. No request may fail.
- *
- * <p>With {@code -Dflotilla.upgrade.back=true}, the test for release 0.1 also rolls back.
  */
 final class RollingUpgradeIT {
   @TempDir Path temp;
@@ -39,29 +34,17 @@ final class RollingUpgradeIT {
   @AutoClose private RedisOrders orders;
   private RedisCollections collections;
 
-  @Test
-  void fromRelease06ForwardBackForwardAndFinalize() throws Exception {
-    upgradeUnderRedisClients(Release.ofFormat7(), "0.6", "7");
-  }
-
-  @Test
-  void fromRelease05ForwardBackForwardAndFinalize() throws Exception {
-    upgradeUnderRedisClients(Release.ofFormat6(), "0.5", "6");
-  }
-
-  @Test
-  void fromRelease04ForwardBackForwardAndFinalize() throws Exception {
-    upgradeUnderRedisClients(Release.ofFormat5(), "0.4", "5");
-  }
-
   /**
-   * From feature level 5 on, transactions and Redis commands work with any mix of old and new
-   * balancers and nodes, and their data remains usable after a rollback. At the end, every key is
-   * verified in the cluster and in the backups that either release took. The earlier release must
-   * also restore the one that this release took before finalizing, or a rollback would lose it.
+   * Transactions and Redis commands work with any mix of old and new balancers and nodes, and their
+   * data remains usable after a rollback. At the end, every key is verified in the cluster and in
+   * the backups that either release took. The earlier release must also restore the one that this
+   * release took before finalizing, or a rollback would lose it.
    */
-  private void upgradeUnderRedisClients(Release old, String version, String level)
-      throws Exception {
+  @Test
+  void forwardBackForwardAndFinalize() throws Exception {
+    Release old = Release.previous();
+    String version = Levels.release(Levels.MINIMUM);
+    String level = Integer.toString(Levels.MINIMUM);
     cluster = new UpgradedCluster(ClusterBuilder.in(temp).redisPort(), old);
     cluster.found();
     awaitBalancer("g5");
@@ -112,14 +95,15 @@ final class RollingUpgradeIT {
 
       cluster.restartBalancer(old);
       cluster.install(old);
-      cluster.roll();
+      cluster.rollByTwoOperators();
       cluster.assertRunning(level);
       assertAllWorks.accept("back");
       backups.add(backUp(old, "back"));
       cluster.run(0, "verify", "--timeout", "2m");
 
       cluster.install(Release.THIS);
-      cluster.roll();
+      cluster.restartByHand("n1");
+      cluster.roll("n2", "n3");
       assertAllWorks.accept("forward");
       assertThat(cluster.run(1, "upgrade", "finalize"))
           .contains("the balancer at", "release " + version, "--force");
@@ -217,102 +201,6 @@ final class RollingUpgradeIT {
         .assertBetween(backup.before().keys(), backup.after().keys());
   }
 
-  /**
-   * Every operation runs while both releases serve one group together, and again after finalizing.
-   * Access control is on, because the user is part of a request's deduplication ID. Transactions
-   * are rejected until the upgrade is finalized, after which the cluster also serves Redis clients.
-   */
-  @Test
-  void fromRelease03ForwardBackForwardAndFinalize() throws Exception {
-    Release old = Release.ofFormat4();
-    startCluster(old);
-    awaitBalancer("g5");
-    String token = addUser();
-    String url = "http://" + cluster.balancerAddress();
-    try (ClientApplication oldDirect = everyOperation(old, cluster.grpcAddress(1));
-        ClientApplication newDirect = everyOperation(Release.THIS, cluster.grpcAddress(1));
-        ClientApplication oldWithToken = everyOperation(old, url, token);
-        ClientApplication newWithToken = everyOperation(Release.THIS, url, token);
-        NumberedRequests http = new NumberedRequests(url, token)) {
-      RetriedRequests retries =
-          new RetriedRequests(
-              http, List.of(oldDirect, newDirect), List.of(oldWithToken, newWithToken));
-      retries.beginAndRepeatAll("old");
-
-      cluster.install(Release.THIS);
-      cluster.roll("n1");
-      assertThat(cluster.run(1, "upgrade", "finalize"))
-          .contains("n2 runs release 0.3", "Nothing was changed");
-      for (int leader : List.of(1, 2)) {
-        cluster.makeLeader("g1", leader, UpgradedCluster.PATIENCE);
-        cluster.makeLeader("g5", leader, UpgradedCluster.PATIENCE);
-        retries.beginAndRepeatAll("mixed-" + leader);
-      }
-      cluster.run(0, "verify", "--timeout", "2m");
-
-      cluster.roll("n2", "n3");
-      cluster.restartBalancer(Release.THIS);
-      http.awaitBalancer();
-      retries.beginAndRepeatAll("new");
-
-      try (TransactionsAndLevel transactions = new TransactionsAndLevel(cluster, url, token)) {
-        transactions.assertRefused();
-        cluster.install(old);
-        cluster.roll("n1", "n2");
-        transactions.assertRefused();
-        cluster.run(0, "verify", "--timeout", "2m");
-        cluster.roll("n3");
-        retries.beginAndRepeatAll("back");
-        transactions.assertRefused();
-
-        cluster.install(Release.THIS);
-        cluster.roll();
-        retries.beginAndRepeatAll("forward");
-        cluster.assertRunning("4");
-        transactions.assertRefused();
-
-        awaitOnlyTheNewBalancer();
-        finalizeUpgrade();
-        transactions.assertWorks();
-      }
-      retries.beginAndRepeatAll("finalized");
-    }
-    assertServesRedisClients(token);
-    cluster.stopLoad();
-    assertEndsWholeAndRefuses(old);
-  }
-
-  /**
-   * Enables the balancer's Redis port and logs in as the user that was created under the earlier
-   * release.
-   */
-  private void assertServesRedisClients(String token) throws IOException {
-    int port = FreePorts.base();
-    cluster.balancer().stop();
-    cluster.balancer().start(Map.of("FLOTILLA_BALANCER_REDIS", "127.0.0.1:" + port));
-    Awaitility.await("the Redis port serves")
-        .atMost(UpgradedCluster.PATIENCE)
-        .ignoreExceptionsInstanceOf(ConnectException.class)
-        .untilAsserted(() -> {
-          try (RespSocket redis = new RespSocket(new Socket(), port)) {
-            assertThat(redis.call("AUTH ann " + token)).isEqualTo("+OK");
-            assertThat(redis.call("EXISTS order")).isEqualTo(":0");
-          }
-        });
-    try (RespSocket redis = new RespSocket(new Socket(), port)) {
-      assertThat(redis.call("GET order")).startsWith("-NOAUTH");
-      assertThat(redis.call("AUTH ann " + token)).isEqualTo("+OK");
-      assertThat(redis.call("MULTI")).isEqualTo("+OK");
-      for (String command : List.of("HSET order item lamp", "LPUSH jobs order", "INCR orders")) {
-        assertThat(redis.call(command)).isEqualTo("+QUEUED");
-      }
-      assertThat(redis.call("EXEC")).isEqualTo("*3 :1 :1 :1");
-      assertThat(redis.call("BRPOP jobs 60")).isEqualTo("*2 $4 jobs $5 order");
-      assertThat(redis.call("HGET order item")).isEqualTo("$4 lamp");
-    }
-    cluster.assertLoadGoesOn();
-  }
-
   /** Turns access control on, and returns the token of a user who may use all keys. */
   private String addUser() {
     cluster.run(0, "access", "grant", "keys", "--read", "", "--write", "");
@@ -325,92 +213,6 @@ final class RollingUpgradeIT {
       throws IOException {
     Path output = Files.createTempFile(temp, "every-operation", ".out");
     return new ClientApplication(release, output, "EveryOperation.java", arguments);
-  }
-
-  @Test
-  void fromRelease02ForwardBackForwardAndFinalize() throws Exception {
-    Release old = Release.ofFormat3();
-    startCluster(old);
-
-    cluster.install(Release.THIS);
-    cluster.roll("n1");
-    assertThat(cluster.run(1, "upgrade", "finalize"))
-        .contains("n2 runs release 0.2", "Nothing was changed");
-    cluster.roll("n2", "n3");
-    cluster.assertRunning("3");
-    // The features of 0.2 work before finalizing, and write only data that 0.2 can read.
-    cluster.run(0, "groups", "add", "g2");
-    assertThat(cluster.run(1, "upgrade", "finalize"))
-        .contains("the balancer at", "release 0.2", "--force");
-    cluster.restartBalancer(Release.THIS);
-
-    cluster.install(old);
-    cluster.rollByTwoOperators();
-    cluster.assertRunning("3");
-    // On Kubernetes, the balancers are upgraded before the nodes.
-    awaitBalancer("g2");
-    cluster.run(0, "status");
-
-    cluster.install(Release.THIS);
-    cluster.restartByHand("n1");
-    cluster.roll("n2", "n3");
-    awaitOnlyTheNewBalancer();
-    finalizeUpgrade();
-
-    // The 0.2 client must keep working while this release migrates slots.
-    cluster.run(0, "groups", "remove", "g2");
-    cluster.assertLoadGoesOn();
-    cluster.stopLoad();
-    try (ClientApplication program = everyOperation(old, cluster.grpcAddress(1))) {
-      assertThat(program.ask("check finalized/")).isEqualTo("ok");
-    }
-    assertEndsWholeAndRefuses(old);
-  }
-
-  @Test
-  void fromRelease01ForwardFinalizeAndAddAGroup() throws Exception {
-    Release old = Release.ofFormat2();
-    startCluster(old);
-
-    cluster.install(Release.THIS);
-    if (Boolean.getBoolean("flotilla.upgrade.back")) {
-      cluster.roll("n1", "n2", "n3");
-      cluster.install(old);
-      cluster.roll("n1", "n2", "n3");
-      cluster.install(Release.THIS);
-    }
-    cluster.restartBalancer(Release.THIS);
-    assertThat(cluster.roll()).contains("All 3");
-    cluster.assertRunning("2");
-
-    assertThat(cluster.run(1, "groups", "add", "g2")).contains("flotilla upgrade finalize");
-    String founded = Files.readString(cluster.file());
-    Files.writeString(cluster.file(), founded.replace("weight: 1", "weight: 2"));
-    assertThat(cluster.run(1, "upgrade", "finalize", "--force")).contains("weights");
-    Files.writeString(cluster.file(), founded);
-    finalizeUpgrade("--force");
-
-    assertThat(cluster.report().path("oldClients")).isNotEmpty();
-    assertThat(cluster.run(1, "groups", "add", "g2")).contains("--force");
-    cluster.assertLoadGoesOn();
-    assertThat(cluster.client("old").ask("stop")).isEqualTo("ok");
-    String counted = cluster.run(0, "scan", "old", "--values", "-o", "json");
-
-    cluster.run(0, "groups", "add", "g2", "--force");
-    for (String call : List.of("open-watch", "get", "list", "watch")) {
-      assertThat(cluster.client("old").ask(call)).as(call).contains("Exception", "jar");
-    }
-    assertThat(cluster.client("new").ask("progress")).isEqualTo("ok");
-    assertThat(cluster.client("new").ask("stop")).isEqualTo("ok");
-    assertThat(cluster.run(0, "scan", "old", "--values", "-o", "json"))
-        .isEqualTo(counted)
-        .hasLineCount(40);
-    assertEndsWholeAndRefuses(old);
-  }
-
-  private void startCluster(Release old) throws Exception {
-    cluster = new UpgradedCluster(ClusterBuilder.in(temp), old);
-    cluster.found();
   }
 
   private void awaitBalancer(String group) {
@@ -428,13 +230,12 @@ final class RollingUpgradeIT {
             found -> found.path("obstacles").isEmpty() && found.path("balancers").size() == 1);
   }
 
-  private void finalizeUpgrade(String... options) throws Exception {
-    String[] command =
-        Stream.concat(Stream.of("upgrade", "finalize"), Stream.of(options)).toArray(String[]::new);
+  private void finalizeUpgrade() throws Exception {
+    String[] command = {"upgrade", "finalize"};
     assertThat(cluster.run(0, command)).contains("Finalized");
     assertThat(cluster.run(0, command)).contains("already");
-    cluster.assertRunning("8");
-    assertThat(cluster.report().path("level").asInt()).isEqualTo(8);
+    cluster.assertRunning(Integer.toString(Levels.NEWEST));
+    assertThat(cluster.report().path("level").asInt()).isEqualTo(Levels.NEWEST);
     cluster.assertLoadGoesOn();
   }
 

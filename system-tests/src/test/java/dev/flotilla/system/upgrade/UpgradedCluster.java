@@ -74,11 +74,6 @@ final class UpgradedCluster extends ProcessCluster {
         name, new ClientApplication(release, output, "Application.java", name, grpcAddress(1)));
   }
 
-  /** The client {@code old} or {@code new}. */
-  ClientApplication client(String name) {
-    return clients.get(name);
-  }
-
   void assertLoadGoesOn() throws IOException {
     assertAllAnswer("progress " + questions.getAndIncrement());
   }
