@@ -77,16 +77,13 @@ final class StartScriptMemoryTest {
     }
   }
 
-  /** Release 0.6 ignored the variable in {@code up}, so no value may stop that command. */
   @ParameterizedTest
-  @CsvSource({"256MiB, -Xmx192m, uses 512MiB", "plenty, -Xmx1g, ignores it"})
-  void upWarnsOfAnUnusableMemoryVariable(String memory, String heap, String action)
-      throws Exception {
+  @ValueSource(strings = {"256MiB", "plenty"})
+  void upRefusesAnUnusableMemoryVariable(String memory) throws Exception {
     Started started = script.start(Map.of("FLOTILLA_MEMORY", memory), "up");
 
-    assertThat(started.exitCode()).isZero();
-    assertThat(started.lines()).contains(heap);
-    assertThat(started.lines().getFirst()).contains("warning: FLOTILLA_MEMORY", memory, action);
+    assertThat(started.exitCode()).isEqualTo(78);
+    assertThat(started.lines()).singleElement().asString().contains("error: memory", memory);
   }
 
   @ParameterizedTest

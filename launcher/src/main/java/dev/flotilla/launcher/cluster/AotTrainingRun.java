@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.concurrent.ExecutorService;
@@ -22,6 +24,10 @@ public final class AotTrainingRun {
   /** The shutdown timeout, which is long because each JVM writes its recording on exit. */
   public static final Duration STOP_TIMEOUT = Duration.ofMinutes(2);
 
+  /** The file in the training's directory that tells {@link StartCaches} that the cluster runs. */
+  static final String READY_FILE = "ready";
+
+  private static final String DIRECTORY_VARIABLE = "FLOTILLA_REHEARSAL";
   private static final int CONNECTIONS = 32;
 
   /** The rounds of six requests each. A method becomes hot after 5,000 calls. */
@@ -43,11 +49,12 @@ public final class AotTrainingRun {
 
   /** Returns whether this process was started only for the training run. */
   public static boolean isRequested() {
-    return System.getenv("FLOTILLA_REHEARSAL") != null;
+    return System.getenv(DIRECTORY_VARIABLE) != null;
   }
 
   /** Sends the load and waits for the JIT compilers to finish. Ignores failed requests. */
-  public void run() throws InterruptedException {
+  public void run() throws IOException, InterruptedException {
+    Files.createFile(Path.of(System.getenv(DIRECTORY_VARIABLE), READY_FILE));
     System.setProperty("http.maxConnections", Integer.toString(CONNECTIONS));
     long endNanos = System.nanoTime() + MAX_TIME.toNanos();
     try (ExecutorService workers = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -56,21 +56,19 @@ public final class StartScript {
         .start();
   }
 
-  /** Builds the JVM's AOT cache in the background, if the start script reported it missing. */
+  /** Makes a missing AOT cache in the background, for as long as this process runs. */
   public static void buildAotCache() {
     String script = path();
     String cacheName = System.getProperty("flotilla.rehearse");
     if (script == null || cacheName == null) {
       return;
     }
+    String ownPid = Long.toString(ProcessHandle.current().pid());
     try {
-      Process cacheBuild =
-          new ProcessBuilder(List.of(script, "rehearse", cacheName))
-              .redirectInput(new File("/dev/null"))
-              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-              .redirectError(ProcessBuilder.Redirect.DISCARD)
-              .start();
-      Runtime.getRuntime().addShutdownHook(new Thread(cacheBuild::destroy, "end-start-cache"));
+      processBuilder(List.of(script, "rehearse", cacheName, ownPid))
+          .redirectInput(new File("/dev/null"))
+          .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+          .start();
     } catch (IOException e) {
       LoggerFactory.getLogger(StartScript.class)
           .warn("event=no-start-cache cause=\"{}\"", e.toString());

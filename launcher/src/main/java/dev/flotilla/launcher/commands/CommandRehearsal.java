@@ -4,9 +4,9 @@ import dev.flotilla.launcher.terminal.Terminal;
 import java.util.List;
 
 /**
- * The training run for the command line's AOT cache, which the start script launches as {@code
+ * The training run for the command line's AOT cache, which {@code StartCaches} starts as {@code
  * rehearse-commands}. Runs the most common commands in one process, so that the JVM records their
- * classes. The script then builds the cache from the recording.
+ * classes.
  */
 final class CommandRehearsal {
   private static final List<String> COMMANDS =
