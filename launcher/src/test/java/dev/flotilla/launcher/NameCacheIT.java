@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.flotilla.net.ChannelCache;
 import dev.flotilla.net.Network;
+import dev.flotilla.net.NodeChannels;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -55,7 +55,7 @@ final class NameCacheIT {
     System.out.println("new name found: " + isKnown("new.test"));
 
     try (Network network = new Network(1);
-        ChannelCache channels = new ChannelCache(network)) {
+        NodeChannels channels = new NodeChannels(network)) {
       Server server = network.serverBuilder(new InetSocketAddress("127.0.0.1", 0)).build().start();
       String address = "moved.test:" + server.getPort();
       ManagedChannel channel = channels.channelTo(address);

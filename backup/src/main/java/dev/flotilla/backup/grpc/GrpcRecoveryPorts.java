@@ -15,7 +15,7 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
+import dev.flotilla.net.NodeChannels;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.kv.v1.SlotReport;
@@ -30,7 +30,6 @@ import dev.flotilla.proto.recovery.v1.RecoveryGrpc.RecoveryBlockingStub;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
 import dev.flotilla.proto.source.v1.BackupRecord;
 import io.grpc.Deadline;
-import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -38,7 +37,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -62,7 +60,7 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
   private final GrpcClusterAdmin admin;
   private final Network network;
   private final Duration responseTimeout;
-  private final Map<String, ManagedChannel> channels = new HashMap<>();
+  private final NodeChannels channels;
   private final List<GrpcSeedNode> seedNodes = new ArrayList<>();
 
   /** The addresses of the nodes that have responded, by node id. */
@@ -85,6 +83,7 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
     this.addresses = addresses;
     this.admin = admin;
     this.network = network;
+    this.channels = new NodeChannels(network);
     this.responseTimeout = responseTimeout;
     this.configuredLayout = configuredLayout;
   }
@@ -148,12 +147,9 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
 
   private <T> T call(String address, Duration timeout, Function<RecoveryBlockingStub, T> method)
       throws IOException {
-    ManagedChannel channel =
-        channels.computeIfAbsent(
-            address,
-            _ -> network.channelBuilder(NodeAddress.parse(address), network.nextLoop()).build());
     try {
-      return method.apply(RecoveryGrpc.newBlockingStub(channel).withDeadlineAfter(timeout));
+      return method.apply(
+          RecoveryGrpc.newBlockingStub(channels.channelTo(address)).withDeadlineAfter(timeout));
     } catch (StatusRuntimeException e) {
       String detail = Objects.requireNonNullElse(e.getStatus().getDescription(), e.getMessage());
       throw new IOException("the node at " + address + " failed: " + detail, e);
@@ -230,6 +226,6 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
       meta.close();
     }
     seedNodes.forEach(GrpcSeedNode::close);
-    channels.values().forEach(ManagedChannel::shutdownNow);
+    channels.close();
   }
 }

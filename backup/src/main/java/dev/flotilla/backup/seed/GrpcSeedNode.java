@@ -1,7 +1,7 @@
 package dev.flotilla.backup.seed;
 
 import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
+import dev.flotilla.net.NodeChannels;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.StatusRequest;
@@ -11,14 +11,9 @@ import dev.flotilla.proto.restore.v1.Seed;
 import dev.flotilla.proto.restore.v1.SeedChunk;
 import dev.flotilla.proto.restore.v1.SeedId;
 import dev.flotilla.proto.restore.v1.SeedList;
-import io.grpc.CallOptions;
-import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
-import io.grpc.stub.ClientCalls;
-import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /** A gRPC client that sends seeds to one node. Connects on first use. */
 public final class GrpcSeedNode implements SeedNode, AutoCloseable {
@@ -28,11 +23,13 @@ public final class GrpcSeedNode implements SeedNode, AutoCloseable {
   private static final Duration SEAL_TIMEOUT = Duration.ofHours(1);
 
   private final String name;
-  private final ManagedChannel channel;
+  private final String address;
+  private final NodeChannels channels;
 
   public GrpcSeedNode(String name, String address, Network network) {
     this.name = name;
-    this.channel = network.channelBuilder(NodeAddress.parse(address), network.nextLoop()).build();
+    this.address = address;
+    this.channels = new NodeChannels(network);
   }
 
   @Override
@@ -79,31 +76,11 @@ public final class GrpcSeedNode implements SeedNode, AutoCloseable {
 
   private <Q, A> CompletableFuture<A> call(
       MethodDescriptor<Q, A> method, Q request, Duration timeout) {
-    CompletableFuture<A> response = new CompletableFuture<>();
-    CallOptions options =
-        CallOptions.DEFAULT.withDeadlineAfter(timeout.toSeconds(), TimeUnit.SECONDS);
-    ClientCalls.asyncUnaryCall(
-        channel.newCall(method, options),
-        request,
-        new StreamObserver<>() {
-          @Override
-          public void onNext(A value) {
-            response.complete(value);
-          }
-
-          @Override
-          public void onError(Throwable failure) {
-            response.completeExceptionally(failure);
-          }
-
-          @Override
-          public void onCompleted() {}
-        });
-    return response;
+    return channels.call(address, method, request, timeout);
   }
 
   @Override
   public void close() {
-    channel.shutdownNow();
+    channels.close();
   }
 }

@@ -1,12 +1,11 @@
 package dev.flotilla.client.connection;
 
-import dev.flotilla.net.ChannelCache;
 import dev.flotilla.net.Network;
+import dev.flotilla.net.NodeChannels;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.MassDeletion;
 import dev.flotilla.proto.admin.v1.RecordDeletionReply;
-import io.grpc.StatusException;
-import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -18,16 +17,16 @@ import java.util.function.Supplier;
  * operators. A node that is down does not get the record. Thread-safe.
  */
 public final class DeletionReporter implements AutoCloseable {
-  private static final long TIMEOUT_SECONDS = 5;
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final long CLOSE_SECONDS = 1;
 
-  private final ChannelCache channels;
+  private final NodeChannels channels;
   private final Supplier<List<String>> addresses;
   private volatile CompletableFuture<Void> lastReport = CompletableFuture.allOf();
 
   /** {@code addresses} supplies the nodes' current gRPC addresses. */
   public DeletionReporter(Network network, Supplier<List<String>> addresses) {
-    this.channels = new ChannelCache(network);
+    this.channels = new NodeChannels(network);
     this.addresses = addresses;
   }
 
@@ -47,32 +46,7 @@ public final class DeletionReporter implements AutoCloseable {
   }
 
   private CompletableFuture<RecordDeletionReply> send(String address, MassDeletion deletion) {
-    CompletableFuture<RecordDeletionReply> reply = new CompletableFuture<>();
-    try {
-      AdminGrpc.newStub(channels.channelTo(address))
-          .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-          .recordDeletion(
-              deletion,
-              new StreamObserver<>() {
-                @Override
-                public void onNext(RecordDeletionReply message) {
-                  reply.complete(message);
-                }
-
-                @Override
-                public void onError(Throwable failure) {
-                  reply.completeExceptionally(failure);
-                }
-
-                @Override
-                public void onCompleted() {
-                  reply.complete(RecordDeletionReply.getDefaultInstance());
-                }
-              });
-    } catch (StatusException e) {
-      reply.completeExceptionally(e);
-    }
-    return reply;
+    return channels.call(address, AdminGrpc.getRecordDeletionMethod(), deletion, TIMEOUT);
   }
 
   /** Waits briefly for the last report, because a program may exit right after its deletion. */

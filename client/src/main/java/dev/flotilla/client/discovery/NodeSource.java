@@ -5,16 +5,15 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.flotilla.client.connection.TlsFailures;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
+import dev.flotilla.net.NodeChannels;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.client.v1.LayoutRequest;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Fetches the cluster's layout from a node over gRPC. {@code tls} says whether {@code network} is
@@ -38,28 +37,9 @@ record NodeSource(NodeAddress address, Network network, boolean tls) implements 
   private static CompletableFuture<ClusterLayout> call(
       NettyChannelBuilder builder, Duration timeout) {
     ManagedChannel channel = builder.build();
-    CompletableFuture<ClusterLayout> answer = new CompletableFuture<>();
-    ClientGrpc.newStub(channel)
-        .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
-        .layout(
-            LayoutRequest.getDefaultInstance(),
-            new StreamObserver<>() {
-              @Override
-              public void onNext(ClusterLayout layout) {
-                answer.complete(layout);
-              }
-
-              @Override
-              public void onError(Throwable failure) {
-                answer.completeExceptionally(failure);
-              }
-
-              @Override
-              public void onCompleted() {
-                answer.completeExceptionally(
-                    Status.UNKNOWN.withDescription("an empty answer").asException());
-              }
-            });
+    CompletableFuture<ClusterLayout> answer =
+        NodeChannels.call(
+            channel, ClientGrpc.getLayoutMethod(), LayoutRequest.getDefaultInstance(), timeout);
     var unused = answer.whenComplete((layout, failure) -> channel.shutdownNow());
     return answer;
   }

@@ -1,8 +1,8 @@
 package dev.flotilla.control.cluster;
 
-import dev.flotilla.net.ChannelCache;
 import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.net.Network;
+import dev.flotilla.net.NodeChannels;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.AdminGrpc.AdminStub;
 import dev.flotilla.proto.admin.v1.BootstrapReply;
@@ -21,7 +21,7 @@ import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.task.Tasks;
 import io.grpc.Deadline;
 import io.grpc.Status;
-import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A gRPC client of the nodes' admin services, which connects to each node on first use. */
 public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
-  private final ChannelCache channels;
+  private final NodeChannels channels;
   private final Network network;
   private final @Nullable Executor balancerThreads;
 
@@ -54,7 +54,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   public GrpcClusterAdmin(Network network, @Nullable Executor balancerThreads) {
     this.balancerThreads = balancerThreads;
     String version = GrpcClusterAdmin.class.getPackage().getImplementationVersion();
-    this.channels = new ChannelCache(network);
+    this.channels = new NodeChannels(network);
     this.network = network;
     this.caller =
         Program.newBuilder()
@@ -175,7 +175,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
     try {
       AdminStub stub = AdminGrpc.newStub(channels.channelTo(address)).withDeadline(deadline);
       method.accept(balancerThreads == null ? stub : stub.withExecutor(balancerThreads), call);
-    } catch (StatusException e) {
+    } catch (StatusRuntimeException e) {
       call.onError(e);
     }
     return call.ended;

@@ -1,7 +1,7 @@
 package dev.flotilla.control.source;
 
 import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
+import dev.flotilla.net.NodeChannels;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.Program;
@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Manages a backup client's connections to the nodes, and polls the nodes to discover the cluster's
- * members and the locations of their replicas. Thread-safe.
+ * members and the locations of their replicas. Unlike a {@code ClusterMonitor}'s, a poll does not
+ * wait for a silent node, because the archive must keep up with the log meanwhile. Thread-safe.
  */
 final class SourceNodes implements AutoCloseable {
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(3);
@@ -65,23 +66,19 @@ final class SourceNodes implements AutoCloseable {
 
   private final String clusterId;
   private final List<String> seeds;
-  private final Network network;
+  private final NodeChannels channels;
   private final Map<LimiterKey, Semaphore> limiters = new ConcurrentHashMap<>();
   private volatile Set<String> discoveredAddresses = Set.of();
   private volatile @Nullable TopologySnapshot cachedTopology;
 
-  // Guarded by this.
-  private final Map<String, ManagedChannel> channels = new TreeMap<>();
-  private boolean closed;
-
   SourceNodes(String clusterId, Collection<String> seeds, Network network) {
     this.clusterId = clusterId;
     this.seeds = List.copyOf(seeds);
-    this.network = network;
+    this.channels = new NodeChannels(network);
   }
 
   BackupSourceBlockingStub stub(String address, Duration timeout) {
-    return BackupSourceGrpc.newBlockingStub(channel(address)).withDeadlineAfter(timeout);
+    return BackupSourceGrpc.newBlockingStub(channels.channelTo(address)).withDeadlineAfter(timeout);
   }
 
   /** Runs a read once the node's concurrency limit allows it. The timeout starts only then. */
@@ -175,9 +172,7 @@ final class SourceNodes implements AutoCloseable {
 
   private Reply queryNode(String address) {
     try {
-      ManagedChannel channel = channel(address);
-      // Reconnect immediately instead of waiting for gRPC's exponential backoff.
-      channel.resetConnectBackoff();
+      ManagedChannel channel = channels.channelTo(address);
       ClusterLayout layout =
           ClientGrpc.newBlockingStub(channel)
               .withDeadlineAfter(POLL_TIMEOUT)
@@ -203,25 +198,8 @@ final class SourceNodes implements AutoCloseable {
     }
   }
 
-  private synchronized ManagedChannel channel(String address) {
-    if (closed) {
-      throw Status.FAILED_PRECONDITION
-          .withDescription("the connection is closed")
-          .asRuntimeException();
-    }
-    try {
-      return channels.computeIfAbsent(
-          address,
-          _ -> network.channelBuilder(NodeAddress.parse(address), network.nextLoop()).build());
-    } catch (IllegalArgumentException e) {
-      throw Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException();
-    }
-  }
-
   @Override
-  public synchronized void close() {
-    closed = true;
-    channels.values().forEach(ManagedChannel::shutdownNow);
-    channels.clear();
+  public void close() {
+    channels.close();
   }
 }
