@@ -358,7 +358,6 @@ public final class BalancerServer implements AutoCloseable {
               admission,
               loadCollector,
               options.version(),
-              clusterWatch::keyCount,
               quotas,
               membership);
       closers.push(

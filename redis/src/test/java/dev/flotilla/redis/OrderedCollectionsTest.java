@@ -126,7 +126,7 @@ class OrderedCollectionsTest {
 
   @Test
   void aCommandThatExceedsALimitNamesTheLimitAndHasNoEffect() {
-    redis.withoutLargeTransactions();
+    redis.limitCommandMemory(16 << 20);
     String large = "x".repeat(RedisFixture.MAX_VALUE_BYTES + 1);
     run("ZADD z 1 a");
 
@@ -137,20 +137,8 @@ class OrderedCollectionsTest {
             redis.call("XADD", "s", "*", "field", large))) {
       assertThat(ReplyText.of(reply)).startsWith("-ERR").contains("limits.value-bytes");
     }
-    assertThat(run("ZRANDMEMBER z -2000000")).contains("limit of 1000000 elements");
+    assertThat(run("ZRANDMEMBER z -2000000")).contains("16 MiB", "-Xmx");
     assertThat(run("EXISTS l s")).isEqualTo(":0");
     assertThat(run("ZCARD z")).isEqualTo(":1");
-  }
-
-  @Test
-  void aResultThatIsTooLargeToStoreLeavesTheDestination() {
-    redis.withoutLargeTransactions();
-    for (int i = 0; i < 3; i++) {
-      redis.call("SADD", "set", i + "x".repeat(900_000));
-    }
-    run("SET destination old");
-
-    assertThat(run("ZUNIONSTORE destination 1 set")).startsWith("-ERR").contains("4.5 MiB");
-    assertThat(run("GET destination")).isEqualTo("old");
   }
 }

@@ -158,7 +158,6 @@ class UnknownFormsTest {
     assertThat(ReplyText.of(redis.run("DEL k"))).as(form).isEqualTo(":1");
   }
 
-  /** A 0.4.0 balancer is guaranteed to reject any bytes that follow the entry tree. */
   @Test
   void consumerGroupsExtendTheOldStreamFormatAndRemovingThemRestoresIt() {
     String older = "01 28HEADER 00 010000 00 16 10ID 04 01660176";
@@ -169,7 +168,6 @@ class UnknownFormsTest {
     assertThat(root()).isEqualTo(hex(older));
   }
 
-  /** A 0.5.0 balancer is guaranteed to reject a different format byte. */
   @Test
   void fieldExpiriesUseANewFormatAndRemovingThemRestoresTheOldOne() {
     redis.pipeline("HSET k a 1 b 2", "HPEXPIREAT k " + 0x200_0000_0000L + " FIELDS 1 b");

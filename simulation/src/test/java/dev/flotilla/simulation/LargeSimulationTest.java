@@ -59,11 +59,6 @@ class LargeSimulationTest {
   }
 
   @Test
-  void largeValuesNeedTheirFeatureLevel() {
-    LargeValueRuns.beforeFinalization(1);
-  }
-
-  @Test
   void everyRarePathIsReached() {
     List<RunResult> results =
         Stream.of(1, 2)

@@ -45,7 +45,7 @@ final class LimitFindings {
   private static String remedy(String limit) {
     return switch (limit) {
       case "memory" -> "give the balancers more memory, with -Xmx in FLOTILLA_JAVA_OPTS";
-      case "transaction_size" -> "finish the upgrade with `flotilla upgrade finalize`";
+
       case "key_size" -> "use a shorter key";
       case "value_size" -> "split the value, or raise limits.value-bytes if it is below 4 MiB";
       case "time" -> "split the work into smaller commands";

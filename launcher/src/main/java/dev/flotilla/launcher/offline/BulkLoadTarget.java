@@ -52,7 +52,7 @@ final class BulkLoadTarget implements KeyTarget {
       report.omit(key.describe(), "its name is longer than limits.key-bytes");
     } else {
       try (ValueEncoder value = new ValueEncoder(key.type(), random, scratch)) {
-        value.allow(ValueSizes.STANDARD.inCluster(limits.maxValueBytes(), /* hasLevel= */ true));
+        value.allow(ValueSizes.STANDARD.inCluster(limits.maxValueBytes()));
         ByteString root = value.finish(key.value().read(value::add));
         store(
             key,

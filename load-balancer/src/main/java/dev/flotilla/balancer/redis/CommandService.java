@@ -52,10 +52,8 @@ final class CommandService {
     SlowLogCommands slowLog = new SlowLogCommands(host.load());
     slowLog.register(local);
     monitors.register(local);
-    // INFO reports a storage quota's usage as memory. With the legacy INFO setting, it always
-    // reports the heap, as release 0.5 did.
-    MemoryInfo memory =
-        new MemoryInfo(clients.hasLegacyInfo() ? List::of : host.quotas()::statuses);
+    // INFO reports a storage quota's usage as memory.
+    MemoryInfo memory = new MemoryInfo(host.quotas()::statuses);
     new ServerSettings(host, clients, slowLog, this::engine, memory, port).register(local);
     new ServerInfo(host, clients, commands.values(), this::engine, memory, port).register(local);
     table = build(local);
@@ -70,7 +68,6 @@ final class CommandService {
                 clients.engineLoop(),
                 workers,
                 host.watches(),
-                clients::redisRelease,
                 host.admission().memory(),
                 host.admission().queue()),
             // The cluster's value size limit, or the lowest possible one until it is known.
@@ -132,7 +129,7 @@ final class CommandService {
     return Objects.requireNonNull(commands.get(spec));
   }
 
-  /** Checks authentication, the rate limit and the feature level. Returns the error or null. */
+  /** Checks authentication, readiness and the rate limit. Returns the error or null. */
   @Nullable Reply admit(RedisClient client, ReceivedCommand received) {
     PortCommand command = Objects.requireNonNull(received.command);
     Reply refusal = rejectionReason(client, command, received.arguments);
@@ -152,8 +149,8 @@ final class CommandService {
     if (!client.identity.isAuthenticated()) {
       return spec.has(CommandFlag.NO_AUTH) ? null : client.identity.authError();
     }
-    if (!host.hasFeatureLevel(spec.level())) {
-      return host.featureLevelError(spec.level());
+    if (spec.needsCluster() && !host.hasReachedCluster()) {
+      return RedisHost.CLUSTER_NOT_REACHED;
     }
     if (!command.isDataOperation) {
       return null;

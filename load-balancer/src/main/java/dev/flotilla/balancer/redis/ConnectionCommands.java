@@ -6,9 +6,9 @@ import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.NOT_QUEUED_IN_MULTI;
 import static dev.flotilla.redis.command.CommandFlag.NO_AUTH;
+import static dev.flotilla.redis.command.CommandFlag.RUNS_LOCALLY;
 import static dev.flotilla.redis.command.CommandFlag.RUNS_WHILE_SUBSCRIBED;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
-import static dev.flotilla.redis.command.CommandTrait.RUNS_LOCALLY;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -19,6 +19,7 @@ import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.SessionAction;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.syntax.Integers;
@@ -227,7 +228,7 @@ final class ConnectionCommands {
             Reply.bulk("server"),
             Reply.bulk("redis"),
             Reply.bulk("version"),
-            Reply.bulk(client.redisRelease.get().text),
+            Reply.bulk(RedisRelease.TEXT),
             Reply.bulk("proto"),
             Reply.integer(version.number()),
             Reply.bulk("id"),

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.CommandTrait;
@@ -57,8 +58,8 @@ final class LocalCommands {
   void addAsync(
       String usage, int arity, String summary, AsyncHandler command, CommandTrait... traits) {
     CommandTrait[] all = Arrays.copyOf(traits, traits.length + 1, CommandTrait[].class);
-    // The balancer answers a local command even if the cluster is overloaded or not yet upgraded.
-    all[traits.length] = CommandTrait.RUNS_LOCALLY;
+    // The balancer answers a local command even if the cluster is overloaded.
+    all[traits.length] = CommandFlag.RUNS_LOCALLY;
     table.add(usage, arity, KeyPositions.NONE, summary, null, all);
     handlers.put(table.last(), command);
   }

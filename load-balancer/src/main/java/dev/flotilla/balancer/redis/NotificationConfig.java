@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.client.routing.request.KvAnswer;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.pubsub.EventFlags;
 import dev.flotilla.redis.pubsub.NotificationSetting;
 import dev.flotilla.redis.resp.Reply;
@@ -14,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Implements {@code CONFIG SET notify-keyspace-events}, which applies to the whole cluster. A
- * change requires the privilege {@code OPERATE}, and the feature level of release 0.5.
+ * change requires the privilege {@code OPERATE}.
  */
 final class NotificationConfig {
 
@@ -28,7 +27,7 @@ final class NotificationConfig {
    */
   static CompletableFuture<Reply> set(
       RedisClients clients, NotificationSetting setting, RedisClient client, ByteString value) {
-    RedisHost host = clients.host();
+
     EventFlags requested = EventFlags.parse(value.toStringUtf8());
     if (requested == null) {
       throw failure(
@@ -36,14 +35,12 @@ final class NotificationConfig {
               ? "Flotilla sends no events for reads, so leave out the letter 'm'"
               : "Invalid event class character. Use 'Ag$lshzxeKEtdn'.");
     }
-    boolean isSupported = host.hasFeatureLevel(Levels.V0_5);
+
     boolean mayChange = client.identity.hasPrivilege(Privilege.OPERATE);
-    if (setting.isSetTo(requested) || (!(isSupported && mayChange) && setting.covers(requested))) {
+    if (setting.isSetTo(requested) || (!mayChange && setting.covers(requested))) {
       return CompletableFuture.completedFuture(Reply.OK);
     }
-    if (!isSupported) {
-      return CompletableFuture.completedFuture(host.featureLevelError(Levels.V0_5));
-    }
+
     Permit permit = client.identity.permit();
     if (!mayChange) {
       // Audit the attempt as a denied write of the key that stores the setting.

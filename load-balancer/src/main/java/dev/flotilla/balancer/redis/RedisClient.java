@@ -2,7 +2,6 @@ package dev.flotilla.balancer.redis;
 
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.pubsub.Subscriber;
-import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.session.RedisSession;
@@ -11,7 +10,6 @@ import io.netty.channel.Channel;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,9 +29,6 @@ final class RedisClient {
   final PortKind port;
 
   final long connectedNanos;
-
-  /** Supplies the Redis version that is reported to the client. */
-  final Supplier<RedisRelease> redisRelease;
 
   // Set by CLIENT SETNAME and CLIENT SETINFO, and empty until then.
   String name = "";
@@ -75,7 +70,7 @@ final class RedisClient {
         new RedisSession(
             sessionContext, connection, identity::keyPermissions, port == PortKind.STALE_READS);
     this.port = port;
-    this.redisRelease = sessionContext.environment().release();
+
     this.connectedNanos = sessionContext.environment().nanoTime();
     this.lastActiveNanos = connectedNanos;
   }

@@ -7,11 +7,9 @@ import dev.flotilla.balancer.load.LimitUse;
 import dev.flotilla.control.load.NearlyFullLimits;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.SharedBuffers;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.memory.ConnectionMemory;
 import dev.flotilla.redis.resp.Broadcast;
 import dev.flotilla.redis.resp.InputLimits;
-import dev.flotilla.redis.resp.RedisRelease;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
@@ -142,18 +140,6 @@ final class RedisClients {
     return options.maxConnections();
   }
 
-  /** Returns the Redis version to report, by feature level. Any thread may call this method. */
-  RedisRelease redisRelease() {
-    return hasLegacyInfo()
-        ? RedisRelease.V7_2
-        : RedisRelease.atLevel(host.router().layout().level());
-  }
-
-  /** Returns {@link RedisOptions#legacyInfo}. */
-  boolean hasLegacyInfo() {
-    return options.legacyInfo();
-  }
-
   boolean isAnonymous(PortKind port) {
     return port == PortKind.SENTINEL && options.anonymousSentinel();
   }
@@ -162,9 +148,9 @@ final class RedisClients {
     return host.nanoTime() - startNanos;
   }
 
-  /** Returns whether the balancer has just started, and lacks access rules or a level for Redis. */
+  /** Returns whether the balancer has just started, and lacks the cluster or its access rules. */
   boolean isStarting() {
-    return !(host.hasFeatureLevel(Levels.V0_4) && hasAccessRules()) && isWithinStartupGrace();
+    return !(host.hasReachedCluster() && hasAccessRules()) && isWithinStartupGrace();
   }
 
   boolean isWithinStartupGrace() {

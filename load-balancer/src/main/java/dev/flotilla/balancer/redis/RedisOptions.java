@@ -15,16 +15,13 @@ import org.jspecify.annotations.Nullable;
  * @param anonymousSentinel whether the Sentinel port answers unauthenticated clients
  * @param maxConnections the limit for all ports together, of which one address may use only a part
  *     unless it is a trusted proxy
- * @param legacyInfo whether INFO, as in release 0.5, announces Redis 7.2, counts all keys as {@code
- *     db0}, and ignores storage quotas in its memory figures
  */
 public record RedisOptions(
     @Nullable HttpOptions listen,
     @Nullable HttpOptions stale,
     @Nullable HttpOptions sentinel,
     boolean anonymousSentinel,
-    int maxConnections,
-    boolean legacyInfo) {
+    int maxConnections) {
   public static final int DEFAULT_CONNECTIONS = 10_000;
 
   /** The maximum age of a stale read within a data centre. */

@@ -246,7 +246,7 @@ public final class RedisPort implements AutoCloseable {
         && (membership.isIsolated()
             || (kind == PortKind.SENTINEL
                 && !(membership.hasRoster()
-                    && host.router().knowsLevel()
+                    && host.hasReachedCluster()
                     && clients.hasAccessRules())));
   }
 

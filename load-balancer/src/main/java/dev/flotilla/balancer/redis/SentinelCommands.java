@@ -7,7 +7,6 @@ import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.control.operations.RefusedChange;
 import dev.flotilla.proto.control.v1.BalancerRecord;
 import dev.flotilla.proto.control.v1.SentinelMaster;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
@@ -15,6 +14,7 @@ import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.pubsub.PubSubCommands;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.view.CommandError;
@@ -112,7 +112,7 @@ final class SentinelCommands {
     List<String> server =
         new ArrayList<>(
             List.of(
-                "redis_version:" + clients.redisRelease().text,
+                "redis_version:" + RedisRelease.TEXT,
                 "redis_mode:sentinel",
                 "run_id:" + self.getRunId(),
                 "tcp_port:" + SentinelReplies.hostAndPort(self.getRedisSentinel()).getLast()));
@@ -158,7 +158,7 @@ final class SentinelCommands {
           "SENTINEL|" + subcommandName,
           2,
           "Describes all masters.",
-          (_, _) -> Reply.array(masterNames().stream().map(replies::master).toList()));
+          (_, _) -> Reply.array(replies.masterNames().stream().map(replies::master).toList()));
     }
     // The balancer's separate port for stale reads is not listed as a replica, because Redisson
     // would silently read from it.
@@ -197,18 +197,9 @@ final class SentinelCommands {
         (_, args) -> reply.apply(requireKnownMaster(args)));
   }
 
-  /** Returns the master names. Fails below release 0.6's level, where balancers do not register. */
-  private List<String> masterNames() {
-    if (!clients.host().hasFeatureLevel(Levels.V0_6)) {
-      throw new CommandError(
-          ((Reply.Failure) clients.host().featureLevelError(Levels.V0_6)).text().toStringUtf8());
-    }
-    return replies.masterNames();
-  }
-
   private String requireKnownMaster(List<ByteString> args) {
     String name = args.get(2).toStringUtf8();
-    if (!masterNames().contains(name)) {
+    if (!replies.masterNames().contains(name)) {
       throw new CommandError("ERR No such master with that name");
     }
     return name;
@@ -216,7 +207,7 @@ final class SentinelCommands {
 
   private Reply address(RedisClient client, List<ByteString> args) {
     String name = args.get(2).toStringUtf8();
-    if (!masterNames().contains(name)) {
+    if (!replies.masterNames().contains(name)) {
       return Reply.NULL_ARRAY;
     }
     SentinelMaster master = membership.master(name);

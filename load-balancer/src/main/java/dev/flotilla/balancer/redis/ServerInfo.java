@@ -7,15 +7,16 @@ import static dev.flotilla.redis.command.CommandFlag.STALE;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Privilege;
-import dev.flotilla.balancer.info.KeyspaceInfo;
 import dev.flotilla.balancer.info.MemoryInfo;
 import dev.flotilla.balancer.info.ProcessInfo;
 import dev.flotilla.balancer.load.CallerProtocol;
+import dev.flotilla.proto.kv.v1.DatabaseCount;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.redis.listing.KeyspaceStatistics;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.view.Channels;
@@ -77,7 +78,7 @@ final class ServerInfo {
   private final int port;
   private final String runId;
   private final MemoryInfo memory;
-  private final KeyspaceInfo keyspace;
+  private final KeyspaceStatistics keyspace;
   private final ProcessInfo process = new ProcessInfo();
   private final List<Section> sections =
       List.of(
@@ -108,9 +109,7 @@ final class ServerInfo {
       MemoryInfo memory,
       int port) {
     this.memory = memory;
-    KeyspaceStatistics statistics = new KeyspaceStatistics(host.router(), host.environment());
-    // A compatibility option makes INFO report all keys as db0, as Flotilla 0.5 did.
-    this.keyspace = new KeyspaceInfo(statistics, host.keyCount(), clients.hasLegacyInfo());
+    this.keyspace = new KeyspaceStatistics(host.router(), host.environment());
     this.engine = engine;
     this.host = host;
     this.clients = clients;
@@ -252,7 +251,7 @@ final class ServerInfo {
 
   private void server(ClientSnapshot client, Lines out) {
     Duration uptime = Duration.ofNanos(clients.uptimeNanos());
-    out.add("redis_version", clients.redisRelease().text)
+    out.add("redis_version", RedisRelease.TEXT)
         .add("flotilla_version", host.version())
         .add("redis_mode", "standalone")
         .add("os", System.getProperty("os.name") + " " + System.getProperty("os.arch"))
@@ -360,6 +359,18 @@ final class ServerInfo {
   }
 
   private void keyspace(ClientSnapshot client, Lines out) {
-    keyspace.addFields(client.visibleSizes, out::add);
+    for (DatabaseCount count : keyspace.databases()) {
+      if (client.visibleSizes.test(KeyInterval.ofPrefix(RedisKeys.prefix(count.getDatabase())))) {
+        long averageMillis = count.getTtlSeconds() / Math.max(1, count.getKeysWithTtl()) * 1_000;
+        out.add(
+            "db" + count.getDatabase(),
+            "keys="
+                + count.getKeys()
+                + ",expires="
+                + count.getKeysWithTtl()
+                + ",avg_ttl="
+                + averageMillis);
+      }
+    }
   }
 }

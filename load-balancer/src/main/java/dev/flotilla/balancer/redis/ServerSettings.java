@@ -14,7 +14,6 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
-import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Pops;
@@ -134,7 +133,7 @@ final class ServerSettings {
             KeyPositions.NONE,
             "Immediately returns the minimum number of followers that have each acknowledged write.",
             (_, args) -> waitReply(args),
-            CommandTrait.RUNS_LOCALLY);
+            CommandFlag.RUNS_LOCALLY);
   }
 
   /** Returns the settings that CONFIG SET cannot change. */

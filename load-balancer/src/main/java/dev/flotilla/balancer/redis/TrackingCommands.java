@@ -1,7 +1,6 @@
 package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
@@ -24,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Implements CLIENT's subcommands for client-side caching, which need release 0.5's level. */
+/** Implements CLIENT's subcommands for client-side caching. */
 final class TrackingCommands {
 
   private static final int MAX_PREFIXES = 1_024;
@@ -176,8 +175,8 @@ final class TrackingCommands {
     if (!Arguments.is(args.get(2), "ON")) {
       throw Errors.syntax();
     }
-    if (client.port != PortKind.SENTINEL && !clients.host().hasFeatureLevel(Levels.V0_5)) {
-      return CompletableFuture.completedFuture(clients.host().featureLevelError(Levels.V0_5));
+    if (client.port != PortKind.SENTINEL && !clients.host().hasReachedCluster()) {
+      return CompletableFuture.completedFuture(RedisHost.CLUSTER_NOT_REACHED);
     }
     TrackingMode mode = request.mode(client.session.tracking().mode());
     Long id = request.redirect;

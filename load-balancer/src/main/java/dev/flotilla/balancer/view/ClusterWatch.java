@@ -1,7 +1,6 @@
 package dev.flotilla.balancer.view;
 
 import dev.flotilla.client.meta.MetaCopy;
-import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.RouterEnvironment.Timer;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.control.balancers.BalancerSummary;
@@ -18,12 +17,10 @@ import dev.flotilla.control.operations.Site;
 import dev.flotilla.control.operations.SiteRoundTrip;
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.control.v1.Restart;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.task.PeriodicTask;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -184,20 +181,6 @@ public final class ClusterWatch implements AutoCloseable {
   /** The diagnosis from the last poll; empty before the first. */
   public synchronized Optional<Diagnosis> diagnosis() {
     return Optional.ofNullable(last).map(Snapshot::diagnosis);
-  }
-
-  /** Returns the last poll's number of sharded keys, from each group's most current replica. */
-  public synchronized long keyCount() {
-    return Optional.ofNullable(last).stream()
-        .flatMap(snapshot -> snapshot.cluster().groups().stream())
-        .filter(group -> group.kind() == GroupKind.KV)
-        .flatMap(group ->
-            group.members().stream()
-                .map(ClusterView.Member::replica)
-                .max(Comparator.comparingLong(ReplicaStatus::getAppliedIndex))
-                .stream())
-        .mapToLong(ReplicaStatus::getKeys)
-        .sum();
   }
 
   /** Whether the disk of a group's leader was full at the last poll. */

@@ -247,14 +247,14 @@ final class ClusterLoadTest {
 
   @Test
   void aRefusedKeyIsEscapedShortenedAndHiddenFromOtherReaders() {
-    refuse(one, "transaction_size", "del", "\377\033\"{a|b}" + "x".repeat(100_000));
+    refuse(one, "key_size", "del", "\377\033\"{a|b}" + "x".repeat(100_000));
 
     assertThat(one.load.limitRefusals(Permissions.ALL).getFirst().getSerializedSize())
         .isLessThan(1_000);
     assertThat(warnings(Permissions.ALL).getFirst())
         .contains("\"\\xff\\x1b\\\"{a|b}xx", "x\"... exceeded");
     assertThat(warnings(Permissions.NONE).getFirst())
-        .contains("DEL on a key that you may not read", "flotilla upgrade finalize")
+        .contains("DEL on a key that you may not read", "use a shorter key")
         .doesNotContain("xx", "ERR");
   }
 

@@ -3,7 +3,6 @@ package dev.flotilla.balancer.redis;
 import static dev.flotilla.testing.RespSocket.CLOSED;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
 import java.util.List;
@@ -141,13 +140,6 @@ final class ConnectionCommandsTest {
 
   @Test
   void configSetSucceedsForValuesThatAreAlreadyInEffect() throws IOException {
-    port.level = Levels.V0_4;
-    for (String events : List.of("xE", "Eg", "gxE")) {
-      assertThat(client.call("CONFIG SET notify-keyspace-events " + events)).isEqualTo("+OK");
-    }
-    for (String events : List.of("KEA", "Kx", "E$", "x", "E", "ex")) {
-      assertThat(client.call("CONFIG SET notify-keyspace-events " + events)).contains("level 6");
-    }
     assertThat(client.call("CONFIG SET notify-keyspace-events Kq")).contains("Invalid event class");
     assertThat(client.call("CONFIG SET notify-keyspace-events Km")).contains("no events for reads");
     assertThat(client.call("CONFIG SET MAXMEMORY-POLICY NoEviction timeout 0")).isEqualTo("+OK");
@@ -184,7 +176,7 @@ final class ConnectionCommandsTest {
     assertThat(client.call("INFO"))
         .contains("redis_version:7.4.0\r\n", "maxmemory_policy:noeviction\r\n", "loading:0\r\n")
         .contains("connected_clients:1\r\n", "total_commands_processed:2\r\n", "role:master\r\n")
-        .contains("keyspace_misses:1\r\n", "errorstat_ERR:count=1\r\n", "db0:keys=42,")
+        .contains("keyspace_misses:1\r\n", "errorstat_ERR:count=1\r\n")
         .containsPattern("used_memory_human:\\d+\\.\\d\\d[MG]\r\n")
         .doesNotContain("cmdstat_");
     assertThat(client.call("INFO all"))
@@ -242,38 +234,19 @@ final class ConnectionCommandsTest {
   }
 
   @Test
-  void librariesNeedLevelSix() throws IOException {
-    port.level = Levels.V0_4;
-    port.pass(5);
-
-    assertThat(client.call("FUNCTION LOAD code")).contains("needs level 6", "upgrade finalize");
-    assertThat(client.call("FUNCTION RESTORE payload")).contains("needs level 6");
-    assertThat(port.requests).isEmpty();
-  }
-
-  @Test
-  void belowLevelFiveCommandsSayWhatToDo() throws IOException {
-    port.level = Levels.V0_4 - 1;
-    port.pass(5); // until then the balancer may yet learn of a higher level
+  void untilTheClusterIsReachedCommandsGetTryAgain() throws IOException {
+    port.hasReachedCluster = false;
+    port.pass(5); // until then commands wait for the cluster
     assertThat(client.call("PING")).isEqualTo("+PONG");
-    assertThat(client.call("SET a b"))
-        .startsWith("-ERR the Redis port needs level 5, and the cluster is at level 4")
-        .contains("flotilla upgrade finalize");
+    assertThat(client.call("SET a b")).startsWith("-TRYAGAIN");
     assertThat(port.requests).isEmpty();
-    port.level = Levels.V0_4;
+    port.hasReachedCluster = true;
     assertThat(client.call("SET a b")).isEqualTo("+OK");
   }
 
   @Test
-  void anUnknownLevelGivesTryAgainWithoutAdviceToFinalize() throws IOException {
-    port.level = Levels.V0_1;
-    port.pass(5);
-    assertThat(client.call("SET a b")).startsWith("-TRYAGAIN").doesNotContain("finalize");
-  }
-
-  @Test
-  void belowLevelFiveAMultiCanBeDiscarded() throws IOException {
-    port.level = Levels.V0_4 - 1;
+  void untilTheClusterIsReachedAMultiCanBeDiscarded() throws IOException {
+    port.hasReachedCluster = false;
     port.pass(5);
     client.call("MULTI");
     assertThat(client.call("DISCARD")).isEqualTo("+OK");
@@ -282,10 +255,10 @@ final class ConnectionCommandsTest {
 
   @Test
   void theExecAfterARefusedWatchHasNoEffect() throws IOException {
-    port.level = Levels.V0_4 - 1;
+    port.hasReachedCluster = false;
     port.pass(5);
-    assertThat(client.call("WATCH a")).startsWith("-ERR");
-    port.level = Levels.V0_4;
+    assertThat(client.call("WATCH a")).startsWith("-TRYAGAIN");
+    port.hasReachedCluster = true;
     client.call("MULTI");
     client.call("SET a b");
     assertThat(client.call("EXEC")).isEqualTo("*-1");
@@ -293,12 +266,12 @@ final class ConnectionCommandsTest {
   }
 
   @Test
-  void aMultiDoesNotRunInPartWhenTheLevelRisesAfterItsStart() throws IOException {
-    port.level = Levels.V0_4 - 1;
+  void aMultiDoesNotRunInPartWhenTheClusterIsReachedAfterItsStart() throws IOException {
+    port.hasReachedCluster = false;
     port.pass(5);
     client.call("MULTI");
     client.call("SET a b");
-    port.level = Levels.V0_4;
+    port.hasReachedCluster = true;
     assertThat(client.call("SET c d")).isEqualTo("+QUEUED");
     assertThat(client.call("EXEC")).startsWith("-EXECABORT");
     assertThat(port.requests).isEmpty();

@@ -8,7 +8,6 @@ import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.membership.TestBalancers;
 import dev.flotilla.balancer.membership.TestBalancers.Instance;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.testing.RespSocket;
 import dev.flotilla.tls.CertificateFiles;
 import dev.flotilla.tls.Credentials;
@@ -297,14 +296,6 @@ final class SentinelPortTest {
     } finally {
       own.delete();
     }
-  }
-
-  @Test
-  void belowLevel7TheErrorSaysWhatToRun() throws IOException {
-    port.level = Levels.V0_5;
-    assertThat(port.connectToSentinel().call(ASK))
-        .startsWith("-")
-        .contains("flotilla upgrade finalize");
   }
 
   @Test

@@ -100,7 +100,7 @@ final class TestRedisPort implements AutoCloseable {
   /** The value of the key {@code large}. */
   volatile ByteString large = ByteString.EMPTY;
 
-  volatile int level = Levels.NEWEST;
+  volatile boolean hasReachedCluster = true;
 
   private final AtomicLong nanos = new AtomicLong();
   private Network network;
@@ -173,12 +173,12 @@ final class TestRedisPort implements AutoCloseable {
 
     @Override
     public Layout layout() {
-      return new Layout("test", layout.slots(), layout.groups(), level, true);
+      return new Layout("test", layout.slots(), layout.groups(), Levels.NEWEST, true);
     }
 
     @Override
     public boolean knowsLevel() {
-      return level > Levels.V0_1;
+      return hasReachedCluster;
     }
 
     private final Layout layout = super.layout();
@@ -236,8 +236,7 @@ final class TestRedisPort implements AutoCloseable {
       // No router is needed, because no group is queried without a quota.
       QuotaWatch quotas = new QuotaWatch(new RouterGroupCalls(null), environment);
       host =
-          new RedisHost(
-              cluster, feeds::watch, environment, gate, load, "test", () -> 42, quotas, membership);
+          new RedisHost(cluster, feeds::watch, environment, gate, load, "test", quotas, membership);
       List<CacheLoop> loops = new ArrayList<>();
       for (int i = 0; i < eventLoops; i++) {
         EventLoop loop = network.nextLoop();
@@ -263,8 +262,7 @@ final class TestRedisPort implements AutoCloseable {
                   listen,
                   membership == null ? null : listen,
                   anonymousSentinel,
-                  maxConnections,
-                  false),
+                  maxConnections),
               host,
               loops,
               registry);

@@ -7,8 +7,6 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.expiry.FieldExpiry;
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
@@ -93,24 +91,13 @@ public final class BatchContext {
     this.speculativeReads = new SpeculativeReads(recordCache);
   }
 
-  /** Returns whether the cluster supports large jobs, which release 0.6 added. */
-  boolean hasLargeTransactions() {
-    return router.layout().level() >= Levels.V0_6;
-  }
-
   public int commandsPerCommit() {
     return commitSizing.maxCommands(router.slots().groupCount(), nanoTime());
   }
 
-  int maxTxnBytes() {
-    return TxnLimits.maxBytes(router.layout().level());
-  }
-
   /** Returns the sizes of values that the cluster allows now. Called on any thread. */
   public ValueSizes valueSizes() {
-    return largeJobOptions
-        .valueSizes()
-        .inCluster(maxValueBytes.getAsInt(), router.layout().level() >= Levels.V0_7);
+    return largeJobOptions.valueSizes().inCluster(maxValueBytes.getAsInt());
   }
 
   public long nanoTime() {

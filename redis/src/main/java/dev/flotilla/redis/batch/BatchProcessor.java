@@ -7,7 +7,6 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.batch.FullQuotas.QuotaState;
@@ -20,10 +19,8 @@ import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.runtime.Workers;
-import dev.flotilla.redis.view.JobLimits;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -159,7 +156,8 @@ public final class BatchProcessor {
       return;
     }
     int keys = size() == 1 ? batch.jobs().getFirst().keys.size() : 0;
-    if ((keys > TxnLimits.MAX_OPS || delaysOthers(keys)) && runAsLargeJob()) {
+    if (keys > TxnLimits.MAX_OPS || delaysOthers(keys)) {
+      runAsLargeJob();
       return;
     }
     ByteString silentKey = batch.awaitSilentGroup();
@@ -210,7 +208,6 @@ public final class BatchProcessor {
     boolean delays =
         records > MAX_RECORDS_BESIDE_OTHERS
             && batch.anyJob(job -> job.mayWrite() && !job.mayBlock())
-            && context.hasLargeTransactions()
             && context.environment.admission().hasSmallRequests();
     batch.jobs().getFirst().yieldsToOthers |= delays && size() == 1;
     return delays;
@@ -241,7 +238,7 @@ public final class BatchProcessor {
         lastReads = null;
         retry(RetryCause.OVERLOAD, 0, "the balancer has no memory for the values");
       }
-      case BatchReader.OverLimit limit -> shrinkOrReject(limit.error());
+      case BatchReader.Progress.OVER_LIMIT -> shrinkOrRunAsLargeJob();
       case BatchReader.RequestFailed request -> onFailure(request.failed());
     }
   }
@@ -296,9 +293,7 @@ public final class BatchProcessor {
       attempt();
     } else if (workspace.isTooLarge() && size() > 1) {
       attemptFirstJobs(Math.max(1, run.jobsRun - 1));
-    } else if (workspace.isTooLarge()
-        && context.hasLargeTransactions()
-        && (!workspace.isDiscarded() || ++oversizedRuns > 1)) {
+    } else if (workspace.isTooLarge() && (!workspace.isDiscarded() || ++oversizedRuns > 1)) {
       runAsLargeJob();
     } else if (workspace.isDiscarded()) {
       nextRound(reader, workspace.completeJobs);
@@ -330,29 +325,23 @@ public final class BatchProcessor {
     read(reader);
   }
 
-  private void shrinkOrReject(String limit) {
+  private void shrinkOrRunAsLargeJob() {
     if (runs > 0 && lastReads != null && lastReads.isSpeculative()) {
       attempt();
     } else if (size() > 1) {
       attemptFirstJobs(size() / 2);
-    } else if (!runAsLargeJob()) {
-      batch.jobs().getFirst().failWithLimit(JobLimits.ORDINARY.exceeded(limit));
-      finish();
+    } else {
+      runAsLargeJob();
     }
   }
 
-  /** Makes the only job a large job, or returns false if the feature level is too low. */
-  private boolean runAsLargeJob() {
-    if (!context.hasLargeTransactions()) {
-      return false;
-    }
+  private void runAsLargeJob() {
     lastReads = null;
     if (batch.jobs().getFirst().isProbe) {
       endProbes();
     } else {
       queueLargeJob.run();
     }
-    return true;
   }
 
   /**
@@ -374,10 +363,9 @@ public final class BatchProcessor {
     if (plan.ops().size() > TxnLimits.MAX_OPS && attemptWithoutStoringScripts()) {
       return;
     }
-    String limitError =
-        plan.limitError(context.maxTxnBytes(), context.largeJobOptions.maxOrdinaryRecords());
-    if (limitError != null || (plan.writes() && delaysOthers(plan.records()))) {
-      shrinkOrReject(Objects.requireNonNullElse(limitError, EngineErrors.TOO_MANY_KEYS));
+    if (plan.isTooLarge(context.largeJobOptions.maxOrdinaryRecords())
+        || (plan.writes() && delaysOthers(plan.records()))) {
+      shrinkOrRunAsLargeJob();
     } else if (run.workspace.reads.isSpeculative() && !plan.writes()) {
       attempt();
     } else if (plan.needsNoRequest()) {
@@ -436,7 +424,7 @@ public final class BatchProcessor {
       needsSnapshot = !plan.writes();
       onConflict();
     } else if (plan.rewritesTooMuch(answer)) {
-      shrinkOrReject("ERR " + BatchReader.failureOf(answer).message());
+      shrinkOrRunAsLargeJob();
     } else {
       onFailure(BatchReader.failureOf(answer));
     }
@@ -465,9 +453,8 @@ public final class BatchProcessor {
     batch.recordConflict(now);
     if (lastReads != null
         && Math.max(lastReads.bytes(), batch.memory.peakValueBytes()) > MAX_CONTENDED_BYTES
-        && ++largeReadConflicts > 1
-        && context.hasLargeTransactions()) {
-      shrinkOrReject(EngineErrors.tooMuchWritten(context.maxTxnBytes()));
+        && ++largeReadConflicts > 1) {
+      shrinkOrRunAsLargeJob();
       return;
     }
     retry(RetryCause.CONFLICT, 0, "other commands kept changing its keys");
@@ -485,9 +472,6 @@ public final class BatchProcessor {
         }
       }
       finish();
-    } else if (context.router.layout().level() < Levels.V0_4) {
-      // The cluster's feature level does not support Redis commands yet.
-      replyToAll(error, CommandOutcome.ofUnexecuted(error));
     } else if (failed.code() == FailureCode.KEY_LOCKED) {
       retry(RetryCause.LOCKED, failed.group(), failed.message());
     } else if (failed.code().retryable() && !failed.isDiskFull()) {
@@ -522,7 +506,7 @@ public final class BatchProcessor {
       }
       if (!batch.deadline.extend(now)) {
         // A large value needs many requests, and a large job has a timeout for each instead.
-        if (batch.memory.peakValueBytes() > MAX_CONTENDED_BYTES && context.hasLargeTransactions()) {
+        if (batch.memory.peakValueBytes() > MAX_CONTENDED_BYTES) {
           runAsLargeJobIfAnswering(cause, group, reason);
         } else {
           failWithTryAgain(cause, reason);
@@ -556,7 +540,7 @@ public final class BatchProcessor {
           if (answer instanceof Failed failed && EngineErrors.isGroupDown(failed)) {
             failWithTryAgain(cause, reason);
           } else {
-            shrinkOrReject(EngineErrors.tooMuchWritten(context.maxTxnBytes()));
+            shrinkOrRunAsLargeJob();
           }
         });
   }

@@ -13,7 +13,6 @@ import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.listing.DatabaseListing;
-import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.LoopFutures;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -46,17 +45,6 @@ final class BatchReader {
    */
   private static final long MAX_YIELD_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
 
-  private static final Outcome TOO_MANY_READS =
-      new OverLimit(
-          "ERR the reads of a command, MULTI or script may take at most 30 seconds, and one command may need "
-              + MAX_ROUNDS
-              + " that depend on each other");
-
-  private static final Outcome TOO_MANY_BYTES =
-      new OverLimit(
-          "ERR a command, MULTI or script may read at most "
-              + EngineErrors.formatMebibytes(ReadSet.MAX_BYTES));
-
   sealed interface Outcome {}
 
   enum Progress implements Outcome {
@@ -70,10 +58,10 @@ final class BatchReader {
      * snapshot read would compete with the writers of the keys.
      */
     PROBES_MISSED,
+    /** The reads take more bytes, rounds or time than an ordinary batch may. */
+    OVER_LIMIT,
     NO_MEMORY
   }
-
-  record OverLimit(String error) implements Outcome {}
 
   record RequestFailed(Failed failed) implements Outcome {}
 
@@ -168,13 +156,13 @@ final class BatchReader {
   void read(Consumer<Outcome> next) {
     DatabaseListing.Query query = reads.nextListing();
     if (reads.bytes() > ReadSet.MAX_BYTES) {
-      next.accept(TOO_MANY_BYTES);
+      next.accept(Progress.OVER_LIMIT);
     } else if (!batch.memory.tryCover(reads.bytes())) {
       next.accept(Progress.NO_MEMORY);
     } else if (!reads.hasPendingKeys() && query == null) {
       next.accept(Progress.COMPLETE);
     } else if (rounds > MAX_ROUNDS || context.nanoTime() - deadlineNanos > 0) {
-      next.accept(TOO_MANY_READS);
+      next.accept(Progress.OVER_LIMIT);
     } else if (query == null || reads.hasPendingKeys()) {
       readKeys(next);
     } else {
@@ -252,13 +240,9 @@ final class BatchReader {
     }
   }
 
-  /**
-   * Sends the next read request, whose size limit and options depend on the feature level. An
-   * "ordered" transaction reads a snapshot across groups.
-   */
+  /** Sends the next read request. An "ordered" transaction reads a snapshot across groups. */
   private void readFromLeaders(Consumer<Outcome> next) {
-    List<Command> ops =
-        reads.nextRequest(context.router.layout().level(), TxnLimits.MAX_OPS, TxnLimits.MAX_PARTS);
+    List<Command> ops = reads.nextRequest(TxnLimits.MAX_OPS, TxnLimits.MAX_PARTS);
     Claim reservation = batch.reservesKeys() ? batch.reservations.reserve(ops) : null;
     long timeoutNanos = batch.deadline.remainingNanos(context.nanoTime());
     boolean snapshot = wantsSnapshot;

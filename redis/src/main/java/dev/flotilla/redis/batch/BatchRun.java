@@ -2,7 +2,6 @@ package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.job.ExecutionTier;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobResult;
@@ -121,9 +120,13 @@ final class BatchRun {
   CommitPlan plan(@Nullable ByteString contendedKey) {
     CommitPlan plan =
         new CommitPlan(
-            workspace.reads, contendedKey, pubSubWrites(), encodedKeyEvents(), freesSpace());
+            workspace.reads,
+            contendedKey,
+            pubSubWrites(),
+            encodedKeyEvents(),
+            workspace.diskPolicy.freesSpace());
     // Flag the writes that this run allowed despite a full quota, so that groups accept them.
-    quotas.markChecked(plan.ops(), context.router.layout().level());
+    quotas.markChecked(plan.ops());
     return plan;
   }
 
@@ -137,17 +140,14 @@ final class BatchRun {
     return JobTrace.encodeNotes(traces);
   }
 
-  /** Returns whether the writes free space, and the feature level supports makes_room. */
-  private boolean freesSpace() {
-    return workspace.diskPolicy.freesSpace() && context.router.layout().level() >= Levels.V0_5;
-  }
-
   /** Flags a large job's write as exempt from the disk and quota checks, where that applies. */
   Command withDiskAndQuotaExemptions(Command write) {
     List<Command> ops =
-        Arrays.asList(freesSpace() ? write.toBuilder().setMakesRoom(true).build() : write);
-    // Large transactions require release 0.6's feature level, so its flags are available.
-    quotas.markChecked(ops, Levels.V0_6);
+        Arrays.asList(
+            workspace.diskPolicy.freesSpace()
+                ? write.toBuilder().setMakesRoom(true).build()
+                : write);
+    quotas.markChecked(ops);
     return ops.getFirst();
   }
 

@@ -7,9 +7,7 @@ import dev.flotilla.redis.job.ExecutionTier;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.memory.JobMemory;
-import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.Item;
-import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.NeedsMoreTime;
 import dev.flotilla.redis.view.NotReadYet;
@@ -162,9 +160,9 @@ final class BatchWorkspace {
         "ERR a command, MULTI or script may read and compute for at most five minutes");
   }
 
-  /** Notes that a large job is needed, if the transaction is too large and the level allows it. */
+  /** Notes that a large job is needed, if the transaction is too large. */
   void recordExceededLimit(LimitExceeded limit) {
-    needsLargeJob |= limit.limit() == RedisLimit.TRANSACTION_SIZE && context.hasLargeTransactions();
+    needsLargeJob |= limit.limit() == RedisLimit.TRANSACTION_SIZE;
   }
 
   /** Returns whether a record was missing, so that the run must be repeated. */
@@ -328,7 +326,7 @@ final class BatchWorkspace {
         key.accessingJobs++;
         lockingReader.memory.check();
       } else if (key.accessingJobs++ == 0 && ++usedKeys > TxnLimits.MAX_OPS) {
-        throw JobLimits.ORDINARY.exceeded(EngineErrors.TOO_MANY_KEYS);
+        throw LimitExceeded.needsLargeJob();
       }
     }
     return key;

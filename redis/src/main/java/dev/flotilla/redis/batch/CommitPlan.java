@@ -14,7 +14,6 @@ import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Touch;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.tree.PageDiff;
 import dev.flotilla.redis.view.Item;
@@ -143,15 +142,12 @@ final class CommitPlan {
     return ops.size() + edits;
   }
 
-  /** Returns the error text if the transaction exceeds a limit, and otherwise null. */
-  @Nullable String limitError(int maxBytes, int maxRecords) {
-    if (ops.size() > TxnLimits.MAX_OPS || records() > maxRecords) {
-      return EngineErrors.TOO_MANY_KEYS;
-    }
-    if (edits > TxnLimits.MAX_PARTS) {
-      return "ERR a command, MULTI or script may change at most " + TxnLimits.MAX_PARTS + " pages";
-    }
-    return bytes > maxBytes ? EngineErrors.tooMuchWritten(maxBytes) : null;
+  /** Returns whether the transaction exceeds what one ordinary commit may write. */
+  boolean isTooLarge(int maxRecords) {
+    return ops.size() > TxnLimits.MAX_OPS
+        || records() > maxRecords
+        || edits > TxnLimits.MAX_PARTS
+        || bytes > TxnLimits.MAX_BYTES;
   }
 
   /**

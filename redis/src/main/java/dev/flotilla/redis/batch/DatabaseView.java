@@ -331,7 +331,7 @@ class DatabaseView implements KeyView {
   @Override
   public void putPart(ByteString key, long number, ByteString before, ByteString after) {
     BatchKey owner = open(key, /* write= */ true);
-    int max = TxnLimits.maxPartBytes(workspace.context.maxTxnBytes());
+    int max = TxnLimits.maxPartBytes(TxnLimits.MAX_BYTES);
     if (after.size() > max) {
       throw new LimitExceeded(
           RedisLimit.VALUE_SIZE,

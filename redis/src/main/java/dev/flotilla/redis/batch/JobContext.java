@@ -11,7 +11,6 @@ import dev.flotilla.redis.large.LargeAttempt;
 import dev.flotilla.redis.large.ReplyPredictor;
 import dev.flotilla.redis.pubsub.MessageLog;
 import dev.flotilla.redis.pubsub.PubSubCommands;
-import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.Channels;
@@ -102,7 +101,7 @@ final class JobContext extends DatabaseView implements CommandContext {
       replies.add(command.local() ? Reply.NULL : run(command));
       boolean fits = replySize.add(replies.getLast());
       if (!fits && !limits().isLarge()) {
-        throw limits().exceeded(MultiReplies.TOO_LARGE);
+        throw LimitExceeded.needsLargeJob();
       }
       limits().setReplyBytes(replySize.bytes());
     }
@@ -256,10 +255,6 @@ final class JobContext extends DatabaseView implements CommandContext {
     }
     if (spec.has(CommandFlag.NOSCRIPT) || spec.handler() == null) {
       return Reply.error("ERR This Redis command is not allowed from script");
-    }
-    int level = workspace.context.router.layout().level();
-    if (spec.level() > level) {
-      return EngineErrors.needsLevel("this command", spec.level(), level);
     }
     if (readOnly && spec.mayWrite()) {
       return Reply.error("ERR Write commands are not allowed from read-only scripts.");
@@ -508,19 +503,6 @@ final class JobContext extends DatabaseView implements CommandContext {
   @Override
   public void expireFields(ByteString key, Runnable write) {
     access.expireFields(job, workspace.use(prefix.concat(key)), write);
-  }
-
-  @Override
-  public void requireLevel(int level, String subject) {
-    int currentLevel = workspace.context.router.layout().level();
-    if (currentLevel < level) {
-      throw new CommandError((Reply.Failure) EngineErrors.needsLevel(subject, level, currentLevel));
-    }
-  }
-
-  @Override
-  public RedisRelease redisRelease() {
-    return workspace.context.environment.release().get();
   }
 
   /** Counts the arguments, the keys' data and the writes once each, however often they are used. */

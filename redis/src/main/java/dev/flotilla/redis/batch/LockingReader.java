@@ -3,7 +3,6 @@ package dev.flotilla.redis.batch;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Read;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.large.AttemptFailure;
 import dev.flotilla.redis.large.LargeAttempt;
@@ -89,10 +88,9 @@ final class LockingReader {
 
   private CompletableFuture<Boolean> readNext() {
     memory.require(heapBytes());
-    // Large jobs use the request size limit and read options of release 0.6.
     if (reads.hasPendingKeys()) {
       return attempt
-          .read(reads.nextRequest(Levels.V0_6, MAX_REQUEST_KEYS, MAX_REQUEST_PAGES))
+          .read(reads.nextRequest(MAX_REQUEST_KEYS, MAX_REQUEST_PAGES))
           .thenApply(results -> {
             // Storing the results fails if a key has changed since an earlier read.
             if (!reads.accept(results, /* snapshot= */ false)) {

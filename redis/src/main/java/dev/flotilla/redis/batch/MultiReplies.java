@@ -16,8 +16,6 @@ public final class MultiReplies {
   private static final String LIMIT_MESSAGE =
       "the replies of a MULTI may take at most " + EngineErrors.formatMebibytes(MAX_BYTES);
 
-  static final String TOO_LARGE = "ERR " + LIMIT_MESSAGE;
-
   /**
    * The error that replaces an oversized reply of a command that the connection itself executes,
    * such as AUTH. Such commands run after the MULTI's writes have committed, when the MULTI can no

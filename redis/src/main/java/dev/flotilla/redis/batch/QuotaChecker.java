@@ -2,7 +2,6 @@ package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.QuotaLimits;
 import dev.flotilla.redis.batch.FullQuotas.QuotaState;
@@ -129,15 +128,14 @@ final class QuotaChecker {
    * Flags the operations under full quotas as admitted by {@link #checkJob}. The Raft groups
    * enforce quotas too, and could otherwise reject them.
    */
-  void markChecked(List<Command> ops, int level) {
+  void markChecked(List<Command> ops) {
     if (!fullQuotas.isEmpty()) {
       ops.replaceAll(op -> {
         ByteString prefix = fullQuotaPrefixOf(CommandOperation.of(op).key(op));
         // Under a quota that is full but not overfull, the check is lenient: it allows growth in
-        // exchange for a removal. From release 0.6's level on, the operation is flagged as such,
-        // and the group rejects it if the quota is overfull by then.
-        boolean lenient =
-            level >= Levels.V0_6 && prefix != null && fullQuotas.get(prefix) == QuotaState.FULL;
+        // exchange for a removal. The operation is flagged as such, and the group rejects it
+        // if the quota is overfull by then.
+        boolean lenient = prefix != null && fullQuotas.get(prefix) == QuotaState.FULL;
         return prefix == null
             ? op
             : op.toBuilder().setPassesQuota(true).setReliesOnRemoval(lenient).build();

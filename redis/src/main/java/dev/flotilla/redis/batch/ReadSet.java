@@ -9,7 +9,6 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.StoredPart;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandFlag;
@@ -369,11 +368,11 @@ final class ReadSet {
     return !pendingKeys.isEmpty();
   }
 
-  /** Builds as many of the pending reads as fit into one request at the given feature level. */
-  List<Command> nextRequest(int level, int maxKeys, int maxParts) {
+  /** Builds as many of the pending reads as fit into one request. */
+  List<Command> nextRequest(int maxKeys, int maxParts) {
     List<Command> ops = new ArrayList<>();
     int parts = 0;
-    int remainingBytes = TxnLimits.maxBytes(level);
+    int remainingBytes = TxnLimits.MAX_BYTES;
     for (BatchKey key : pendingKeys) {
       remainingBytes -= key.name.size();
       if (remainingBytes < TxnLimits.PART_OVERHEAD_BYTES
@@ -384,8 +383,7 @@ final class ReadSet {
       Read.Builder read = Read.newBuilder().setKey(key.name).setAnyType(true);
       if (key.isRead()) {
         read.setOmitValue(key.omittedValueBytes == 0 || key.omittedValueBytes > key.maxStringBytes);
-      } else if (level >= Levels.V0_5 && key.maxStringBytes != Integer.MAX_VALUE) {
-        // Nodes support this limit from release 0.5 on.
+      } else if (key.maxStringBytes != Integer.MAX_VALUE) {
         read.setMaxStringBytes(keepsOnlyTinyValue(key) ? TINY_VALUE_BYTES : key.maxStringBytes);
       }
       for (long part : Objects.requireNonNull(key.pendingParts)) {

@@ -5,9 +5,8 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.memory.JobMemory;
 import dev.flotilla.redis.pubsub.MessageLog;
-import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.Item;
-import dev.flotilla.redis.view.JobLimits;
+import dev.flotilla.redis.view.LimitExceeded;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -250,10 +249,7 @@ final class WriteBuffer {
       memory.check();
     } else if (bytes > MAX_BYTES) {
       overflowed = true;
-      throw JobLimits.ORDINARY.exceeded(
-          EngineErrors.tooMuchWritten(TxnLimits.MAX_BYTES)
-              + ", in values and pages of at most "
-              + EngineErrors.formatMebibytes(MAX_BYTES));
+      throw LimitExceeded.needsLargeJob();
     }
   }
 }

@@ -51,6 +51,8 @@ public enum CommandFlag implements CommandTrait {
    * it needs their results, or it may be slow and must not delay their lane.
    */
   BARRIER,
+  /** The balancer runs the command by itself, whatever the cluster's load or health. */
+  RUNS_LOCALLY,
   /** The command runs immediately inside MULTI, instead of being queued. */
   NOT_QUEUED_IN_MULTI,
   /** The reply is followed by unsolicited messages, so the command is not allowed in MULTI. */

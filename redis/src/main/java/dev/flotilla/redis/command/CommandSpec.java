@@ -1,7 +1,6 @@
 package dev.flotilla.redis.command;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.view.CommandHandler;
 import dev.flotilla.redis.view.KeyType;
 import java.util.EnumSet;
@@ -21,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  * @param awaitedType the key type that a blocking command waits for
  * @param plainSet the argument layout of a {@link PlainSet}, or null for other commands
  * @param notifies the command's keyspace notification, or null if it declares none
- * @param level the required feature level, or 0 if the command does not use the cluster
  */
 public record CommandSpec(
     String name,
@@ -35,8 +33,7 @@ public record CommandSpec(
     SessionAction sessionHandling,
     @Nullable KeyType awaitedType,
     PlainSet.@Nullable Form plainSet,
-    CommandTrait.@Nullable Notifies notifies,
-    int level) {
+    CommandTrait.@Nullable Notifies notifies) {
 
   static CommandSpec of(
       String usage,
@@ -51,15 +48,14 @@ public record CommandSpec(
     KeyType awaitedType = null;
     PlainSet.Form plainSet = null;
     CommandTrait.Notifies notifies = null;
-    // The default is the feature level that introduced Redis support.
-    int level = Levels.V0_4;
+
     for (CommandTrait trait : traits) {
       switch (trait) {
         case CommandFlag flag -> flags.add(flag);
         case SessionAction sessionAction -> sessionHandling = sessionAction;
         case CommandTrait.Notifies event -> notifies = event;
         case PlainSet.Form form -> plainSet = form;
-        case CommandTrait.RequiredLevel needed -> level = needed.number();
+
         case CommandTrait.WaitsFor awaited -> {
           awaitedType = awaited.type();
           flags.add(CommandFlag.BLOCKING);
@@ -86,12 +82,11 @@ public record CommandSpec(
         sessionHandling,
         awaitedType,
         plainSet,
-        notifies,
-        level);
+        notifies);
   }
 
   public boolean needsCluster() {
-    return level > 0;
+    return !has(CommandFlag.RUNS_LOCALLY);
   }
 
   /** Returns whether the command may change any data that the cluster stores. */

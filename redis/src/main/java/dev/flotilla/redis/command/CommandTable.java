@@ -136,7 +136,7 @@ public final class CommandTable {
 
     /** Adds a command such as CLIENT, which does nothing without a subcommand, and runs locally. */
     public Builder container(String name, String summary) {
-      return add(name, -2, KeyPositions.NONE, summary, null, CommandTrait.RUNS_LOCALLY);
+      return add(name, -2, KeyPositions.NONE, summary, null, CommandFlag.RUNS_LOCALLY);
     }
 
     /** Adds COMMAND and the HELP subcommands, and builds the table. May be called only once. */

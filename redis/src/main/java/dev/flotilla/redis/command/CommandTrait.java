@@ -8,14 +8,8 @@ public sealed interface CommandTrait
     permits CommandFlag,
         SessionAction,
         PlainSet.Form,
-        CommandTrait.RequiredLevel,
         CommandTrait.WaitsFor,
         CommandTrait.Notifies {
-  /** Marks a command that the balancer runs locally, whatever the cluster's load or version. */
-  CommandTrait RUNS_LOCALLY = new RequiredLevel(0);
-
-  /** The feature level that the command requires, by default the one that introduced Redis. */
-  record RequiredLevel(int number) implements CommandTrait {}
 
   /** Marks a command that may block until one of its keys exists with the given type. */
   record WaitsFor(KeyType type) implements CommandTrait {}

@@ -39,7 +39,7 @@ final class Introspection {
             LARGE_LOCAL_REPLY,
             LOADING,
             STALE,
-            CommandTrait.RUNS_LOCALLY)
+            CommandFlag.RUNS_LOCALLY)
         .add(
             "COMMAND|COUNT",
             2,
@@ -48,7 +48,7 @@ final class Introspection {
             (_, _) -> Reply.integer(table.commands().size()),
             LOADING,
             STALE,
-            CommandTrait.RUNS_LOCALLY)
+            CommandFlag.RUNS_LOCALLY)
         .add(
             "COMMAND|INFO [command-name ...]",
             -2,
@@ -58,7 +58,7 @@ final class Introspection {
             LARGE_LOCAL_REPLY,
             LOADING,
             STALE,
-            CommandTrait.RUNS_LOCALLY)
+            CommandFlag.RUNS_LOCALLY)
         .add(
             "COMMAND|DOCS [command-name ...]",
             -2,
@@ -68,7 +68,7 @@ final class Introspection {
             LARGE_LOCAL_REPLY,
             LOADING,
             STALE,
-            CommandTrait.RUNS_LOCALLY)
+            CommandFlag.RUNS_LOCALLY)
         .add(
             "COMMAND|LIST [FILTERBY (MODULE module-name | ACLCAT category | PATTERN pattern)]",
             -2,
@@ -78,7 +78,7 @@ final class Introspection {
             LARGE_LOCAL_REPLY,
             LOADING,
             STALE,
-            CommandTrait.RUNS_LOCALLY)
+            CommandFlag.RUNS_LOCALLY)
         .add(
             "COMMAND|GETKEYS command [arg [arg ...]]",
             -3,
@@ -87,7 +87,7 @@ final class Introspection {
             (_, arguments) -> keys(arguments, /* withFlags= */ false),
             LOADING,
             STALE,
-            CommandTrait.RUNS_LOCALLY)
+            CommandFlag.RUNS_LOCALLY)
         .add(
             "COMMAND|GETKEYSANDFLAGS command [arg [arg ...]]",
             -3,
@@ -96,7 +96,7 @@ final class Introspection {
             (_, arguments) -> keys(arguments, /* withFlags= */ true),
             LOADING,
             STALE,
-            CommandTrait.RUNS_LOCALLY);
+            CommandFlag.RUNS_LOCALLY);
   }
 
   void registerHelp(CommandTable.Builder builder, CommandSpec container) {
@@ -110,7 +110,7 @@ final class Introspection {
             (_, _) -> CommandDescriptions.help(table, container),
             LOADING,
             STALE,
-            CommandTrait.RUNS_LOCALLY);
+            CommandFlag.RUNS_LOCALLY);
   }
 
   private static List<ByteString> names(List<ByteString> arguments) {

@@ -7,10 +7,8 @@ import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.TimeScale;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.HashField;
@@ -28,9 +26,6 @@ public final class FieldExpiryCommands {
   private static final String FIELDS = " FIELDS numfields field [field ...]";
   private static final String EXPIRY_OPTIONS =
       "EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds";
-
-  /** Requires the feature level at which fields can have deadlines. */
-  private static final CommandTrait STORES_DEADLINES = new CommandTrait.RequiredLevel(Levels.V0_6);
 
   private FieldExpiryCommands() {}
 
@@ -85,8 +80,7 @@ public final class FieldExpiryCommands {
             "Returns the values of fields, and changes their expiry.",
             (context, arguments) -> new FieldWrites(context, arguments).hgetex(),
             WRITE,
-            FAST,
-            STORES_DEADLINES)
+            FAST)
         .add(
             "HSETEX key [NX | XX] [FNX | FXX] ["
                 + EXPIRY_OPTIONS
@@ -97,8 +91,7 @@ public final class FieldExpiryCommands {
             FieldWrites::hsetex,
             WRITE,
             DENYOOM,
-            FAST,
-            STORES_DEADLINES);
+            FAST);
   }
 
   private static void addWrite(
@@ -110,8 +103,7 @@ public final class FieldExpiryCommands {
         "Sets fields to expire " + when + ".",
         (context, arguments) -> new FieldWrites(context, arguments).hexpire(scale),
         WRITE,
-        FAST,
-        STORES_DEADLINES);
+        FAST);
   }
 
   private static void addRead(

@@ -6,7 +6,6 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.DueKeyPage;
 import dev.flotilla.proto.kv.v1.ListDueKeys;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.task.WarningLimit;
 import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.command.Arguments;
@@ -90,12 +89,10 @@ public final class FieldReclaimer {
 
   /**
    * Updates the pollers to match the current groups, and schedules the polls that are due soon.
-   * Does nothing until the feature level supports field expiry. Call this method once per second.
+   * Call this method once per second.
    */
   public void tick() {
-    if (context.router.layout().level() < Levels.V0_6) {
-      return;
-    }
+
     SlotTable slots = context.router.slots();
     pollers.keySet().retainAll(slots.groups());
     for (int group : slots.groups()) {

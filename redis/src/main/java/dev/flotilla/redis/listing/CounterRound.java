@@ -11,7 +11,6 @@ import dev.flotilla.client.routing.scan.EpochRound;
 import dev.flotilla.proto.kv.v1.CountKeyspace;
 import dev.flotilla.proto.kv.v1.DatabaseCount;
 import dev.flotilla.proto.kv.v1.KeyspaceCount;
-import dev.flotilla.proto.operation.QueryOperation;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -44,11 +43,6 @@ final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
     this.query = query;
     this.options = ClusterTimeouts.callOptions(router);
     this.startNanos = environment.ticker().nanoTime();
-  }
-
-  /** Returns whether the feature level includes key counters. */
-  static boolean isSupported(KvService router) {
-    return router.layout().level() >= QueryOperation.COUNT.level();
   }
 
   /**

@@ -9,11 +9,9 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.scan.EpochRound;
 import dev.flotilla.client.routing.scan.MergingScan;
-import dev.flotilla.client.routing.scan.RangeDelete;
 import dev.flotilla.proto.kv.v1.CountKeyspace;
 import dev.flotilla.proto.kv.v1.DatabaseCount;
 import dev.flotilla.proto.kv.v1.KeyspaceCount;
-import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.resp.Reply;
@@ -24,14 +22,11 @@ import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.IntSupplier;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -180,19 +175,15 @@ public final class DatabaseListing {
 
   private final MergingScan scan;
 
-  private final RangeDelete deletes;
-
   private final ScanCursors cursors;
 
   private final Executor loop;
 
-  public DatabaseListing(
-      KvService router, RouterEnvironment environment, Executor loop, IntSupplier bulkLimit) {
+  public DatabaseListing(KvService router, RouterEnvironment environment, Executor loop) {
     this.router = router;
     this.environment = environment;
     this.scan = new MergingScan(router, environment.ticker(), environment.timer());
-    this.deletes =
-        new RangeDelete(router, environment.ticker(), environment.timer()).limitedBy(bulkLimit);
+
     this.cursors = new ScanCursors(router, environment);
     this.loop = loop;
   }
@@ -203,8 +194,7 @@ public final class DatabaseListing {
    */
   public CompletableFuture<Result> list(Query query, LongPredicate reserveMemory) {
     Lister lister = new Lister(query, reserveMemory);
-    // A cluster that still uses an older release's data format has no key counters.
-    if (query.isDatabaseSize() && CounterRound.isSupported(router)) {
+    if (query.isDatabaseSize()) {
       lister.readCounters();
     } else if (query.cursor == 0) {
       lister.readPage(lister.result.covered);
@@ -379,47 +369,13 @@ public final class DatabaseListing {
   }
 
   /**
-   * Empties whole databases, and completes with the reply for the client. Below feature level 8 it
-   * deletes their keys page by page, so a key that is written meanwhile may stay.
+   * Empties whole databases, and completes with the reply for the client.
    *
    * @param ranges the keys of each database
    */
   public CompletableFuture<Reply> delete(List<KeyInterval> ranges) {
-    if (router.layout().level() >= CommandOperation.PREPARE_FLUSH.level()) {
-      int databases =
-          ranges.stream().mapToInt(keys -> 1 << RedisKeys.databaseOf(keys.start())).sum();
-      return new AtomicFlush(router, environment, loop, databases).start();
-    }
-    Flush flush = new Flush(ranges.iterator());
-    flush.continueAfter(new RangeDelete.Progress(0, null));
-    return flush.done;
-  }
 
-  private final class Flush {
-    final Iterator<KeyInterval> ranges;
-    final LockWaitPolicy retryPolicy = new LockWaitPolicy(environment.ticker());
-    final CompletableFuture<Reply> done = new CompletableFuture<>();
-
-    Flush(Iterator<KeyInterval> ranges) {
-      this.ranges = ranges;
-    }
-
-    void continueAfter(RangeDelete.Progress progress) {
-      // The cause is the failure of a single request; failure() reports it for the whole deletion.
-      Failed cause = progress.cause();
-      if (cause == null) {
-        retryPolicy.recordProgress();
-      } else if (!retryPolicy.shouldRetryAfter(cause)) {
-        done.complete(EngineErrors.of(Objects.requireNonNull(progress.failure())));
-        return;
-      }
-      if (progress.remaining() != null) {
-        then(deletes.stepAndPrefetch(progress, options(retryPolicy)), done, this::continueAfter);
-      } else if (ranges.hasNext()) {
-        continueAfter(new RangeDelete.Progress(progress.deleted(), ranges.next()));
-      } else {
-        done.complete(Reply.OK);
-      }
-    }
+    int databases = ranges.stream().mapToInt(keys -> 1 << RedisKeys.databaseOf(keys.start())).sum();
+    return new AtomicFlush(router, environment, loop, databases).start();
   }
 }

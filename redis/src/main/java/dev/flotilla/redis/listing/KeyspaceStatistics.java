@@ -46,11 +46,6 @@ public final class KeyspaceStatistics {
     this.environment = environment;
   }
 
-  /** Returns whether the feature level includes key counters. */
-  public boolean isSupported() {
-    return CounterRound.isSupported(router);
-  }
-
   /**
    * Reads the groups' counters, or joins the round that is running. The future completes normally,
    * on any thread, when that round has ended or has taken too long.

@@ -2,7 +2,6 @@ package dev.flotilla.redis.lua;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.lua.library.ScriptHost;
-import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespEncoder;
 import dev.flotilla.redis.resp.RespVersion;
@@ -85,10 +84,5 @@ final class CommandScriptHost implements ScriptHost {
   @Override
   public boolean isOnShortTaskThread() {
     return context.isOnShortTaskThread();
-  }
-
-  @Override
-  public RedisRelease redisRelease() {
-    return context.redisRelease();
   }
 }

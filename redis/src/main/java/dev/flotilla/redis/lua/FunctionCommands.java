@@ -13,10 +13,8 @@ import static dev.flotilla.redis.command.KeyPositions.NONE;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.memory.MemoryPool;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
@@ -43,9 +41,6 @@ import java.util.concurrent.Executor;
  * long.
  */
 public final class FunctionCommands {
-
-  /** Requires the feature level at which libraries can be stored. */
-  private static final CommandTrait STORES_LIBRARIES = new CommandTrait.RequiredLevel(Levels.V0_5);
 
   private enum RestorePolicy {
     APPEND,
@@ -96,8 +91,7 @@ public final class FunctionCommands {
             WRITE,
             DENYOOM,
             NOSCRIPT,
-            RUNS_SCRIPT,
-            STORES_LIBRARIES)
+            RUNS_SCRIPT)
         .add(
             "FUNCTION|DELETE library-name",
             3,
@@ -141,8 +135,7 @@ public final class FunctionCommands {
             WRITE,
             DENYOOM,
             NOSCRIPT,
-            RUNS_SCRIPT,
-            STORES_LIBRARIES)
+            RUNS_SCRIPT)
         .add(
             "FUNCTION|STATS",
             2,
@@ -201,8 +194,7 @@ public final class FunctionCommands {
     if (!replaces && catalog.source(source.name()) != null) {
       throw alreadyExistsError("'" + source.name() + "'");
     }
-    libraries.store(
-        catalog, List.of(source), context.isOnShortTaskThread(), context.redisRelease());
+    libraries.store(catalog, List.of(source), context.isOnShortTaskThread());
     return Reply.bulk(source.name());
   }
 
@@ -244,7 +236,7 @@ public final class FunctionCommands {
         throw alreadyExistsError(source.name());
       }
     }
-    libraries.store(catalog, sources, context.isOnShortTaskThread(), context.redisRelease());
+    libraries.store(catalog, sources, context.isOnShortTaskThread());
     if (policy == RestorePolicy.FLUSH) {
       context.auditMassDeletion("FUNCTION RESTORE with FLUSH");
     }

@@ -3,10 +3,8 @@ package dev.flotilla.redis.lua;
 import com.google.protobuf.ByteString;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.lua.FunctionCatalog.Library;
 import dev.flotilla.redis.lua.library.ScriptText;
-import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.NeedsMoreTime;
@@ -51,18 +49,14 @@ public final class FunctionLibraries {
   }
 
   /**
-   * Stores a library as FUNCTION LOAD REPLACE does, and returns its name. Requires feature level 6.
+   * Stores a library as FUNCTION LOAD REPLACE does, and returns its name.
    *
    * @param key the catalog's key, as for {@link #sources}
    * @throws CommandError if the library is invalid, conflicts with another, or exceeds the limits
    */
   public String replace(KeyView view, ByteString key, ByteString text) {
     LibrarySource source = LibrarySource.of(text);
-    store(
-        FunctionCatalog.open(view, key),
-        List.of(source),
-        /* isOnShortTaskThread= */ false,
-        RedisRelease.atLevel(Levels.NEWEST));
+    store(FunctionCatalog.open(view, key), List.of(source), /* isOnShortTaskThread= */ false);
     return source.name();
   }
 
@@ -71,10 +65,7 @@ public final class FunctionLibraries {
    * isOnShortTaskThread}, a long computation throws {@link NeedsMoreTime}.
    */
   void store(
-      FunctionCatalog catalog,
-      Collection<LibrarySource> sources,
-      boolean isOnShortTaskThread,
-      RedisRelease release) {
+      FunctionCatalog catalog, Collection<LibrarySource> sources, boolean isOnShortTaskThread) {
     Map<String, Library> kept = catalog.libraries();
     for (LibrarySource source : sources) {
       Library old = kept.remove(source.name());
@@ -91,7 +82,7 @@ public final class FunctionLibraries {
           new Library(
               source.name(),
               source.text(),
-              getOrCompile(source.text()).functions(isOnShortTaskThread, release)));
+              getOrCompile(source.text()).functions(isOnShortTaskThread)));
     }
     catalog.save();
   }

@@ -10,7 +10,6 @@ import dev.flotilla.redis.lua.vm.LuaCode;
 import dev.flotilla.redis.lua.vm.LuaCompiler;
 import dev.flotilla.redis.lua.vm.LuaError;
 import dev.flotilla.redis.lua.vm.ScriptLimitException;
-import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.NeedsMoreTime;
@@ -44,10 +43,10 @@ record LuaLibrary(ByteString source, LuaCode code) {
    * @param isOnShortTaskThread whether a long computation must throw {@link NeedsMoreTime}
    * @throws CommandError if the code fails or registers no function
    */
-  List<FunctionRegistry.Declaration> functions(boolean isOnShortTaskThread, RedisRelease release) {
+  List<FunctionRegistry.Declaration> functions(boolean isOnShortTaskThread) {
     List<FunctionRegistry.Declaration> functions;
     try {
-      functions = ScriptRun.declarations(code, isOnShortTaskThread, release);
+      functions = ScriptRun.declarations(code, isOnShortTaskThread);
     } catch (ScriptLimitException e) {
       if (isOnShortTaskThread) {
         throw NeedsMoreTime.INSTANCE;

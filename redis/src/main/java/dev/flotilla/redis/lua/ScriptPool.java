@@ -103,7 +103,7 @@ final class ScriptPool {
       records.delete(poolsKey(sha));
       ItemSummary script = records.peek(scriptKey.apply(sha));
       // This pool cannot have set an expiry beyond its retention period. A script with such an
-      // expiry was stored by release 0.4, which has no pools, and is kept.
+      // expiry comes from stored data that is older than the pools, and is kept.
       if (script != null && script.expiresAtMillis() <= context.now() + retentionMillis) {
         records.delete(scriptKey.apply(sha));
       }

@@ -9,6 +9,7 @@ import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.syntax.PackedStrings;
 import dev.flotilla.redis.tree.StoredString;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -36,10 +37,9 @@ import java.util.concurrent.TimeUnit;
  * Their messages are therefore spread over all groups, and are ordered only within a slot.
  *
  * <p>A large message is a reference: its index in the batch, its channel, and the key of its text.
- * Balancers before 0.7.0 must still deliver the other messages, so the references are where they do
- * not look. That is the key {@code redis/{pubsub}#references}, which is written after the chunks. A
- * sharded log cannot always write two keys at once. It ends with a message to a channel whose name
- * is too long for a subscription, which no pattern can match there either.
+ * The references are in the key {@code redis/{pubsub}#references}, which is written after the
+ * chunks. A sharded log cannot always write two keys at once. It ends with a message to a channel
+ * whose name is too long for a subscription, which no pattern can match there either.
  */
 public final class MessageLog {
   private static final ByteString PREFIX = ByteString.copyFromUtf8("redis/{pubsub}#");
@@ -77,7 +77,7 @@ public final class MessageLog {
       }
       // The text rarely fits an ordinary transaction, so it is not tried in one.
       if (!context.limits().isLarge()) {
-        throw context.limits().exceeded("ERR a large message needs a transaction of its own");
+        throw LimitExceeded.needsLargeJob();
       }
       ByteString name = ByteString.EMPTY;
       if (text.size() <= Subscriber.MAX_UNREAD_BYTES) {

@@ -9,7 +9,6 @@ import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.view.KeyEvent;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -62,17 +61,12 @@ public final class NotificationSetting {
 
   /** Returns whether commits must list their keyspace events in a {@link ChangeNote}. */
   public boolean wantsKeyspaceEvents() {
-    return wantsKeyspaceEvents || (awaitingFirstRead && isSupported());
+    return wantsKeyspaceEvents || awaitingFirstRead;
   }
 
-  /** Returns whether the feature level supports the setting. */
-  private boolean isSupported() {
-    return router.layout().level() >= Levels.V0_5;
-  }
-
-  /** Returns whether the value has been read, or the cluster does not support the setting yet. */
+  /** Returns whether the value has been read. */
   boolean isKnown() {
-    return isKnown || (router.knowsLevel() && !isSupported());
+    return isKnown;
   }
 
   /** Returns whether commits must also report which keys they create. */
@@ -110,7 +104,7 @@ public final class NotificationSetting {
    */
   public void refresh() {
     awaitingFirstRead = !isKnown;
-    if (reading || !isSupported()) {
+    if (reading) {
       return;
     }
     reading = true;

@@ -11,11 +11,9 @@ import static dev.flotilla.redis.command.CommandFlag.STALE;
 import static dev.flotilla.redis.command.KeyPositions.NONE;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.SessionAction;
@@ -35,9 +33,6 @@ import org.jspecify.annotations.Nullable;
 public final class PubSubCommands {
   public static final String NO_PERMISSION =
       "NOPERM this user has no permissions to access one of the channels used as arguments";
-
-  /** The feature level that sharded channels require. */
-  private static final CommandTrait SHARDED_LEVEL = new CommandTrait.RequiredLevel(Levels.V0_5);
 
   private PubSubCommands() {}
 
@@ -120,7 +115,6 @@ public final class PubSubCommands {
             STALE,
             FAST,
             MAY_WRITE,
-            SHARDED_LEVEL,
             SessionAction.PUBLISH)
         .add(
             "SSUBSCRIBE shardchannel [shardchannel ...]",
@@ -135,7 +129,6 @@ public final class PubSubCommands {
             STALE,
             BARRIER,
             RUNS_WHILE_SUBSCRIBED,
-            SHARDED_LEVEL,
             SessionAction.SUBSCRIBE_TO_SHARDED)
         .add(
             "SUNSUBSCRIBE [shardchannel [shardchannel ...]]",

@@ -9,7 +9,6 @@ import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.scan.MergingScan;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.syntax.PackedStrings;
@@ -76,8 +75,7 @@ public final class SubscriberCounter {
    */
   public synchronized void publishCounts(boolean othersExist) {
     long now = loop.nanoTime();
-    // Sharing the counts requires the feature level of release 0.5.
-    hasPeers = othersExist && router.layout().level() >= Levels.V0_5;
+    hasPeers = othersExist;
     if (now - readNanos > TTL_NANOS) {
       remoteCounts = Map.of();
     }

@@ -1,7 +1,6 @@
 package dev.flotilla.redis.rdb;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
@@ -60,9 +59,7 @@ public final class DumpCommands {
             DumpCommands::restore,
             CommandFlag.WRITE,
             CommandTrait.notifies(KeyEvent.RESTORE),
-            CommandFlag.DENYOOM,
-            // A payload may contain consumer groups, which need this feature level.
-            new CommandTrait.RequiredLevel(Levels.V0_5));
+            CommandFlag.DENYOOM);
   }
 
   private static RdbLimits limits(CommandContext context) {
@@ -187,9 +184,7 @@ public final class DumpCommands {
                   context.limits().checkElementLimits(elements.size(), size[0] - bytes.size() / 3);
                 }
               }
-              if (element instanceof Element.Field field && field.expiresAtMillis() != 0) {
-                context.requireLevel(Levels.V0_6, "a field that expires");
-              }
+
               elements.add(element);
             });
     if (value.rejectionReason() != null) {

@@ -3,11 +3,9 @@ package dev.flotilla.redis.runtime;
 import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.memory.MemoryPool;
-import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /**
  * The clocks, randomness, threads and watches used by the engine that executes Redis commands.
@@ -17,7 +15,6 @@ import java.util.function.Supplier;
  *     batch is older, and so takes priority when both need the same key
  * @param loop the engine loop
  * @param workers the worker threads; a batch that they keep rejecting fails with TRYAGAIN
- * @param release supplies the Redis version for scripts; may be called from any thread
  */
 public record EngineEnvironment(
     RouterEnvironment router,
@@ -25,7 +22,6 @@ public record EngineEnvironment(
     IoLoop loop,
     Workers workers,
     Watches watches,
-    Supplier<RedisRelease> release,
     MemoryPool memory,
     AdmissionQueue admission) {
   public long nanoTime() {

@@ -3,8 +3,6 @@ package dev.flotilla.redis.runtime;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.resp.Reply;
 import java.util.List;
 
@@ -12,9 +10,6 @@ import java.util.List;
 public final class EngineErrors {
   public static final String NO_PERMISSION =
       "NOPERM this user has no permissions to access one of the keys used as arguments";
-
-  public static final String TOO_MANY_KEYS =
-      "ERR a command, MULTI or script may use at most " + TxnLimits.MAX_OPS + " keys";
 
   public static final Reply INTERNAL = Reply.error("ERR internal error; see the balancer's log");
 
@@ -46,21 +41,9 @@ public final class EngineErrors {
         && TRANSIENT_PREFIXES.stream().anyMatch(failure.text()::startsWith);
   }
 
-  public static String tooMuchWritten(int maxBytes) {
-    return "ERR a command, MULTI or script may write at most " + formatMebibytes(maxBytes);
-  }
-
   /** Formats a size, rounded down to half a MiB. */
   public static String formatMebibytes(long bytes) {
     return (bytes >> 20) + ((bytes >> 19) % 2 == 0 ? " MiB" : ".5 MiB");
-  }
-
-  /** Returns the error for a {@code subject}, like "this command", that needs a higher level. */
-  public static Reply needsLevel(String subject, int needed, int level) {
-    return Reply.error(
-        ("ERR %s needs level %d, and the cluster is at level %d; once all processes run release"
-                + " %s, run `flotilla upgrade finalize`")
-            .formatted(subject, needed, level, Levels.release(needed)));
   }
 
   public static Reply tryAgain(String reason) {

@@ -6,8 +6,8 @@ import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.NOT_QUEUED_IN_MULTI;
+import static dev.flotilla.redis.command.CommandFlag.RUNS_LOCALLY;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
-import static dev.flotilla.redis.command.CommandTrait.RUNS_LOCALLY;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;

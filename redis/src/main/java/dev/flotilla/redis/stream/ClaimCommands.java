@@ -40,8 +40,7 @@ final class ClaimCommands {
             "Transfers these pending entries to a consumer, if they are idle.",
             ClaimCommands::xclaim,
             WRITE,
-            FAST,
-            OpenConsumerGroup.REQUIRED_FEATURE_LEVEL)
+            FAST)
         .add(
             "XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID]",
             -6,
@@ -49,8 +48,7 @@ final class ClaimCommands {
             "Transfers the next idle pending entries to a consumer.",
             ClaimCommands::xautoclaim,
             WRITE,
-            FAST,
-            OpenConsumerGroup.REQUIRED_FEATURE_LEVEL);
+            FAST);
   }
 
   /** The options of one claiming command, and the entries that it has claimed so far. */

@@ -4,7 +4,6 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.CommandTrait.notifiesEvenIfUnchanged;
-import static dev.flotilla.redis.stream.OpenConsumerGroup.REQUIRED_FEATURE_LEVEL;
 import static dev.flotilla.redis.stream.StreamInfo.KEY_AFTER_SUBCOMMAND;
 
 import com.google.protobuf.ByteString;
@@ -40,8 +39,7 @@ final class ConsumerGroupCommands {
             ConsumerGroupCommands::create,
             WRITE,
             notifies(KeyEvent.XGROUP_CREATE),
-            DENYOOM,
-            REQUIRED_FEATURE_LEVEL)
+            DENYOOM)
         .add(
             "XGROUP|SETID key group (id | $) [ENTRIESREAD entries-read]",
             -5,
@@ -49,8 +47,7 @@ final class ConsumerGroupCommands {
             "Sets the id after which a group gets entries.",
             ConsumerGroupCommands::setId,
             WRITE,
-            notifiesEvenIfUnchanged(KeyEvent.XGROUP_SETID),
-            REQUIRED_FEATURE_LEVEL)
+            notifiesEvenIfUnchanged(KeyEvent.XGROUP_SETID))
         .add(
             "XGROUP|DESTROY key group",
             4,
@@ -58,8 +55,7 @@ final class ConsumerGroupCommands {
             "Removes a group with its consumers and pending entries.",
             ConsumerGroupCommands::destroy,
             WRITE,
-            notifies(KeyEvent.XGROUP_DESTROY),
-            REQUIRED_FEATURE_LEVEL)
+            notifies(KeyEvent.XGROUP_DESTROY))
         .add(
             "XGROUP|CREATECONSUMER key group consumer",
             5,
@@ -68,16 +64,14 @@ final class ConsumerGroupCommands {
             ConsumerGroupCommands::createConsumer,
             WRITE,
             notifies(KeyEvent.XGROUP_CREATECONSUMER),
-            DENYOOM,
-            REQUIRED_FEATURE_LEVEL)
+            DENYOOM)
         .add(
             "XGROUP|DELCONSUMER key group consumer",
             5,
             KEY_AFTER_SUBCOMMAND,
             "Removes a consumer, and discards its pending entries.",
             ConsumerGroupCommands::deleteConsumer,
-            WRITE,
-            REQUIRED_FEATURE_LEVEL);
+            WRITE);
   }
 
   private record GroupOptions(boolean createsStream, long entriesRead) {

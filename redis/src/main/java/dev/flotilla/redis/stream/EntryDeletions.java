@@ -92,8 +92,7 @@ final class EntryDeletions {
             "Acknowledges entries, and removes them as XDELEX does.",
             (context, arguments) -> new EntryDeletions(context, arguments).xackdel(arguments),
             WRITE,
-            FAST,
-            OpenConsumerGroup.REQUIRED_FEATURE_LEVEL);
+            FAST);
   }
 
   /** Executes XDEL. As in the other two commands, a missing sequence number is 0. */

@@ -45,7 +45,6 @@ final class GroupReads {
         "Gives a consumer its group's next entries, or its own pending ones, and may wait.",
         GroupReads::xreadgroup,
         WRITE,
-        OpenConsumerGroup.REQUIRED_FEATURE_LEVEL,
         new CommandTrait.WaitsFor(KeyType.STREAM));
   }
 

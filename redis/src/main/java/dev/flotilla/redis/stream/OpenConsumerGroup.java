@@ -1,8 +1,6 @@
 package dev.flotilla.redis.stream;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.GroupConsumers;
 import dev.flotilla.redis.tree.GroupConsumers.Consumer;
@@ -19,8 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A consumer group of a stream, opened for reading and modification by one command. */
 final class OpenConsumerGroup {
-  /** The feature level that introduced the storage format of consumer groups. */
-  static final CommandTrait REQUIRED_FEATURE_LEVEL = new CommandTrait.RequiredLevel(Levels.V0_5);
 
   /**
    * The minimum interval between updates of the seen time of a consumer that receives nothing, so

@@ -37,16 +37,14 @@ final class PendingCommands {
             "Acknowledges entries, so that they are no longer pending.",
             PendingCommands::xack,
             WRITE,
-            FAST,
-            OpenConsumerGroup.REQUIRED_FEATURE_LEVEL)
+            FAST)
         .add(
             "XPENDING key group [[IDLE min-idle-time] start end count [consumer]]",
             -3,
             FIRST,
             "Counts or lists the entries that a group has not acknowledged.",
             PendingCommands::xpending,
-            READONLY,
-            OpenConsumerGroup.REQUIRED_FEATURE_LEVEL);
+            READONLY);
   }
 
   private static Reply xack(CommandContext context, List<ByteString> arguments) {

@@ -56,10 +56,9 @@
  *
  * <h2>Consumer groups</h2>
  *
- * From feature level 6, a stream with consumer groups has six auxiliary trees, all in key order.
- * Groups and consumers are identified by 5-byte numbers, and {@code last-number} is the last one
- * assigned. When all six trees are empty they are omitted, so that release 0.4.0 can read the
- * stream again.
+ * A stream with consumer groups has six auxiliary trees, all in key order. Groups and consumers are
+ * identified by 5-byte numbers, and {@code last-number} is the last one assigned. When all six
+ * trees are empty they are omitted.
  *
  * <table>
  *   <caption>Leaf entries of the consumer group trees</caption>
@@ -74,10 +73,10 @@
  *
  * <h2>Expiring hash fields</h2>
  *
- * From feature level 7, a hash keeps the fields that have a deadline (expiration time) in two
- * auxiliary trees instead of its first tree. Its root is then preceded by a {@link
- * dev.flotilla.proto.expiry.FieldExpiry} header, and {@code last-number} is 0. When both trees are
- * empty, they and that header are omitted, so that release 0.5.0 can read the hash again.
+ * A hash keeps the fields that have a deadline (expiration time) in two auxiliary trees instead of
+ * its first tree. Its root is then preceded by a {@link dev.flotilla.proto.expiry.FieldExpiry}
+ * header, and {@code last-number} is 0. When both trees are empty, they and that header are
+ * omitted.
  *
  * <table>
  *   <caption>Leaf entries of the trees of expiring fields</caption>
@@ -91,11 +90,10 @@
  *
  * <h2>Large values</h2>
  *
- * From feature level 8, a hash's value, a list's element or a stream's entry may be stored in
- * consecutive <i>overflow pages</i>. Its entry then holds a reference, whose length is written in
- * two bytes of which the second is 0. Such an entry is alone in its leaf, which is never a root,
- * and the pages count among that leaf's {@code bytes}. The root then begins with 0x03, which
- * earlier releases reject.
+ * A hash's value, a list's element or a stream's entry may be stored in consecutive <i>overflow
+ * pages</i>. Its entry then holds a reference, whose length is written in two bytes of which the
+ * second is 0. Such an entry is alone in its leaf, which is never a root, and the pages count among
+ * that leaf's {@code bytes}. The root then begins with 0x03.
  *
  * <pre>
  * reference = first-number(6) bytes(4) chunk-bytes(4) stamp(8) tail    the value's last bytes
@@ -118,22 +116,8 @@
  * element's content when it is returned. An unreadable key can still be listed, given an expiry,
  * deleted and replaced.
  *
- * <p>A balancer of release 0.4.0 validates less, and may run alongside newer ones. It is
- * <b>guaranteed to reject</b> only these two extensions, in every command, view and export that
- * opens the collection:
- *
- * <ul>
- *   <li>a root whose first byte is not 0x01;
- *   <li>a root with bytes after the last tree that 0.4.0 knows for the type, such as an auxiliary
- *       tree.
- * </ul>
- *
- * New content must use one of these extensions, and require a feature level. Other extensions are
- * unsafe. Release 0.4.0 ignores header bytes beyond the 40th, and drops them on its next write. It
- * accepts a header in any type, a seed of any length, and entries with extra bytes. It rejects a
- * part with a different first byte only if it reads that part, which trimming does not. And an
- * unknown type fails all commands that are batched together, including those of other clients, and
- * even DEL.
+ * <p>New content must therefore be something that this format does not describe, so that a balancer
+ * of the previous release rejects it, and it needs a new feature level.
  */
 @NullMarked
 package dev.flotilla.redis.tree;

@@ -1,7 +1,6 @@
 package dev.flotilla.redis.view;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -79,15 +78,6 @@ public interface CommandContext extends KeyView {
    * on a full disk.
    */
   void expireFields(ByteString key, Runnable write);
-
-  /**
-   * Throws a {@link CommandError} that names the {@code subject} if the feature level is lower.
-   * This is for a command whose required level depends on its arguments.
-   */
-  void requireLevel(int level, String subject);
-
-  /** Returns the Redis version that is reported to clients. */
-  RedisRelease redisRelease();
 
   /**
    * Runs a command on behalf of a script. A SELECT stays in effect until the script ends. Errors

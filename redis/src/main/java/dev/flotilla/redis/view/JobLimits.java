@@ -73,8 +73,8 @@ public interface JobLimits {
   default void setReplyBytes(long bytes) {}
 
   /**
-   * Returns the exception that makes a batch rerun an ordinary job as a large one. The client sees
-   * {@code ordinaryError} only below feature level 7, which has no large jobs.
+   * Returns the exception that makes a batch rerun an ordinary job as a large one. Only a caller
+   * outside a batch sees {@code ordinaryError}.
    */
   default LimitExceeded exceeded(String ordinaryError) {
     return new LimitExceeded(RedisLimit.TRANSACTION_SIZE, ordinaryError);

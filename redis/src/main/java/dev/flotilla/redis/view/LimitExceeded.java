@@ -23,6 +23,12 @@ public final class LimitExceeded extends RunAborted {
     this(RedisLimit.OTHER, text);
   }
 
+  /** Returns the exception that makes a batch rerun an ordinary job as a large one. */
+  public static LimitExceeded needsLargeJob() {
+    return new LimitExceeded(
+        RedisLimit.TRANSACTION_SIZE, "ERR the command needs a large transaction");
+  }
+
   public RedisLimit limit() {
     return limit;
   }

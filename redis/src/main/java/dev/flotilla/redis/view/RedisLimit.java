@@ -4,7 +4,7 @@ package dev.flotilla.redis.view;
 public enum RedisLimit {
   /** The memory limit of one command, MULTI or script, which grows with the balancer's heap. */
   MEMORY,
-  /** The size of a transaction that commits in one step. From level 7, it makes a job large. */
+  /** The size of a transaction that commits in one step. Exceeding it makes a job large. */
   TRANSACTION_SIZE,
   KEY_SIZE,
   VALUE_SIZE,

@@ -32,13 +32,10 @@ public record ValueSizes(int inlineBytes, int chunkBytes, int maxBytes, String r
    * Returns the sizes that apply in a cluster. A cluster whose records have a lower limit than the
    * default keeps it for all values.
    */
-  public ValueSizes inCluster(int recordBytes, boolean hasLevel) {
-    if (recordBytes < inlineBytes) {
-      return new ValueSizes(recordBytes, chunkBytes, recordBytes, "run `flotilla limits raise`");
-    }
-    return hasLevel || !allowsLargeValues()
-        ? this
-        : new ValueSizes(recordBytes, chunkBytes, recordBytes, "run `flotilla upgrade finalize`");
+  public ValueSizes inCluster(int recordBytes) {
+    return recordBytes < inlineBytes
+        ? new ValueSizes(recordBytes, chunkBytes, recordBytes, "run `flotilla limits raise`")
+        : this;
   }
 
   public boolean allowsLargeValues() {

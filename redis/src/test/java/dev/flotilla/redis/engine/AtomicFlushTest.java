@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
@@ -15,8 +14,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The groups sweep only when a test advances the time, so flushed records stay until then. */
 class AtomicFlushTest {
@@ -36,10 +33,9 @@ class AtomicFlushTest {
     return ((Reply.Failure) reply).text().toStringUtf8();
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {Levels.V0_6, Levels.V0_7})
-  void flushedKeysAreInvisibleToOtherBalancersBeforeTheyAreSwept(int level) {
-    Client other = redis.addBalancerAtLevel(level).connect();
+  @Test
+  void flushedKeysAreInvisibleToOtherBalancersBeforeTheyAreSwept() {
+    Client other = redis.addBalancer().connect();
     String all =
         IntStream.rangeClosed(1, KEYS).mapToObj(i -> " " + i).collect(Collectors.joining());
     assertThat(other.run("EXISTS" + all)).isEqualTo(Reply.integer(KEYS));

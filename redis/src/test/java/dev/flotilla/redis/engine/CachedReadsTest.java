@@ -8,7 +8,6 @@ import static dev.flotilla.redis.resp.Reply.integer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
@@ -190,15 +189,6 @@ class CachedReadsTest {
     assertThat(redis.run("INCR " + a)).isEqualTo(integer(2));
     assertThat(other.run("INCR " + a)).isEqualTo(integer(3));
     assertThat(redis.run("INCR " + a)).isEqualTo(integer(4));
-  }
-
-  @Test
-  void beforeTheClusterIsFinalizedBothPortsReadAtTheLeader() {
-    RedisFixture.Balancer old = redis.addBalancerAtLevel(Levels.V0_4);
-    for (Client client : List.of(old.connect(), old.connectForStaleReads())) {
-      assertThat(client.run("GET " + a)).isEqualTo(bulk("1"));
-    }
-    assertThat(groups.rollCalls).isEmpty();
   }
 
   // ---- the stale-read port ----

@@ -56,21 +56,9 @@ class EngineLimitsTest {
   }
 
   @Test
-  void aScriptWritesAtMostFourMebibytes() {
-    redis.withoutLargeTransactions();
-    assertRefused("FILL k 5 1000000", "4.5 MiB");
-  }
-
-  @Test
-  void aScriptIsStoppedWhileItWritesFarMore() {
-    redis.withoutLargeTransactions();
-    assertRefused("FILL k 10000 1000000", "32 MiB");
-  }
-
-  @Test
-  void aScriptUsesAtMost16384Keys() {
-    redis.withoutLargeTransactions();
-    assertRefused("FILL k 16385 0", "16384 keys");
+  void aScriptIsStoppedWhileItWritesFarTooMuch() {
+    redis.limitCommandMemory(16 << 20);
+    assertRefused("FILL k 10000 1000000", "16 MiB");
   }
 
   @Test
@@ -123,7 +111,7 @@ class EngineLimitsTest {
 
   @Test
   void theRepliesOfAMultiHaveALimitTogether() {
-    redis.withoutLargeTransactions();
+    redis.limitCommandMemory(128 << 20);
     redis.call("SET", "large", LARGEST);
     redis.pipeline("MULTI", "SET k 1");
     redis.pipeline(Collections.nCopies(130, "GET large").toArray(String[]::new));

@@ -6,7 +6,6 @@ import static dev.flotilla.redis.resp.Reply.bulk;
 import static dev.flotilla.redis.resp.Reply.integer;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
@@ -221,25 +220,6 @@ class FailingGroupsTest {
   }
 
   @Test
-  void aClusterThatIsNotFinalizedSaysSoAtOnce() {
-    long start = redis.now();
-    Client client = redis.addBalancerAtLevel(Levels.V0_3).connect();
-    assertThat(textOf(client.run("INCR a"))).contains("upgrade finalize");
-    assertThat(redis.now()).isEqualTo(start);
-  }
-
-  @Test
-  void nothingNewReachesTheLogBeforeTheUpgradeIsFinalized() {
-    Client client = redis.addBalancerAtLevel(Levels.V0_4).connect();
-    client.run("RPUSH queue a b");
-    groups.recording = true;
-    client.run("LPOP queue");
-    assertThat(groups.commands)
-        .isNotEmpty()
-        .noneMatch(command -> command.toString().contains("makes_room"));
-  }
-
-  @Test
   void aScriptWithManyListsDoesNotHoldItsLaneForLong() {
     groups.set(GROUP_OF_B, Trouble.DOWN);
     StringBuilder script = new StringBuilder("CALLS");
@@ -249,19 +229,5 @@ class FailingGroupsTest {
     long start = redis.now();
     assertThat(textOf(redis.run(script.toString()))).contains("had no effect");
     assertThat(redis.now() - start).isLessThan(MAX_FAILURE_MILLIS);
-  }
-
-  @Test
-  void aFlushThatStopsHalfwayDoesNotClaimToHaveHadNoEffect() {
-    redis.run("SET " + a + " 1");
-    Client client = redis.addBalancerAtLevel(Levels.V0_6).connect();
-    groups.recording = true;
-    client.send("FLUSHALL");
-    redis.loop.runUntil(() -> !groups.commands.isEmpty());
-    groups.set(GROUP_OF_B, Trouble.DOWN);
-    assertThat(textOf(client.await().getFirst()))
-        .startsWith("TIMEOUT")
-        .contains("keys were deleted");
-    assertThat(redis.run("GET " + a)).isEqualTo(NULL);
   }
 }

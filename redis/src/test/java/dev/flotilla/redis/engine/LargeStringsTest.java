@@ -3,7 +3,6 @@ package dev.flotilla.redis.engine;
 import static dev.flotilla.redis.resp.Reply.bulk;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.slot.Slots;
@@ -64,13 +63,20 @@ final class LargeStringsTest {
     // Each group answers a flush with a bitmap of its slots.
     int bitmapBytes = lines.equals("FLUSHDB") ? MemoryGroups.COUNT * Slots.COUNT / 8 : 0;
     assertThat(redis.groups.answeredBytes).isLessThan(2_000 + bitmapBytes);
+    // A short value is always fetched, so its replies are the reference.
     RedisFixture fetching = new RedisFixture();
-    Client old = fetching.addBalancerAtLevel(Levels.V0_4).connect();
-    old.call("SET", "big", LARGE, "EX", "1000");
-    assertThat(replies)
-        .doesNotHaveAnyElementsOfTypes(Reply.Failure.class)
-        .isEqualTo(old.pipeline(lines.split(";")));
-    assertThat(redis.pipeline("GET big", "TTL big")).isEqualTo(old.pipeline("GET big", "TTL big"));
+    fetching.call("SET", "big", "short", "EX", "1000");
+    assertThat(replies).doesNotHaveAnyElementsOfTypes(Reply.Failure.class);
+    List<Reply> expected = fetching.pipeline(lines.split(";"));
+    if (lines.startsWith("STRLEN") || lines.startsWith("MEMORY")) {
+      long more = LARGE.length() - "short".length();
+      expected = List.of(Reply.integer(((Reply.Int) expected.getFirst()).value() + more));
+    }
+    assertThat(replies).isEqualTo(expected);
+    Reply value = fetching.run("GET big");
+    assertThat(redis.pipeline("GET big", "TTL big"))
+        .containsExactly(
+            value.equals(Reply.bulk("short")) ? Reply.bulk(LARGE) : value, fetching.run("TTL big"));
   }
 
   @Test

@@ -3,7 +3,6 @@ package dev.flotilla.redis.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
@@ -110,15 +109,8 @@ class LargestValuesTest {
   }
 
   @Test
-  void twoAtOnceAreRefusedWithTheLimitOfTheLevel() {
-    assertThat(run(redis.addBalancerAtLevel(Levels.V0_5).connect(), "HSET k a A b B"))
-        .endsWith("at most 4.5 MiB");
+  void twoInOneStreamEntryAreRefused() {
     assertThat(run(client, "XADD k 1 a A b B")).contains("limits.value-bytes");
-    Client earlier = redis.addBalancerAtLevel(Levels.V0_4).connect();
-    run(earlier, "MULTI");
-    run(earlier, "SET k A");
-    assertThat(run(earlier, "EXEC")).contains("at most 4 MiB");
-    assertThat(run(earlier, "HSET k f A")).contains("an element may have at most");
 
     assertThat(client.run("EXISTS k")).isEqualTo(Reply.integer(0));
   }

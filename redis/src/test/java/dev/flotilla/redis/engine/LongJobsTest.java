@@ -47,14 +47,11 @@ class LongJobsTest {
   }
 
   @Test
-  void aScriptReadsAsManyKeysAsItMayUseOneAfterAnother() {
+  void aScriptReadsAsManyKeysAsOneCommitHoldsOneAfterAnother() {
     store(TxnLimits.MAX_OPS, "1");
     String script = sum(TxnLimits.MAX_OPS, "redis.call('GET', k)");
     assertThat(redis.call("EVAL", script, "0")).isEqualTo(integer(TxnLimits.MAX_OPS));
     assertThat(balancer.runs).isLessThan(100);
-    redis.withoutLargeTransactions();
-    assertThat(textOf(redis.call("EVAL", "redis.call('GET', 'more') " + script, "0")))
-        .contains("at most 16384 keys");
   }
 
   @ParameterizedTest

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.memory.Account;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.pubsub.Subscriber;
@@ -367,20 +366,8 @@ final class OverflowPagesTest {
   void aValueAboveTheLimitIsRefusedWithTheRemedy(String line) {
     assertThat(ReplyText.of(client.run(command(line, value(1, MAX_BYTES + 1)))))
         .contains("limits.value-bytes", "" + MAX_BYTES, "cluster file");
-    Client earlier = redis.addBalancerAtLevel(Levels.V0_6).connect();
-    assertThat(ReplyText.of(earlier.run(command(line, value(1, RedisFixture.MAX_VALUE_BYTES + 1)))))
-        .contains("flotilla upgrade finalize");
+
     assertThat(client.run("EXISTS k")).isEqualTo(Reply.ZERO);
-  }
-
-  @Test
-  void nothingOverflowsBeforeTheUpgradeIsFinalized() {
-    Client earlier = redis.addBalancerAtLevel(Levels.V0_6).connect();
-
-    earlier.run(command("SET k V", value(1, 20_000)));
-    earlier.run(command("RPUSH l V", value(1, 20_000)));
-
-    assertThat(redis.storedParts()).as("the list's leaf").isOne();
   }
 
   @ParameterizedTest

@@ -23,7 +23,6 @@ import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.InlineCommand;
-import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.EngineEnvironment;
@@ -85,12 +84,10 @@ public final class RedisFixture {
     this.client = connect();
   }
 
-  /**
-   * Replaces the first balancer with one at feature level 6, where a command, MULTI or script must
-   * fit in one ordinary transaction.
-   */
-  public void withoutLargeTransactions() {
-    first = addBalancerAtLevel(Levels.V0_5);
+  /** Replaces the first balancer with one that gives a command, MULTI or script so much memory. */
+  public void limitCommandMemory(long bytes) {
+    heapBytes = 2 * bytes;
+    first = addBalancer();
     client = connect();
   }
 
@@ -107,11 +104,7 @@ public final class RedisFixture {
 
   /** Adds a balancer with a separate command table, so that it shares no compiled scripts. */
   public Balancer addBalancer(CommandTable commands) {
-    return new Balancer(Levels.NEWEST, commands);
-  }
-
-  public Balancer addBalancerAtLevel(int level) {
-    return new Balancer(level, table);
+    return new Balancer(commands);
   }
 
   /** Returns the balancer that {@link #run} and {@link #connect} use. */
@@ -219,11 +212,11 @@ public final class RedisFixture {
     /** The executor for long-running commands and scripts. */
     public Executor lengthy = loop;
 
-    private Balancer(int level, CommandTable table) {
+    private Balancer(CommandTable table) {
       RouterEnvironment environment = new RouterEnvironment(loop, loop, random);
       router =
           new Router(
-              groups.layout(level),
+              groups.layout(Levels.NEWEST),
               groups,
               environment,
               RouterOptions.defaults(),
@@ -252,7 +245,6 @@ public final class RedisFixture {
                   loop,
                   new Threads(),
                   watches::watch,
-                  () -> RedisRelease.atLevel(level),
                   memory,
                   new AdmissionQueue(
                       environment.ticker()::nanoTime,

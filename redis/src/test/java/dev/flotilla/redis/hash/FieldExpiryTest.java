@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.expiry.FieldExpiry;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.engine.MemoryGroups;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.engine.ReplyText;
@@ -112,29 +111,6 @@ class FieldExpiryTest {
     pass(1_000);
     assertThat(restore(redis.connect(), payload)).isEqualTo("+OK");
     assertThat(run("EXISTS restored")).containsExactly(":0");
-  }
-
-  @Test
-  void belowLevel7TheErrorSaysWhatToRun() {
-    run("HSETEX h EX 9 FIELDS 1 a 1", "HSET plain a 1");
-    RedisFixture.Client early = redis.addBalancerAtLevel(Levels.V0_5).connect();
-    assertThat(
-            List.of(
-                restore(early, ((Reply.Bulk) redis.run("DUMP h")).value()),
-                ReplyText.of(
-                    early.call(
-                        "EVAL",
-                        "return redis.call('HEXPIRE', 'plain', 9, 'FIELDS', 1, 'a')",
-                        "0"))))
-        .allSatisfy(error ->
-            assertThat(error).startsWith("-ERR").contains("level 7", "flotilla upgrade finalize"));
-    assertThat(
-            ReplyText.of(
-                early.pipeline(
-                    "HTTL plain FIELDS 1 a",
-                    "HGETDEL plain FIELDS 1 a",
-                    "EVAL return(redis.REDIS_VERSION) 0")))
-        .containsExactly("[:-1]", "[1]", "7.2.4");
   }
 
   @ParameterizedTest

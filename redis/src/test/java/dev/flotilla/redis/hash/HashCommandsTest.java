@@ -116,7 +116,7 @@ class HashCommandsTest {
 
   @Test
   void randomFieldsRepeatOnlyForANegativeCount() {
-    redis.withoutLargeTransactions();
+    redis.limitCommandMemory(16 << 20);
     expect("HRANDFIELD h", Reply.NULL);
     expect("HRANDFIELD h -3", Reply.EMPTY_ARRAY);
     redis.run("HSET h a 1");
@@ -125,7 +125,7 @@ class HashCommandsTest {
     expect("HRANDFIELD h -2 withvalues", Reply.pairs(bulks("a", "1", "a", "1")));
     expect("HRANDFIELD h 1 values", SYNTAX);
     expect("HRANDFIELD h -9223372036854770000 WITHVALUES", error("ERR value is out of range"));
-    assertThat(failure(redis.run("HRANDFIELD h -2000000"))).contains("limit of 1000000 elements");
+    assertThat(failure(redis.run("HRANDFIELD h -2000000"))).contains("16 MiB");
     fillLarge();
     assertThat(items(redis.addBalancer().connect().run("HRANDFIELD h 300")))
         .hasSize(300)
@@ -208,18 +208,13 @@ class HashCommandsTest {
 
   @Test
   void writeAboveALimitHasNoEffect() {
-    redis.withoutLargeTransactions();
+    redis.limitCommandMemory(16 << 20);
     String largest = "x".repeat(RedisFixture.MAX_VALUE_BYTES);
     assertThat(redis.call("HSET", "h", "a", largest)).isEqualTo(integer(1));
     assertThat(failure(redis.call("HSET", "h", "b", "1", "c", largest + "x")))
         .contains("limits.value-bytes");
-    assertThat(
-            failure(
-                redis.call(
-                    "HSET", "h", "b", largest, "c", largest, "d", largest, "e", largest, "f",
-                    largest)))
-        .contains("4.5 MiB");
-    assertThat(failure(redis.run("HMGET h" + " a".repeat(33)))).contains("32 MiB");
+
+    assertThat(failure(redis.run("HMGET h" + " a".repeat(33)))).contains("16 MiB");
     expect("HKEYS h", array(bulks("a")));
   }
 

@@ -6,7 +6,6 @@ import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.KeyspaceCount;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.engine.MemoryGroups;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.resp.Reply;
@@ -26,16 +25,6 @@ class DatabaseSizeTest {
 
     assertThat(redis.run("DBSIZE")).isEqualTo(Reply.integer(2_500));
     assertThat(redis.groups.queries).hasSize(MemoryGroups.COUNT).allMatch(Query::hasCount);
-  }
-
-  @Test
-  void dbsizeFallsBackToListingBeforeTheUpgradeIsFinalized() {
-    redis.run("SET a 1");
-    redis.groups.recording = true;
-
-    assertThat(redis.addBalancerAtLevel(Levels.V0_5).connect().run("DBSIZE"))
-        .isEqualTo(Reply.integer(1));
-    assertThat(redis.groups.queries).noneMatch(Query::hasCount);
   }
 
   @ParameterizedTest

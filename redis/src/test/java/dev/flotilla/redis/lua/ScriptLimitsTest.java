@@ -3,7 +3,6 @@ package dev.flotilla.redis.lua;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.resp.Reply;
 import java.util.ArrayList;
@@ -19,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 final class ScriptLimitsTest {
   private static final String STEPS = "10000000 steps";
-  private static final String MEMORY = "64 MiB of memory";
+  private static final String MEMORY = "64 MiB";
   private static final String LARGE = "local s = ('a'):rep(2^20); ";
 
   private final RedisFixture redis = new RedisFixture();
@@ -84,8 +83,10 @@ final class ScriptLimitsTest {
         "cjson.decode('[' .. ('[],'):rep(2^20) .. '1]')"
       })
   void growingMemoryEnds(String script) {
-    client = redis.addBalancerAtLevel(Levels.V0_5).connect();
-    assertEndsAt(MEMORY, script);
+    redis.limitCommandMemory(64 << 20);
+    client = redis.connect();
+    assertThat(error("redis.call('set', 'written', 1); " + script)).contains(MEMORY, "-Xmx");
+    assertThat(redis.run("EXISTS written")).isEqualTo(Reply.ZERO);
   }
 
   @Test
@@ -141,7 +142,8 @@ final class ScriptLimitsTest {
 
   @Test
   void aReplyCountsAsMemory() {
-    client = redis.addBalancerAtLevel(Levels.V0_5).connect();
+    redis.limitCommandMemory(64 << 20);
+    client = redis.connect();
     assertThat(error(LARGE + "local t = {}; for i = 1, 100 do t[i] = s end; return t"))
         .contains(MEMORY);
     assertThat(error("local t = {}; t[1] = t; t[2] = t; return t")).contains("passed the limit");

@@ -2,7 +2,6 @@ package dev.flotilla.redis.pubsub;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.engine.MemoryGroups;
 import dev.flotilla.redis.engine.PrefixRights;
 import dev.flotilla.redis.engine.RedisFixture;
@@ -173,17 +172,6 @@ class NotificationsTest {
     fresh.engine.notifications().refresh();
     fresh.connect().run("HSET " + key + " f v");
     assertThat(events(client)).containsExactly(key + " hset");
-  }
-
-  @Test
-  void aBalancerEmitsEventsAsSoonAsItLearnsTheFeatureLevel() {
-    set("Kh");
-    RedisFixture.Client client = subscriber("__keyspace@*");
-    RedisFixture.Balancer fresh = redis.addBalancerAtLevel(Levels.V0_4);
-    fresh.engine.notifications().refresh();
-    fresh.router.learnLevel(Levels.V0_5);
-    fresh.connect().run("HSET h f v");
-    assertThat(events(client)).containsExactly("h hset");
   }
 
   @Test

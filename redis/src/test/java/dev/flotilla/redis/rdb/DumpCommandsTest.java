@@ -131,7 +131,7 @@ class DumpCommandsTest {
 
   @Test
   void aValueAboveALimitIsRefused() {
-    redis.withoutLargeTransactions();
+    redis.limitCommandMemory(4 << 20);
     ByteString most = ByteString.copyFrom(new byte[RedisFixture.MAX_VALUE_BYTES]);
     ByteString tooLong = RdbPayload.write(out -> out.u8(0).string(most.concat(most)));
     ByteString tooMany =
@@ -143,7 +143,7 @@ class DumpCommandsTest {
     assertThat(redis.run(restore("k", 0, RdbPayload.write(out -> out.u8(0).string(most)))))
         .isEqualTo(Reply.OK);
     assertThat(error(restore("n", 0, tooLong))).contains("more than 1,048,576 bytes");
-    assertThat(error(restore("n", 0, tooMany))).contains("that one command writes");
+    assertThat(error(restore("n", 0, tooMany))).contains("4 MiB");
     assertThat(redis.run("EXISTS n")).isEqualTo(Reply.integer(0));
   }
 

@@ -46,12 +46,12 @@ class SortingTest {
 
   @Test
   void aSmallRequestCannotAskForAHugeAnswer() {
-    redis.withoutLargeTransactions();
+    redis.limitCommandMemory(16 << 20);
     run("RPUSH list " + "1 ".repeat(2000));
     redis.call("SET", "k1", "x".repeat(100_000));
 
-    assertThat(run("SORT list GET k*")).contains("limit of 32 MiB");
-    assertThat(run("SORT list" + " GET #".repeat(501))).contains("limit of 1000000 elements");
+    assertThat(run("SORT list GET k*")).contains("16 MiB");
+    assertThat(run("SORT list" + " GET #".repeat(501))).contains("16 MiB");
   }
 
   @Test

@@ -2,7 +2,6 @@ package dev.flotilla.redis.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.engine.RedisFixture.Balancer;
 import dev.flotilla.redis.engine.RedisFixture.Client;
@@ -283,16 +282,5 @@ class ConsumerGroupsTest {
         .isEqualTo("[[6-0, " + name + "3, :0, :1]]");
     assertThat(run("XGROUP CREATE s " + name + "ab 0")).contains("at most 4096 bytes");
     assertThat(run("XREADGROUP GROUP g " + name + "ab STREAMS s >")).contains("at most 4096 bytes");
-  }
-
-  @Test
-  void aScriptCreatesNoGroupBelowItsLevel() {
-    Client old = redis.addBalancerAtLevel(Levels.V0_4).connect();
-
-    Reply reply =
-        old.run("EVAL \"return redis.call('XGROUP', 'CREATE', 't', 'g', 0, 'MKSTREAM')\" 0");
-
-    assertThat(ReplyText.of(reply)).contains("needs level 6", "flotilla upgrade finalize");
-    assertThat(run("EXISTS t")).isEqualTo(":0");
   }
 }

@@ -161,8 +161,6 @@ public record ClusterConfig(
    * @param redisStale a second Redis port, whose reads may be slightly stale
    * @param sentinelMasters the Sentinel master names, or empty for {@code mymaster}
    * @param sentinelAnonymous whether the Sentinel port allows discovery without a token
-   * @param redisLegacyInfo whether INFO ignores quotas in its memory figures, counts the keys of
-   *     all {@code KV} groups as {@code db0} and announces Redis 7.2, as release 0.5 did
    * @param eventLoops the number of event loops, or null to derive it from the core count
    * @param hostNames the public names that a request's Host header may contain; names in private
    *     domains such as {@code .internal} are always accepted
@@ -182,7 +180,6 @@ public record ClusterConfig(
       @Nullable Endpoint redisSentinel,
       @Setting List<String> sentinelMasters,
       @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean sentinelAnonymous,
-      @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean redisLegacyInfo,
       @Setting(min = "1", max = "64") @Nullable Integer eventLoops,
       @Setting List<String> hostNames,
       @Setting List<String> proxies,
@@ -207,7 +204,7 @@ public record ClusterConfig(
           /* redisSentinel= */ null,
           List.of(),
           /* sentinelAnonymous= */ false,
-          /* redisLegacyInfo= */ false,
+
           /* eventLoops= */ null,
           List.of(),
           List.of(),
@@ -261,7 +258,6 @@ public record ClusterConfig(
           addresses.redisSentinel,
           sentinelMasters,
           sentinelAnonymous,
-          redisLegacyInfo,
           eventLoops,
           hostNames,
           proxies,

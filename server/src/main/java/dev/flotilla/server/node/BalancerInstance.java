@@ -199,8 +199,7 @@ public final class BalancerInstance implements AutoCloseable {
             staleReadPort == null ? null : http(config, staleReadPort.listen(), credentials),
             sentinelPort == null ? null : http(config, sentinelPort.listen(), credentials),
             config.balancer().sentinelAnonymous(),
-            connections == null ? RedisOptions.DEFAULT_CONNECTIONS : connections,
-            config.balancer().redisLegacyInfo());
+            connections == null ? RedisOptions.DEFAULT_CONNECTIONS : connections);
   }
 
   @Override

@@ -1,6 +1,5 @@
 package dev.flotilla.simulation.redis;
 
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
@@ -206,7 +205,7 @@ final class FlushClients {
   /** Sends a command unless the client is busy. The reply is empty if the connection broke. */
   private void send(String client, Supplier<String> command, Consumer<String> onReply) {
     SimulatedRedisPort port = ports.get(random.nextInt(ports.size()));
-    if (port.process.router().layout().level() < Levels.V0_7 || !busy.add(client)) {
+    if (!port.process.router().knowsLevel() || !busy.add(client)) {
       return;
     }
     SimulatedRedisPort.Connection connection = port.connectLongLived(/* readsStale= */ false);

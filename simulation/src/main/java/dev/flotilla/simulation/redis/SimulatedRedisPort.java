@@ -19,7 +19,6 @@ import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.redis.pubsub.EventFlags;
 import dev.flotilla.redis.pubsub.Subscriber;
-import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.EngineEnvironment;
@@ -149,7 +148,6 @@ final class SimulatedRedisPort {
                 world,
                 task -> process.after(workerQueueNanos + random.nextInt(MAX_SCRIPT_NANOS), task)),
             watches::watch,
-            () -> RedisRelease.V7_4,
             new MemoryPool(MemoryPlan.forHeap(384 << 20)),
             admission);
     // The balancer's read cache, named after the requests (roll calls) with which it asks the

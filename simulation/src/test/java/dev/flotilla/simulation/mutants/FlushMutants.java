@@ -15,10 +15,6 @@ final class FlushMutants {
                 "databases == Databases.ALL"),
         of("flush-passes-key-locks", "a flush commits while a transaction holds locks")
             .edit("AtomicFlush", "hasKeyLocks |= !step.isOk();", ""),
-        of("flush-ignores-level", "a flush writes tombstones at level 7")
-            .in(Focus.LARGE_VALUES_TOO_EARLY)
-            .within(1)
-            .edit("DatabaseListing", "CommandOperation.PREPARE_FLUSH.level()", "0"),
         of("flush-keeps-caches", "balancers serve flushed keys from their caches")
             .edit("FlushSteps", "state.invalidationLog().stop();", ""),
         of("flush-hides-nothing", "flushed keys are read until they are swept")

@@ -336,7 +336,6 @@ enum Focus {
 
   REWRITTEN_LARGE_VALUE(new Bounds(LargeValueRuns::readUnderRewrites)),
   LARGE_MESSAGE(new Bounds(LargeValueRuns::messageExpires)),
-  LARGE_VALUES_TOO_EARLY(new Bounds(LargeValueRuns::beforeFinalization)),
 
   /** The steps of large transactions come late, and their leases run out. */
   LATE_LARGE(new Script(LargeRuns::lateSteps)),

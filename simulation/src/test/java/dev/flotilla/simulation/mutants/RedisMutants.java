@@ -84,11 +84,6 @@ final class RedisMutants {
             .edit("Overflow", "long stamp = view.newStamp();", "long stamp = old.stamp;"),
         of("large-message-kept", Focus.LARGE_MESSAGE, "the text of a large message never expires")
             .edit("MessageLog", "context.now() + 2 * TTL_MILLIS", "0"),
-        of(
-                "large-value-ignores-level",
-                Focus.LARGE_VALUES_TOO_EARLY,
-                "large values are written at level 7")
-            .edit("ValueSizes", "hasLevel || !allowsLargeValues()", "true"),
         of("large-message-overtaken", Focus.LARGE_VALUES, "messages pass one that is being read")
             .edit(
                 "MessageDelivery",

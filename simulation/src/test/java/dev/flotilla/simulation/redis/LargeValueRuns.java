@@ -3,9 +3,6 @@ package dev.flotilla.simulation.redis;
 import static dev.flotilla.simulation.BystanderCluster.MILLI;
 
 import dev.flotilla.kv.KvSettings;
-import dev.flotilla.kv.state.Messages;
-import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.simulation.BystanderCluster;
@@ -16,8 +13,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Runs for the rules of large values that need real sizes, minutes or an earlier feature level,
- * which the random scenarios lack. Each throws a {@link Violation} if its rule is broken.
+ * Runs for the rules of large values that need real sizes or minutes, which the random scenarios
+ * lack. Each throws a {@link Violation} if its rule is broken.
  */
 public final class LargeValueRuns {
   private static final int RECORD_BYTES = KvSettings.DEFAULT.maxValueBytes();
@@ -29,9 +26,9 @@ public final class LargeValueRuns {
   private final SimulatedRedisPort port;
   private int rewrites;
 
-  private LargeValueRuns(long seed, int level) {
+  private LargeValueRuns(long seed) {
     this.seed = seed;
-    cluster = new BystanderCluster(seed, _ -> new Costs(10_000, 0), level);
+    cluster = new BystanderCluster(seed, _ -> new Costs(10_000, 0));
     port = newPort();
   }
 
@@ -50,7 +47,7 @@ public final class LargeValueRuns {
 
   /** A GET needs several requests, while another client keeps changing both ends of the string. */
   public static void readUnderRewrites(long seed) {
-    LargeValueRuns run = new LargeValueRuns(seed, Levels.NEWEST);
+    LargeValueRuns run = new LargeValueRuns(seed);
     String stored = run.call(run.port, "SET k " + "x".repeat(VALUE_BYTES));
     require(stored.equals("OK"), "a large string is stored", stored);
     run.keepRewriting();
@@ -78,7 +75,7 @@ public final class LargeValueRuns {
   }
 
   public static void messageExpires(long seed) {
-    LargeValueRuns run = new LargeValueRuns(seed, Levels.NEWEST);
+    LargeValueRuns run = new LargeValueRuns(seed);
     // A script makes the text, because the simulated port replaces that of some PUBLISH commands.
     String script = "return^redis.call('PUBLISH','c',string.rep('x'," + (RECORD_BYTES + 1) + "))";
     String reply = run.call(run.port, "EVAL " + script + " 0");
@@ -90,26 +87,6 @@ public final class LargeValueRuns {
 
     long keys = run.cluster.storedKeys();
     require(keys == 0, "a large message expires", keys + " keys remain");
-  }
-
-  /** Until an upgrade is finalized, 0.6 must be able to read all that is written. */
-  public static void beforeFinalization(long seed) {
-    LargeValueRuns run = new LargeValueRuns(seed, Levels.V0_6);
-    for (String write : List.of("SET string ", "HSET hash field ")) {
-      String reply = run.call(run.port, write + "x".repeat(RECORD_BYTES + 1));
-      require(reply.contains("upgrade finalize"), "large values need their feature level", reply);
-    }
-    String stored = run.call(run.port, "EVAL for^i=1,2000^do^redis.call('SET',i,i)^end^return^1 0");
-    require(stored.equals("1"), "small values are stored", stored);
-    String reply = run.call(run.port, "FLUSHDB");
-    require(reply.equals("OK") && !run.isSweeping(), "a flush leaves no tombstone", reply);
-  }
-
-  private boolean isSweeping() {
-    return cluster.world.hosts().stream()
-        .flatMap(host -> host.stateMachine(/* group= */ 1).wake().stream())
-        .map(wake -> Messages.parse(Command.parser(), wake.command()))
-        .anyMatch(command -> command.getTick().getSweepFlushed());
   }
 
   private String call(SimulatedRedisPort server, String line) {

@@ -11,7 +11,6 @@ import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -33,10 +32,10 @@ final class InfoTest {
   private Path file;
 
   /** Leaves one key in database 0 and ten with a TTL in database 10, which is selected. */
-  private void start(boolean legacyInfo) throws Exception {
+  private void start() throws Exception {
     ClusterBuilder builder =
         ClusterBuilder.in(temp).nodes(1).group("g1", "n1").group("g2", "n1").redisPort();
-    ClusterConfig config = builder.balancer("redis-legacy-info: " + legacyInfo).write();
+    ClusterConfig config = builder.write();
     file = builder.file();
     cluster = ClusterBuilder.inThisJvm(config).awaitReady();
     redis = new RespSocket(new Socket(), config.balancer().redis().listen().port());
@@ -72,7 +71,7 @@ final class InfoTest {
 
   @Test
   void eachDatabaseHasItsLine() throws Exception {
-    start(false);
+    start();
     redis.call("SET brief 1 PX 1");
 
     awaitReply(
@@ -90,7 +89,7 @@ final class InfoTest {
 
   @Test
   void memoryIsThatOfAQuotaOverTheWholeDatabase() throws Exception {
-    start(false);
+    start();
     setQuota("redis/0/part: --bytes 1000");
     setQuota("redis/10/ --bytes 100");
 
@@ -107,18 +106,5 @@ final class InfoTest {
     awaitReply("INFO memory", "total_system_memory:" + 64 * TEBIBYTE);
     redis.call("SELECT 0");
     assertThat(redis.call("INFO memory")).contains("maxmemory:0\r");
-  }
-
-  @Test
-  void aSettingKeepsTheFiguresOfTheEarlierRelease() throws Exception {
-    start(true);
-    setQuota("redis/10/ --bytes 1MiB --evict --yes");
-
-    awaitReply("INFO", "allkeys-lru", "db0:keys=11,expires=0,avg_ttl=0\r");
-    assertThat(redis.call("INFO")).contains("maxmemory:0\r").doesNotContain("db10:");
-    for (String command : List.of("INFO server", "HELLO 2", "EVAL return(redis.REDIS_VERSION) 0")) {
-      assertThat(redis.call(command)).contains("7.2.4");
-    }
-    assertThat(redis.call("CONFIG GET maxmemory")).endsWith(" 0");
   }
 }

@@ -3,7 +3,6 @@ package dev.flotilla.system.redis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.system.cluster.ClusterBuilder;
-import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.cluster.ServerProcess;
 import dev.flotilla.system.cluster.TwoBalancerCluster;
 import dev.flotilla.testing.FreePorts;
@@ -39,23 +38,16 @@ final class RedisCluster extends TwoBalancerCluster {
   }
 
   static ClusterBuilder describe(Path directory, int nodes) {
-    return describe(directory, nodes, Release.THIS).balancer("event-loops: " + EVENT_LOOPS);
-  }
 
-  /**
-   * Leaves {@code balancer.event-loops} out of the cluster file, because release 0.4 refuses that
-   * setting. The second balancer gets it as a flag, and so must run a later release.
-   */
-  static ClusterBuilder describe(Path directory, int nodes, Release release) {
     String members =
         IntStream.rangeClosed(1, nodes).mapToObj(id -> "n" + id).collect(Collectors.joining(", "));
     return ClusterBuilder.in(directory)
-        .release(release)
         .nodes(nodes)
         .group("g1", members)
         .group("g2", members)
         // Faults target a group's leader, so the planner must not move leadership.
-        .with("placement: {paused: true}");
+        .with("placement: {paused: true}")
+        .balancer("event-loops: " + EVENT_LOOPS);
   }
 
   static RedisCluster start(ClusterBuilder builder) throws IOException {

@@ -1,7 +1,6 @@
 package dev.flotilla.redis.lua.library;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import java.util.List;
 
@@ -9,7 +8,7 @@ import java.util.List;
  * The {@link ScriptHost} used while a Redis function library is loaded. The library only registers
  * its functions at that time, and cannot call commands.
  */
-record LoadingHost(boolean isOnShortTaskThread, RedisRelease redisRelease) implements ScriptHost {
+record LoadingHost(boolean isOnShortTaskThread) implements ScriptHost {
   @Override
   public Reply call(List<ByteString> command) {
     throw new IllegalStateException("a library has called a command while it was loaded");

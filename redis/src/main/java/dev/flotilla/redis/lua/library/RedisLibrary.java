@@ -22,19 +22,19 @@ final class RedisLibrary {
   private RedisLibrary() {}
 
   /** Returns the members that are available both to a loading library and to a running script. */
-  static LibraryTable commonMembers(LuaBudget budget, RedisRelease release) {
+  static LibraryTable commonMembers(LuaBudget budget) {
     return new LibraryTable(budget)
         .function("log", RedisLibrary::log)
         .value("LOG_DEBUG", 0.0)
         .value("LOG_VERBOSE", 1.0)
         .value("LOG_NOTICE", 2.0)
         .value("LOG_WARNING", 3.0)
-        .value("REDIS_VERSION", release.text)
-        .value("REDIS_VERSION_NUM", (double) release.number);
+        .value("REDIS_VERSION", RedisRelease.TEXT)
+        .value("REDIS_VERSION_NUM", (double) RedisRelease.NUMBER);
   }
 
-  static LuaTable create(LuaBudget budget, RedisRelease release) {
-    return commonMembers(budget, release)
+  static LuaTable create(LuaBudget budget) {
+    return commonMembers(budget)
         .function("call", a -> call(a, /* raise= */ true))
         .function("pcall", a -> call(a, /* raise= */ false))
         .function("error_reply", RedisLibrary::errorReply)

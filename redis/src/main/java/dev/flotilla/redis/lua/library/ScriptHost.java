@@ -1,7 +1,6 @@
 package dev.flotilla.redis.lua.library;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.JobLimits;
 import java.util.List;
@@ -32,9 +31,6 @@ public interface ScriptHost {
 
   /** Returns whether the run must finish quickly, because other short work shares its thread. */
   boolean isOnShortTaskThread();
-
-  /** Returns the Redis release that {@code redis.REDIS_VERSION} reports. */
-  RedisRelease redisRelease();
 
   /** Returns the memory limits of the job that runs the script. */
   default JobLimits limits() {

@@ -10,15 +10,11 @@ import dev.flotilla.redis.lua.vm.LuaMachine;
 import dev.flotilla.redis.lua.vm.LuaTable;
 import dev.flotilla.redis.lua.vm.LuaUserdata;
 import dev.flotilla.redis.lua.vm.LuaValues;
-import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.JobLimits;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,12 +50,10 @@ public final class ScriptRun extends LuaMachine {
 
   private static final LuaTable STRING_METATABLE;
 
-  /** The globals for each Redis version that Flotilla can report to clients. */
-  private static final Map<RedisRelease, LuaTable> GLOBALS = new EnumMap<>(RedisRelease.class);
+  private static final LuaTable GLOBALS;
 
   /** The globals that are visible to a function library while it registers its functions. */
-  private static final Map<RedisRelease, LuaTable> LOADING_GLOBALS =
-      new EnumMap<>(RedisRelease.class);
+  private static final LuaTable LOADING_GLOBALS;
 
   static final LuaUserdata JSON_NULL;
 
@@ -68,34 +62,32 @@ public final class ScriptRun extends LuaMachine {
     JSON_NULL = new LuaUserdata(budget);
     LuaTable strings = StringLibrary.create(budget);
     STRING_METATABLE = new LibraryTable(budget).value("__index", strings).buildReadOnly();
-    for (RedisRelease release : RedisRelease.values()) {
-      LuaTable globals =
-          BaseLibrary.create(budget)
-              .value("string", strings)
-              .value("table", TableLibrary.create(budget))
-              .value("math", MathLibrary.create(budget))
-              .value("coroutine", CoroutineLibrary.create(budget))
-              .value("bit", BitLibrary.create(budget))
-              .value("struct", StructLibrary.create(budget))
-              .value("cmsgpack", MessagePackLibrary.create(budget))
-              .value("cjson", JsonLibrary.create(budget, JSON_NULL))
-              .value("redis", RedisLibrary.create(budget, release))
-              .value("_G", false)
-              .value("KEYS", false)
-              .value("ARGV", false)
-              .buildMutable();
-      GLOBALS.put(release, makeStrict(budget, globals));
-      LibraryTable loading =
-          RedisLibrary.commonMembers(budget, release)
-              .function("register_function", FunctionRegistry::register);
-      LOADING_GLOBALS.put(
-          release,
-          makeStrict(
-              budget,
-              new LibraryTable(budget)
-                  .value("redis", makeStrict(budget, loading.buildMutable()))
-                  .buildMutable()));
-    }
+
+    LuaTable globals =
+        BaseLibrary.create(budget)
+            .value("string", strings)
+            .value("table", TableLibrary.create(budget))
+            .value("math", MathLibrary.create(budget))
+            .value("coroutine", CoroutineLibrary.create(budget))
+            .value("bit", BitLibrary.create(budget))
+            .value("struct", StructLibrary.create(budget))
+            .value("cmsgpack", MessagePackLibrary.create(budget))
+            .value("cjson", JsonLibrary.create(budget, JSON_NULL))
+            .value("redis", RedisLibrary.create(budget))
+            .value("_G", false)
+            .value("KEYS", false)
+            .value("ARGV", false)
+            .buildMutable();
+    GLOBALS = makeStrict(budget, globals);
+    LibraryTable loading =
+        RedisLibrary.commonMembers(budget)
+            .function("register_function", FunctionRegistry::register);
+    LOADING_GLOBALS =
+        makeStrict(
+            budget,
+            new LibraryTable(budget)
+                .value("redis", makeStrict(budget, loading.buildMutable()))
+                .buildMutable());
   }
 
   final ScriptHost host;
@@ -127,8 +119,7 @@ public final class ScriptRun extends LuaMachine {
       LuaCode code, String sha, List<ByteString> keys, List<ByteString> args, ScriptHost host) {
     LuaBudget budget = budgetOf(host);
     LuaTable globals =
-        Objects.requireNonNull(GLOBALS.get(host.redisRelease()))
-            .copyWith(budget, "_G", "KEYS", listOf(keys, budget), "ARGV", listOf(args, budget));
+        GLOBALS.copyWith(budget, "_G", "KEYS", listOf(keys, budget), "ARGV", listOf(args, budget));
     ScriptRun run = begin(budget, globals, host);
     try {
       Object results = run.call(LuaClosure.of(budget, code, globals));
@@ -145,8 +136,8 @@ public final class ScriptRun extends LuaMachine {
    * @throws ScriptLimitException if the code exceeds a limit
    */
   public static List<FunctionRegistry.Declaration> declarations(
-      LuaCode library, boolean isOnShortTaskThread, RedisRelease release) {
-    ScriptRun run = beginWithoutKeys(new LoadingHost(isOnShortTaskThread, release));
+      LuaCode library, boolean isOnShortTaskThread) {
+    ScriptRun run = beginWithoutKeys(new LoadingHost(isOnShortTaskThread));
     run.budget().capRemainingSteps(FunctionRegistry.MAX_STEPS);
     try {
       return run.load(library).declarations();
@@ -177,10 +168,7 @@ public final class ScriptRun extends LuaMachine {
   private static ScriptRun beginWithoutKeys(ScriptHost host) {
     LuaBudget budget = budgetOf(host);
     return begin(
-        budget,
-        Objects.requireNonNull(GLOBALS.get(host.redisRelease()))
-            .copyWith(budget, "_G", "KEYS", LuaValues.NIL, "ARGV", LuaValues.NIL),
-        host);
+        budget, GLOBALS.copyWith(budget, "_G", "KEYS", LuaValues.NIL, "ARGV", LuaValues.NIL), host);
   }
 
   private static LuaBudget budgetOf(ScriptHost host) {
@@ -207,9 +195,7 @@ public final class ScriptRun extends LuaMachine {
    */
   private FunctionRegistry load(LuaCode library) {
     LuaTable forwarding =
-        new LibraryTable(budget())
-            .value("__index", Objects.requireNonNull(LOADING_GLOBALS.get(host.redisRelease())))
-            .buildMutable();
+        new LibraryTable(budget()).value("__index", LOADING_GLOBALS).buildMutable();
     LuaTable environment = new LuaTable(budget());
     environment.metatable(forwarding);
     FunctionRegistry functions = new FunctionRegistry();
