@@ -58,7 +58,6 @@ public final class FakeCluster implements StateStore, NodeCalls {
   public final Set<Integer> down = new TreeSet<>();
   public final Map<Integer, Long> diskFree = new TreeMap<>();
   public final Map<Integer, Long> bytes = new TreeMap<>();
-  public final List<String> oldClients = new ArrayList<>();
   public final List<ChangeMembersRequest> memberChanges = new ArrayList<>();
   public final ClusterOperations operations = new ClusterOperations(this, this, this::millis);
   public final List<Consumer<ClusterState>> followers = new ArrayList<>();
@@ -192,8 +191,7 @@ public final class FakeCluster implements StateStore, NodeCalls {
             .setNode(node)
             .setIncarnation(state.nodes().get(node).getIncarnation())
             .setUptimeMillis(uptimeMillis)
-            .setDiskUsableBytes(diskFree.getOrDefault(node, DISK))
-            .addAllOldClients(oldClients);
+            .setDiskUsableBytes(diskFree.getOrDefault(node, DISK));
     for (int group : state.groups().keySet()) {
       if (state.hostsOf(group).contains(node)) {
         status.addReplicas(replica(group, node));

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.proto.health.v1.FailingTask;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.BackupRecord;
 import dev.flotilla.proto.source.v1.TargetRecord;
@@ -75,7 +74,7 @@ public final class BackupRecords {
    * @param aheadMillis how far that time is ahead of the nodes' wall clocks, as after one of them
    *     was set back
    */
-  public record UpdateContext(long millis, long aheadMillis, int level) {}
+  public record UpdateContext(long millis, long aheadMillis) {}
 
   private BackupRecords() {}
 
@@ -118,10 +117,10 @@ public final class BackupRecords {
    */
   public static BackupRecord update(
       BackupRecord record, UpdateRecordRequest request, long nowMillis, RandomGenerator random) {
-    return update(record, request, new UpdateContext(nowMillis, 0, Levels.NEWEST), random);
+    return update(record, request, new UpdateContext(nowMillis, 0), random);
   }
 
-  /** Applies the request with an explicit clock offset and feature level. */
+  /** Applies the request with an explicit clock offset. */
   public static BackupRecord update(
       BackupRecord record,
       UpdateRecordRequest request,
@@ -169,11 +168,7 @@ public final class BackupRecords {
       evictionCandidate(record, nowMillis).ifPresent(next::removeTargets);
     }
     TargetRecord target = updatedTarget(old, holdsLease, request, nowMillis);
-    // The fields that withHistory adds require the feature level of release 0.4.
-    return next.putTargets(
-            request.getTarget(),
-            context.level() < Levels.V0_4 ? target : withHistory(target, old, context))
-        .build();
+    return next.putTargets(request.getTarget(), withHistory(target, old, context)).build();
   }
 
   private static TargetRecord updatedTarget(

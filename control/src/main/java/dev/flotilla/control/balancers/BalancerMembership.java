@@ -99,7 +99,7 @@ public final class BalancerMembership implements AutoCloseable {
   /**
    * Creates the membership of the balancer {@code self}.
    *
-   * @param level supplies the feature level; nothing is written below {@code Levels.V0_6}
+   * @param level supplies the feature level; nothing is written below {@code Levels.MINIMUM}
    * @param reachesMajority tests whether a majority of some group responds to this balancer
    * @param isHostUnresponsive tests whether the nodes on an address's host have stopped responding
    */
@@ -208,7 +208,7 @@ public final class BalancerMembership implements AutoCloseable {
     environment
         .timer()
         .after(
-            roster == null || level.getAsInt() < Levels.V0_6
+            roster == null || level.getAsInt() < Levels.MINIMUM
                 ? STARTUP_POLL_NANOS
                 : leaseNanos() / RENEWALS_PER_LEASE,
             this::tick);
@@ -291,7 +291,7 @@ public final class BalancerMembership implements AutoCloseable {
   }
 
   private void reconcile() {
-    if (stopping || roster == null || !pendingWrite.isDone() || level.getAsInt() < Levels.V0_6) {
+    if (stopping || roster == null || !pendingWrite.isDone() || level.getAsInt() < Levels.MINIMUM) {
       return;
     }
     // A process replaces a live registration only at startup, so that two processes with the same

@@ -16,7 +16,6 @@ import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.Placement;
-import dev.flotilla.proto.level.Levels;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -32,8 +31,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The driver: the reconciliation loop that runs on the metadata group's leader for as long as that
  * node leads. It monitors node health, places replicas and leaders, runs moves and maintains
- * quotas, as far as the feature level allows. The driver keeps no state that a successor needs and
- * writes only by compare-and-set, so two concurrent drivers are harmless.
+ * quotas. The driver keeps no state that a successor needs and writes only by compare-and-set, so
+ * two concurrent drivers are harmless.
  */
 public final class ClusterDriver implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterDriver.class);
@@ -98,13 +97,11 @@ public final class ClusterDriver implements AutoCloseable {
   }
 
   /**
-   * Receives each version of the cluster state that the node sees. The driver is idle below the
-   * feature level of release 0.2, where groups and slots are fixed. May be called from any thread.
+   * Receives each version of the cluster state that the node sees. May be called from any thread.
    */
   public void update(ClusterState next) {
     callbacks.execute(() -> {
-      if (next.featureLevel() < Levels.V0_2
-          || (state != null && next.revision() < state.revision())) {
+      if (state != null && next.revision() < state.revision()) {
         return;
       }
       state = next;
@@ -142,8 +139,8 @@ public final class ClusterDriver implements AutoCloseable {
         .dueChanges(baseState, reports, nowNanos)
         .forEach(change -> writes.add(store.commit(change)));
     valueLimitRaiser.next(baseState).ifPresent(change -> writes.add(store.commit(change)));
-    // Automatic placement, introduced in release 0.3, first needs the cluster file's settings.
-    if (baseState.featureLevel() >= Levels.V0_3 && !baseState.placement().getHasFileSettings()) {
+    // Automatic placement first needs the cluster file's settings.
+    if (!baseState.placement().getHasFileSettings()) {
       writes.add(store.commit(withFileSettings(baseState)));
     } else {
       reconcilePlacement(baseState, reports, nowNanos).ifPresent(writes::add);
@@ -170,15 +167,10 @@ public final class ClusterDriver implements AutoCloseable {
    */
   private StateChange withFileSettings(ClusterState baseState) {
     Placement stored = baseState.placement().toBuilder().setHasFileSettings(true).build();
-    // The "sites" setting, which lists the data centres, requires release 0.5.
-    PlacementSettings fileSettings =
-        baseState.featureLevel() < Levels.V0_5
-            ? placement.initialSettings().with("sites", "")
-            : placement.initialSettings();
     return new StateChange(baseState)
         .put(
             StateKeys.PLACEMENT,
-            PlacementSettings.of(stored).withFallback(fileSettings).storeIn(stored));
+            PlacementSettings.of(stored).withFallback(placement.initialSettings()).storeIn(stored));
   }
 
   /** Advances the placement of replicas and leaders. Returns the resulting write, if any. */

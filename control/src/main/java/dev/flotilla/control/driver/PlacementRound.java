@@ -8,7 +8,6 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
-import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.control.v1.Cause;
 import dev.flotilla.proto.control.v1.GroupSpec;
@@ -18,7 +17,6 @@ import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.ReplicaMove;
 import dev.flotilla.proto.control.v1.Resharding;
 import dev.flotilla.proto.control.v1.Share;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +40,6 @@ final class PlacementRound {
   private final ClusterState state;
   private final NodeReports reports;
   private final long nowMillis;
-  private final boolean storesCausesAndTimestamps;
   private final StateChange change;
   private final SortedMap<Integer, GroupSpec.Builder> specs = new TreeMap<>();
   private final List<Consumer<PlacementListener>> notifications = new ArrayList<>();
@@ -52,8 +49,6 @@ final class PlacementRound {
     this.state = state;
     this.reports = reports;
     this.nowMillis = Math.max(1, nowMillis);
-    // The timestamps and a step's cause are stored only from release 0.3's feature level on.
-    this.storesCausesAndTimestamps = state.featureLevel() >= Levels.V0_3;
     this.change =
         new StateChange(state)
             .requireNoWrites(StateKeys.GROUP_SPECS)
@@ -122,7 +117,7 @@ final class PlacementRound {
     } else {
       change.requireUnchanged(StateKeys.GROUPS + step.group());
       ReplicaMove.Builder move = ReplicaMove.newBuilder().setFrom(step.from()).setTo(step.to());
-      spec.setReplicaMove(storesCausesAndTimestamps ? move.setCause(cause) : move);
+      spec.setReplicaMove(move.setCause(cause));
     }
   }
 
@@ -139,11 +134,7 @@ final class PlacementRound {
                 .setPoints(step.to())
                 .setGrew(step.to() > step.from())
                 .setTotalBytes(totalBytes));
-    // Moves are off until first needed, because they lock out clients of release 0.1.
-    if (!state.slotMigrationEnabled()) {
-      change.put(
-          ClusterLevel.newBuilder().setLevel(state.featureLevel()).setMovesAllowed(true).build());
-    }
+    change.allowSlotMoves();
     changesRing = true;
     notifications.add(listener -> listener.onStepEnded(step, /* done= */ true, state));
   }
@@ -153,9 +144,6 @@ final class PlacementRound {
    * data size became unbalanced. The latter is cleared when the size is balanced again.
    */
   void recordTimestamps(Plan plan) {
-    if (!storesCausesAndTimestamps) {
-      return;
-    }
     for (GroupLayout group : state.groups().values()) {
       GroupSpec stored = state.groupSpecs().get(group.getId());
       if (stored == null) {
@@ -177,7 +165,7 @@ final class PlacementRound {
 
   private void recordMembershipChange(GroupSpec.Builder spec) {
     GroupLayout group = state.groups().get(spec.getId());
-    if (storesCausesAndTimestamps && group != null) {
+    if (group != null) {
       spec.setMembersIndex(group.getMembers().getIndex()).setMembersChangedAtMillis(nowMillis);
     }
   }

@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * deletes a replica when the group is removed, or when the cluster state has a committed membership
  * that excludes the node. That membership must be at least as new as the replica's own, or a stale
  * state from before the node joined would delete a voter.
- *
- * <p>A cluster at release 0.1's formats stores no {@link GroupSpec}, so its plans are empty.
  */
 public record ReplicaPlan(List<Open> open, List<Delete> delete) {
   /**

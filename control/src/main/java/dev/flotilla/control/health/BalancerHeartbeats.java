@@ -6,7 +6,6 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.proto.health.v1.BalancerReport;
 import dev.flotilla.proto.health.v1.LinkHeartbeat;
 import dev.flotilla.proto.health.v1.LinkReport;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.task.PeriodicTask;
 import java.util.List;
 import java.util.Map;
@@ -86,17 +85,12 @@ public final class BalancerHeartbeats {
             .build());
   }
 
-  /**
-   * Returns the addresses to send heartbeats to, by node id. The map is empty below the feature
-   * level of release 0.3, because older nodes do not support heartbeats.
-   */
+  /** Returns the addresses to send heartbeats to, by node id. */
   private static Map<Integer, String> targets(Layout layout) {
     Map<Integer, String> targets = new TreeMap<>();
-    if (layout.level() >= Levels.V0_3) {
-      layout.groups().stream()
-          .flatMap(group -> group.members().stream())
-          .forEach(member -> targets.put(member.node(), member.address()));
-    }
+    layout.groups().stream()
+        .flatMap(group -> group.members().stream())
+        .forEach(member -> targets.put(member.node(), member.address()));
     return targets;
   }
 }

@@ -6,7 +6,6 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.health.v1.BalancerReport;
 import dev.flotilla.proto.health.v1.HealthReport;
 import dev.flotilla.proto.health.v1.LinkHeartbeat;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.task.PeriodicTask;
 import java.util.Arrays;
 import java.util.Map;
@@ -155,10 +154,8 @@ public final class HealthReporter {
     return totals;
   }
 
-  /** There are no neighbours below release 0.3's level, as older nodes lack heartbeats. */
   private void findNeighbours(ClusterState clusterState) {
-    if (clusterState.revision() != neighboursRevision
-        && clusterState.featureLevel() >= Levels.V0_3) {
+    if (clusterState.revision() != neighboursRevision) {
       neighboursRevision = clusterState.revision();
       SortedMap<Integer, String> all = clusterState.addresses();
       Map<Integer, String> next = new TreeMap<>();

@@ -11,7 +11,6 @@ import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.health.v1.HealthMark;
 import dev.flotilla.proto.health.v1.Liveness;
 import dev.flotilla.proto.health.v1.Symptom;
-import dev.flotilla.proto.level.Levels;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -133,12 +132,9 @@ final class HealthTracker {
         : Liveness.LIVENESS_SUSPECT;
   }
 
-  /** Returns the update of the health marks, which are stored from release 0.3's level on. */
+  /** Returns the update of the health marks. */
   StateChange healthMarkChange(ClusterState state, long wallMillis, HealthSettings settings) {
     StateChange change = new StateChange(state);
-    if (state.featureLevel() < Levels.V0_3) {
-      return change;
-    }
     Set<Integer> degraded = selectDegraded(state, settings);
     SortedMap<Integer, HealthMark> desired = new TreeMap<>();
     state

@@ -8,7 +8,6 @@ import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.control.v1.MovePhase;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.task.PeriodicTask;
 import java.util.List;
 import java.util.Map;
@@ -110,7 +109,7 @@ public final class SlotMover {
 
   private void plan() {
     ClusterState state = records.state();
-    if (state.featureLevel() < Levels.V0_2 || !state.slotMigrationEnabled()) {
+    if (!state.slotMigrationEnabled()) {
       return;
     }
     context

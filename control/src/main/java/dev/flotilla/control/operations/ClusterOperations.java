@@ -75,7 +75,7 @@ public final class ClusterOperations {
    * replaced while it is down.
    */
   public CompletableFuture<ChangeResult> pauseNode(String name, ChangeOptions options) {
-    return change(options, (state, _) -> new NodeChanges(requirePlanner(state)).pause(name));
+    return change(options, (state, _) -> new NodeChanges(state).pause(name));
   }
 
   /** Ends a node's pause, or cancels its removal. */
@@ -123,9 +123,7 @@ public final class ClusterOperations {
     return commitWithRetries(
             1,
             dryRun,
-            state ->
-                CompletableFuture.completedFuture(
-                    prepare.apply(new PlacementChanges(requirePlanner(state)))))
+            state -> CompletableFuture.completedFuture(prepare.apply(new PlacementChanges(state))))
         .thenCompose(prepared -> report(prepared.change().result(), prepared.result(dryRun)));
   }
 
@@ -207,7 +205,7 @@ public final class ClusterOperations {
     return change(
         options,
         (state, reports) ->
-            prepare.apply(new GroupChanges(state, reports, options, wallMillis.getAsLong())));
+            prepare.apply(new GroupChanges(state, reports, wallMillis.getAsLong())));
   }
 
   private CompletableFuture<ChangeResult> change(
@@ -250,21 +248,10 @@ public final class ClusterOperations {
         });
   }
 
-  private static ClusterState requirePlanner(ClusterState state) {
-    if (state.featureLevel() < Levels.V0_3) {
-      throw RefusedChange.conflict(
-          "The cluster can still go back to 0.2, so it repairs and balances nothing by itself. Once"
-              + " all processes are upgraded, run flotilla upgrade finalize.");
-    }
-    return state;
-  }
-
-  /** Rejects the operation unless the feature level is at least that of release 0.2. */
+  /** Rejects an operation on old data, whose level the nodes have yet to raise. */
   private static ClusterState requireFeatureLevel(ClusterState state) {
-    if (state.featureLevel() < Levels.V0_2) {
-      throw RefusedChange.conflict(
-          "The cluster can still go back to 0.1, which cannot follow this change. Once all"
-              + " processes are upgraded, run flotilla upgrade finalize.");
+    if (state.featureLevel() < Levels.MINIMUM) {
+      throw RefusedChange.conflict(Levels.belowMinimum(state.featureLevel()));
     }
     return state;
   }

@@ -10,7 +10,6 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.admin.v1.NodeStatus;
-import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.client.v1.Member;
@@ -21,7 +20,6 @@ import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.Resharding;
-import dev.flotilla.proto.level.Levels;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,7 +27,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -49,14 +46,12 @@ final class GroupChanges {
 
   private final NodeReports reports;
 
-  private final ChangeOptions options;
   private final long nowMillis;
   private final StateChange change;
 
-  GroupChanges(ClusterState state, NodeReports reports, ChangeOptions options, long nowMillis) {
+  GroupChanges(ClusterState state, NodeReports reports, long nowMillis) {
     this.state = state;
     this.reports = reports;
-    this.options = options;
     this.nowMillis = nowMillis;
     // Commit only if no group or node record is written concurrently. Otherwise two operators could
     // each remove one of the last two groups.
@@ -100,8 +95,8 @@ final class GroupChanges {
             .setName(request.name())
             .setKind(kind)
             .setWeight(kind == GroupKind.GROUP_KIND_KV ? Math.max(1, request.weight()) : 0)
-            // Pinning (release 0.3) keeps rebalancing from moving replicas off the chosen nodes.
-            .setPinned(!request.nodes().isEmpty() && state.featureLevel() >= Levels.V0_3)
+            // Pinning keeps rebalancing from moving replicas off the chosen nodes.
+            .setPinned(!request.nodes().isEmpty())
             .setState(GroupState.GROUP_STATE_FOUNDING);
     Members.Builder members = Members.newBuilder();
     for (NodeSpec node : nodes) {
@@ -225,7 +220,7 @@ final class GroupChanges {
     if (!change.isEmpty() && transfers.slots() > 0) {
       checkLeaders(transfers);
       checkDisks(after, transfers);
-      enableSlotMigration();
+      change.allowSlotMoves();
       change.put(
           // The record from which the migration's progress and remaining time are computed.
           Resharding.newBuilder()
@@ -275,23 +270,6 @@ final class GroupChanges {
                     Math.ceilDiv(bytes + NodeSelector.DISK_MARGIN_BYTES, 1 << 20)));
       }
     });
-  }
-
-  /** Enables slot migration, which locks out clients of release 0.1. */
-  private void enableSlotMigration() {
-    if (state.slotMigrationEnabled()) {
-      return;
-    }
-    SortedSet<String> oldClients = new TreeSet<>();
-    reports.nodes().values().forEach(node -> oldClients.addAll(node.getOldClientsList()));
-    if (!oldClients.isEmpty() && !options.force()) {
-      throw RefusedChange.conflict(
-          ("Clients of 0.1 are connected from %s. They stop working when the first slot moves:"
-                  + " update their jar, or go on with --force.")
-              .formatted(String.join(", ", oldClients.stream().limit(10).toList())));
-    }
-    change.put(
-        ClusterLevel.newBuilder().setLevel(state.featureLevel()).setMovesAllowed(true).build());
   }
 
   /**

@@ -4,12 +4,11 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.kv.v1.RaiseValueLimit;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.text.Sizes;
 import java.util.List;
 
-/** Validates and prepares a request to raise the maximum value size, which needs release 0.5. */
+/** Validates and prepares a request to raise the maximum value size. */
 final class LimitChanges {
   private LimitChanges() {}
 
@@ -28,11 +27,6 @@ final class LimitChanges {
     }
     StateChange change = new StateChange(state);
     if (bytes > currentTarget) {
-      if (state.featureLevel() < Levels.V0_5) {
-        throw RefusedChange.conflict(
-            "The cluster can still go back to 0.4, which cannot raise its limit. Once all processes"
-                + " are upgraded, run flotilla upgrade finalize.");
-      }
       change
           .requireUnchanged(StateKeys.SETTINGS)
           .put(

@@ -200,8 +200,7 @@ public record Overview(
         }
       }
     }
-    long seconds =
-        MoveEstimate.remainingSeconds(last, state.featureLevel(), left.slots(), nowMillis);
+    long seconds = MoveEstimate.remainingSeconds(last, left.slots(), nowMillis);
     List<RunningMove> moves =
         state.slotMoves().values().stream().map(move -> move(state, move, nowMillis)).toList();
     List<String> steps = PendingTopologyChanges.describe(state, reports, health, nowMillis);

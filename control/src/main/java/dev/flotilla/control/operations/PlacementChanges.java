@@ -8,7 +8,6 @@ import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.Placement;
-import dev.flotilla.proto.level.Levels;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -79,11 +78,6 @@ final class PlacementChanges {
    * that are being removed are exempt, so that their site can be decommissioned.
    */
   private void checkSites(List<String> sites) {
-    if (state.featureLevel() < Levels.V0_5) {
-      throw RefusedChange.conflict(
-          "The cluster can still go back to 0.4, which knows no sites. Once all processes are"
-              + " upgraded, run flotilla upgrade finalize.");
-    }
     List<NodeSpec> nodes =
         state.nodes().values().stream()
             .filter(node -> node.getState() != NodeState.NODE_STATE_REMOVED)

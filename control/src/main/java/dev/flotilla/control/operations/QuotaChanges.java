@@ -6,7 +6,6 @@ import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.kv.v1.QuotaList;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.QuotaLimits;
 import dev.flotilla.range.RangeOrder;
 import java.util.List;
@@ -26,11 +25,6 @@ final class QuotaChanges {
   private final SortedMap<ByteString, Quota> quotas = new TreeMap<>(RangeOrder.BYTES);
 
   QuotaChanges(ClusterState state) {
-    if (state.featureLevel() < Levels.V0_5) {
-      throw RefusedChange.conflict(
-          "The cluster can still go back to 0.4, which knows no quotas. Once all processes are"
-              + " upgraded, run flotilla upgrade finalize.");
-    }
     this.state = state;
     state.quotas().forEach(quota -> quotas.put(quota.getPrefix(), quota));
   }
@@ -47,19 +41,12 @@ final class QuotaChanges {
                 + ".");
       }
     }
-    if (quota.getOnlyVolatile() && state.featureLevel() < Levels.V0_6) {
-      throw RefusedChange.conflict(
-          "The cluster can still go back to 0.5, which would evict keys without a TTL too. Once all"
-              + " processes are upgraded, run flotilla upgrade finalize.");
-    }
     // The "retired" counters are the evictions and rejections in groups that have since been
-    // removed, and are carried over. With "exact sizes", which release 0.6 introduced, usage
-    // includes all Redis stream entries. If the upgrade to 0.6 raised the old quota's limit to make
-    // up for those entries, that increase is not carried over.
+    // removed, and are carried over. An allowance from a recount is not.
     Quota old = quotas.getOrDefault(quota.getPrefix(), Quota.getDefaultInstance());
     Quota stored =
         quota.toBuilder()
-            .setExactSizes(state.featureLevel() >= Levels.V0_6)
+            .setExactSizes(true)
             .setRetiredEvictedKeys(old.getRetiredEvictedKeys())
             .setRetiredRefusedWrites(old.getRetiredRefusedWrites())
             .build();

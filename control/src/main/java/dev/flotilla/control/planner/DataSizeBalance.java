@@ -2,7 +2,6 @@ package dev.flotilla.control.planner;
 
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.control.v1.Share;
 import java.util.Comparator;
@@ -47,8 +46,7 @@ final class DataSizeBalance {
   /** Plans at most one step, as each changes all sizes. Returns the unbalanced groups' ids. */
   SortedSet<Integer> plan() {
     SortedSet<Integer> unbalanced = new TreeSet<>();
-    if (settings.balanceBytes().equals("false")
-        || ringGroups.stream().anyMatch(group -> !group.isActive())) {
+    if (!settings.balancesBytes() || ringGroups.stream().anyMatch(group -> !group.isActive())) {
       return unbalanced;
     }
     if (ringGroups.stream().anyMatch(group -> group.leaderStatus == null)) {
@@ -127,7 +125,6 @@ final class DataSizeBalance {
     Optional<String> blockReason =
         limits
             .checkNonUrgentStepsAllowed()
-            .or(this::checkOldClients)
             .or(() -> limits.checkImbalancePersists(group))
             .or(limits::checkNoUrgentMoves)
             .or(limits::checkCommitLatency)
@@ -136,32 +133,6 @@ final class DataSizeBalance {
     draft.steps.add(
         PlanStep.of(
             PlacementRule.SHARE, group.id, points(group), nextPoints(group), reason, blockReason));
-  }
-
-  /**
-   * Blocks the cluster's first slot migration while Java clients of release 0.1 may be in use,
-   * because they cannot follow a slot to another group. The setting {@code balanceBytes} is "auto"
-   * by default, which assumes such clients in any upgraded cluster. With "true", only connected
-   * clients count.
-   */
-  private Optional<String> checkOldClients() {
-    ClusterState state = draft.state;
-    if (state.slotMigrationEnabled()) {
-      return Optional.empty();
-    }
-    // A new cluster writes its feature level and its slot table at the same revision. No slot has
-    // moved since, so different revisions mean that an upgrade has raised the level.
-    boolean upgraded =
-        state.revisionOf(StateKeys.FEATURE_LEVEL) != state.revisionOf(StateKeys.SLOTS);
-    if (upgraded && !settings.balanceBytes().equals("true")) {
-      return Optional.of(
-          "no slot has moved since the upgrade, and Java clients of 0.1 cannot follow one; run"
-              + " flotilla placement set balance-bytes=true");
-    }
-    return draft.nodes().stream()
-        .flatMap(node -> node.status.getOldClientsList().stream())
-        .findFirst()
-        .map(client -> "a Java client of 0.1, which cannot follow, is connected from " + client);
   }
 
   /**

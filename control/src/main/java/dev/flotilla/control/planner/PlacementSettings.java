@@ -34,8 +34,7 @@ public final class PlacementSettings {
   private static final String STORED_SIZE = "\\d{1,15}\\s*(B|KiB|MiB|GiB)?";
 
   /**
-   * The syntax and range of a setting's values. During a rolling upgrade, a node of release 0.3 may
-   * read the settings, so values are normalized to forms that it can parse.
+   * The syntax and range of a setting's values. Values are stored in a normalized form.
    *
    * @param description a description of the valid values, for error messages
    * @param normalizer returns the text to store for a value, or empty if the value is invalid
@@ -255,13 +254,9 @@ public final class PlacementSettings {
     return Integer.parseInt(value(Key.MAX_REPLICAS));
   }
 
-  /**
-   * Returns whether to balance the groups' data sizes: {@code true}, {@code false} or {@code auto}.
-   * Unlike {@code true}, {@code auto} does not start an upgraded cluster's first slot migration,
-   * because Java clients of release 0.1 cannot follow migrations and would stop working.
-   */
-  String balanceBytes() {
-    return value(Key.BALANCE_BYTES);
+  /** Returns whether to balance the groups' data sizes. The value {@code auto} means yes. */
+  boolean balancesBytes() {
+    return !value(Key.BALANCE_BYTES).equals("false");
   }
 
   /** Returns the percentage of time that moves, snapshots and backups get despite client load. */

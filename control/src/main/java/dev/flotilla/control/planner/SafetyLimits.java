@@ -6,7 +6,6 @@ import dev.flotilla.proto.admin.v1.PeerProgress;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
 import dev.flotilla.proto.health.v1.HealthMark;
-import dev.flotilla.proto.level.Levels;
 import java.util.List;
 import java.util.Optional;
 
@@ -52,7 +51,7 @@ final class SafetyLimits {
     maxMoves = settings.maxMoves();
     maxDiskPercent = settings.maxDiskPercent();
     maxReplicas = settings.maxReplicas();
-    disabledReason = checkFeatureLevel().or(() -> checkNotPaused(settings));
+    disabledReason = checkNotPaused(settings);
     automaticBlockReason = disabledReason.or(this::checkMassFailure);
   }
 
@@ -74,13 +73,6 @@ final class SafetyLimits {
    */
   Optional<String> checkPlacementEnabled() {
     return disabledReason;
-  }
-
-  /** Checks that the feature level supports automatic placement. */
-  private Optional<String> checkFeatureLevel() {
-    return draft.state.featureLevel() < Levels.V0_3
-        ? blocked("the cluster can still go back to 0.2; run flotilla upgrade finalize")
-        : ALLOWED;
   }
 
   private static Optional<String> checkNotPaused(PlacementSettings settings) {

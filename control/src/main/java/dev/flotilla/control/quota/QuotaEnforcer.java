@@ -16,7 +16,6 @@ import dev.flotilla.proto.kv.v1.QuotaMeasure;
 import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.kv.v1.QuotaUse;
 import dev.flotilla.proto.kv.v1.SetQuotas;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.QuotaRules;
 import dev.flotilla.proto.task.PeriodicTask;
 import java.util.Comparator;
@@ -95,8 +94,8 @@ public final class QuotaEnforcer {
 
   /**
    * Preserves a group's counts of evicted keys and refused writes, so that the totals do not fall
-   * when the group is removed. The counts are added to each quota's {@code retired} fields, which
-   * need release 0.6's feature level, as part of {@code removal}.
+   * when the group is removed. The counts are added to each quota's {@code retired} fields as part
+   * of {@code removal}.
    */
   public void keepCountersOfRemovedGroup(ClusterState baseState, int group, StateChange removal) {
     QuotaList.Builder next = QuotaList.newBuilder();
@@ -107,8 +106,7 @@ public final class QuotaEnforcer {
               .setRetiredEvictedKeys(quota.getRetiredEvictedKeys() + use.getEvictedKeys())
               .setRetiredRefusedWrites(quota.getRetiredRefusedWrites() + use.getRefusedWrites()));
     }
-    if (baseState.featureLevel() >= Levels.V0_6
-        && !next.getQuotasList().equals(baseState.quotas())) {
+    if (!next.getQuotasList().equals(baseState.quotas())) {
       removal.put(StateKeys.QUOTAS, next.build());
     }
   }
@@ -165,7 +163,7 @@ public final class QuotaEnforcer {
             .setEvicts(quota.getEvicts())
             .setOnlyVolatile(quota.getOnlyVolatile())
             .setExactSizes(quota.getExactSizes())
-            .setRecounts(QuotaRecount.isDue(baseState, quota))
+            .setRecounts(!quota.getExactSizes())
             .build();
     long limit = quota.getBytes() + quota.getAllowanceBytes();
     long sum = reports.values().stream().mapToLong(report -> report.usage(prefix).getBytes()).sum();
@@ -182,9 +180,8 @@ public final class QuotaEnforcer {
     return rule.toBuilder()
         .setFullMillis(isFull ? FULL_TTL_MILLIS : 0)
         // At 1.5 times the limit a quota is overfull: unlike a merely full one, it rejects a
-        // transaction that adds bytes even if it also removes a key. This needs release 0.6's
-        // feature level.
-        .setOverfull(baseState.featureLevel() >= Levels.V0_6 && unevictable - limit >= limit / 2)
+        // transaction that adds bytes even if it also removes a key.
+        .setOverfull(unevictable - limit >= limit / 2)
         .build();
   }
 

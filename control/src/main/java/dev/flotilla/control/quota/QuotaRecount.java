@@ -6,7 +6,6 @@ import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.kv.v1.QuotaList;
 import dev.flotilla.proto.kv.v1.QuotaUse;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.slot.Slots;
 import java.util.Collection;
 import java.util.List;
@@ -29,11 +28,6 @@ final class QuotaRecount {
 
   private QuotaRecount() {}
 
-  /** Returns whether the quota uses the old count although the level allows the exact one. */
-  static boolean isDue(ClusterState state, Quota quota) {
-    return state.featureLevel() >= Levels.V0_6 && !quota.getExactSizes();
-  }
-
   /**
    * Returns the change, if any, that switches over the quotas whose recount has finished. No two of
    * the groups' reports may cover the same slot.
@@ -51,7 +45,7 @@ final class QuotaRecount {
       List<QuotaUse> usages =
           reports.stream().map(report -> report.usage(quota.getPrefix())).toList();
       if (switched < QUOTAS_PER_CHANGE
-          && isDue(state, quota)
+          && !quota.getExactSizes()
           && usages.stream().allMatch(QuotaRecount::hasBothCounts)) {
         next.addQuotas(withExactSizes(quota, usages));
         switched++;

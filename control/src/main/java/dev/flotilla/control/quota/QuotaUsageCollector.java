@@ -199,8 +199,7 @@ public final class QuotaUsageCollector {
             .map(group -> Objects.requireNonNull(state.groups().get(group)).getName())
             .toList();
     return state.quotas().stream()
-        .map(quota ->
-            status(quota, QuotaRecount.isDue(state, quota), all, disjoint, unresponsiveNames))
+        .map(quota -> status(quota, !quota.getExactSizes(), all, disjoint, unresponsiveNames))
         .toList();
   }
 

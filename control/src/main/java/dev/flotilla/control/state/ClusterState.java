@@ -39,9 +39,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable snapshot of the cluster's metadata, parsed from a {@link MetaCopy}. Which records
- * exist depends on the feature level. Level 2, that of release 0.1, has a fixed set of groups and
- * nodes. Level 4 adds automatic repair and balancing.
+ * An immutable snapshot of the cluster's metadata, parsed from a {@link MetaCopy}. Old data may
+ * lack records, until its level is raised to {@link Levels#MINIMUM}.
  */
 public final class ClusterState {
   private final MetaCopy copy;
@@ -63,7 +62,7 @@ public final class ClusterState {
     slots = SlotTable.of(slotTableRecord);
     level =
         record(StateKeys.FEATURE_LEVEL, ClusterLevel.parser())
-            .orElse(ClusterLevel.newBuilder().setLevel(Levels.V0_1).build());
+            .orElse(ClusterLevel.newBuilder().setLevel(Levels.FIRST).build());
     groups = records(StateKeys.GROUPS, GroupLayout.parser());
     groupSpecs = records(StateKeys.GROUP_SPECS, GroupSpec.parser());
     nodes = records(StateKeys.NODES, NodeSpec.parser());
@@ -127,7 +126,12 @@ public final class ClusterState {
     return entry == null ? 0 : Long.parseUnsignedLong(entry.value().toStringUtf8(), 16);
   }
 
-  /** Returns whether slot migration is enabled, after which nodes reject too old clients. */
+  /** Returns the record that stores a feature level. */
+  public static ClusterLevel levelRecord(int level) {
+    return ClusterLevel.newBuilder().setLevel(level).setMovesAllowed(true).build();
+  }
+
+  /** Returns whether a driver of release 0.7 would run moves. That release sets the flag late. */
   public boolean slotMigrationEnabled() {
     return level.getMovesAllowed();
   }
@@ -170,7 +174,7 @@ public final class ClusterState {
     return pendingValueLimit().map(RaiseValueLimit::getMaxValueBytes).orElse(valueLimit());
   }
 
-  /** Returns the planner's settings, which are empty below feature level 4. */
+  /** Returns the planner's settings. */
   public Placement placement() {
     return record(StateKeys.PLACEMENT, Placement.parser()).orElse(Placement.getDefaultInstance());
   }
@@ -206,12 +210,12 @@ public final class ClusterState {
     return groups;
   }
 
-  /** Returns the desired state of every group that ever existed, by id, or none at level 2. */
+  /** Returns the desired state of every group that ever existed, by id. */
   public SortedMap<Integer, GroupSpec> groupSpecs() {
     return groupSpecs;
   }
 
-  /** Returns every node that ever belonged to the cluster, by id, or none at level 2. */
+  /** Returns every node that ever belonged to the cluster, by id. */
   public SortedMap<Integer, NodeSpec> nodes() {
     return nodes;
   }
@@ -221,7 +225,7 @@ public final class ClusterState {
     return slotMoves;
   }
 
-  /** Returns the records of suspect, dead or degraded nodes, by id, or none below level 4. */
+  /** Returns the records of suspect, dead or degraded nodes, by id. */
   public SortedMap<Integer, HealthMark> healthMarks() {
     return healthMarks;
   }
@@ -275,7 +279,7 @@ public final class ClusterState {
 
   /**
    * Returns the slot assignment of the active groups' ring, towards which migrations move {@link
-   * #slots}. Without an active group, as at feature level 2, this is the current assignment.
+   * #slots}. Without an active group, this is the current assignment.
    */
   public SlotTable desiredSlots() {
     SlotTable cached = cachedDesiredSlots;

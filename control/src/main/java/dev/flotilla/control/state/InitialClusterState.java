@@ -7,9 +7,9 @@ import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.proto.client.v1.ClusterLayout;
-import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.NodeSpec;
@@ -18,8 +18,10 @@ import dev.flotilla.proto.kv.v1.Settings;
 import dev.flotilla.proto.level.Levels;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * The initial cluster state, which is derived from the configuration file and written to the
@@ -30,9 +32,6 @@ import java.util.TreeMap;
  */
 public record InitialClusterState(
     Layout layout, List<RingGroup> ring, Settings settings, List<NodeSpec> nodes) {
-  private static final ClusterLevel LEVEL =
-      ClusterLevel.newBuilder().setLevel(Levels.NEWEST).build();
-
   /** Returns the transaction that writes a new cluster's state, unless a state already exists. */
   public MetaTransaction bootstrapTransaction() {
     return bootstrapTransaction(Levels.NEWEST);
@@ -42,7 +41,7 @@ public record InitialClusterState(
   public MetaTransaction bootstrapTransaction(int level) {
     MetaTransaction transaction = new MetaTransaction().ifRevision(StateKeys.SLOTS, 0);
     SortedMap<String, MessageLite> records = records();
-    records.put(StateKeys.FEATURE_LEVEL, LEVEL.toBuilder().setLevel(level).build());
+    records.put(StateKeys.FEATURE_LEVEL, ClusterState.levelRecord(level));
     records.forEach((key, record) -> transaction.put(key, record.toByteString()));
     return transaction;
   }
@@ -57,31 +56,31 @@ public record InitialClusterState(
 
   private SortedMap<String, MessageLite> records() {
     ClusterLayout all = layout.toProto();
-    SortedMap<String, MessageLite> records = desiredState(all.getGroupsList());
+    SortedMap<String, MessageLite> records = desiredState(all.getGroupsList(), nodes);
+    records.put(StateKeys.FEATURE_LEVEL, ClusterState.levelRecord(Levels.NEWEST));
     records.put(StateKeys.SLOTS, all.toBuilder().clearGroups().clearLevel().build());
     all.getGroupsList().forEach(group -> records.put(StateKeys.GROUPS + group.getId(), group));
     return records;
   }
 
   /**
-   * Returns the change that raises a cluster to the newest feature level. The configuration is used
-   * only for a cluster at level 2, which stores nothing but a slot table and memberships.
+   * Returns the change that raises old data to {@link Levels#MINIMUM}. The configuration is used
+   * only for the data of release 0.1, which has nothing but a slot table and memberships.
    *
    * @throws IllegalArgumentException if the configured weights do not produce the stored slot
    *     table, which would cause an unrequested migration
    */
-  public StateChange upgrade(ClusterState old) {
-    if (old.featureLevel() >= Levels.V0_2) {
-      return new StateChange(old)
-          .put(LEVEL.toBuilder().setMovesAllowed(old.slotMigrationEnabled()).build());
+  public StateChange raiseToMinimum(ClusterState old) {
+    StateChange change = new StateChange(old).put(ClusterState.levelRecord(Levels.MINIMUM));
+    if (old.featureLevel() > Levels.FIRST) {
+      return change;
     }
     if (!Ring.table(ring, 1).owners().equals(old.slots().owners())) {
       throw new IllegalArgumentException(
           "the groups and weights of the cluster file are not those that the cluster was founded"
               + " with");
     }
-    StateChange change = new StateChange(old);
-    // At level 2, an etcd-compatible ({@code MVCC}) group that was added to the configuration file
+    // An etcd-compatible ({@code MVCC}) group that was added to the configuration file
     // later runs without a metadata record. Add one, so that the group is kept.
     SortedMap<Integer, GroupLayout> groups = new TreeMap<>(old.groups());
     for (GroupLayout group : layout.toProto().getGroupsList()) {
@@ -89,23 +88,30 @@ public record InitialClusterState(
         change.put(group);
       }
     }
-    desiredState(groups.values())
+    // The file may name nodes that have left for good. Others that are in no group register later.
+    Set<Integer> members =
+        groups.values().stream()
+            .flatMap(group -> group.getMembers().getMembersList().stream())
+            .map(Member::getNode)
+            .collect(Collectors.toSet());
+    desiredState(
+            groups.values(), nodes.stream().filter(node -> members.contains(node.getId())).toList())
         .forEach((key, record) -> {
-          if (key.equals(StateKeys.FEATURE_LEVEL) || old.revisionOf(key) == 0) {
+          if (old.revisionOf(key) == 0) {
             change.put(key, record);
           }
         });
     return change;
   }
 
-  private SortedMap<String, MessageLite> desiredState(Collection<GroupLayout> groups) {
+  private SortedMap<String, MessageLite> desiredState(
+      Collection<GroupLayout> groups, List<NodeSpec> knownNodes) {
     SortedMap<String, MessageLite> records = new TreeMap<>();
-    records.put(StateKeys.FEATURE_LEVEL, LEVEL);
     records.put(StateKeys.SETTINGS, settings);
     for (GroupLayout group : groups) {
       records.put(StateKeys.GROUP_SPECS + group.getId(), spec(group));
     }
-    for (NodeSpec node : nodes) {
+    for (NodeSpec node : knownNodes) {
       records.put(
           StateKeys.NODES + node.getId(),
           node.toBuilder().setState(NodeState.NODE_STATE_ACTIVE).build());

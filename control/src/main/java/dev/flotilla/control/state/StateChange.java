@@ -76,6 +76,13 @@ public final class StateChange {
     return put(StateKeys.FEATURE_LEVEL, level);
   }
 
+  /** Lets a driver of release 0.7 run slot moves too, should it lead the metadata group. */
+  public void allowSlotMoves() {
+    if (!baseState.slotMigrationEnabled()) {
+      put(ClusterState.levelRecord(baseState.featureLevel()));
+    }
+  }
+
   /** Writes the limits that the groups apply to commands, such as the maximum value size. */
   public StateChange put(Settings settings) {
     return put(StateKeys.SETTINGS, settings);

@@ -2,7 +2,6 @@ package dev.flotilla.control.upgrade;
 
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.level.Levels;
@@ -35,17 +34,10 @@ public final class Finalization {
 
   private final StateStore store;
   private final FormatUpgrader formatUpgrader;
-  private final InitialClusterState initialState;
 
-  /**
-   * The configuration file's {@code initialState} is needed because release 0.1 did not store the
-   * groups' weights in the metadata group.
-   */
-  public Finalization(
-      StateStore store, FormatUpgrader formatUpgrader, InitialClusterState initialState) {
+  public Finalization(StateStore store, FormatUpgrader formatUpgrader) {
     this.store = store;
     this.formatUpgrader = formatUpgrader;
-    this.initialState = initialState;
   }
 
   /**
@@ -64,13 +56,11 @@ public final class Finalization {
     if (state.featureLevel() >= Levels.NEWEST) {
       return CompletableFuture.completedFuture(new Done(/* changed= */ false));
     }
-    StateChange change;
-    try {
-      change = initialState.upgrade(state);
-    } catch (IllegalArgumentException e) {
+    if (state.featureLevel() < Levels.MINIMUM) {
       return CompletableFuture.completedFuture(
-          new Refused(List.of(String.valueOf(e.getMessage()))));
+          new Refused(List.of("meta is still being upgraded from level " + state.featureLevel())));
     }
+    StateChange change = new StateChange(state).put(ClusterState.levelRecord(Levels.NEWEST));
     return raiseFormats(report)
         .thenCompose(failures ->
             failures.isEmpty()

@@ -21,9 +21,9 @@ public record UpgradeReport(ClusterView view) {
     return node.answers() && node.status().getNewestLevel() >= Levels.NEWEST;
   }
 
-  /** Returns the highest feature level that any node has read, or else that of release 0.1. */
+  /** Returns the highest feature level that any node has read, or 0 if none answers. */
   public int level() {
-    return statuses().stream().mapToInt(NodeStatus::getLevel).reduce(Levels.V0_1, Math::max);
+    return statuses().stream().mapToInt(NodeStatus::getLevel).reduce(0, Math::max);
   }
 
   /** Returns the highest feature level that this release and all reachable nodes support. */
@@ -54,15 +54,6 @@ public record UpgradeReport(ClusterView view) {
   private static List<BalancerStatus> balancersOf(NodeStatus status, boolean old) {
     return status.getBalancersList().stream()
         .filter(balancer -> (balancer.getProgram().getNewestLevel() < Levels.NEWEST) == old)
-        .toList();
-  }
-
-  /** Returns the addresses of all connections from release 0.1, including nodes and balancers. */
-  public List<String> oldClients() {
-    return statuses().stream()
-        .flatMap(status -> status.getOldClientsList().stream())
-        .distinct()
-        .sorted()
         .toList();
   }
 
@@ -97,10 +88,10 @@ public record UpgradeReport(ClusterView view) {
 
   /** Returns the nodes that finalizing requires, but that are unreachable or not upgraded. */
   public List<ClusterView.Node> blockingNodes() {
-    // From the feature level of release 0.2 on, a node without replicas may receive some at any
-    // time, so it too must support the new formats if it is running.
+    // A node without replicas may receive some at any time, so it too must support the new formats
+    // if it is running.
     return view.nodes().stream()
-        .filter(node -> isMember(node) || (node.answers() && level() >= Levels.V0_2))
+        .filter(node -> isMember(node) || node.answers())
         .filter(node -> !isUpToDate(node))
         .toList();
   }

@@ -8,14 +8,12 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.control.backup.BackupRecords.NotTheWriterException;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.BackupRecord;
 import dev.flotilla.proto.source.v1.TargetRecord;
 import dev.flotilla.proto.source.v1.UpdateRecordRequest;
 import java.util.List;
 import java.util.Random;
-import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 final class BackupRecordsTest {
@@ -202,18 +200,12 @@ final class BackupRecordsTest {
   }
 
   @Test
-  void aBackupsClockOffsetIsRecordedFromLevel5On() {
+  void aBackupsClockOffsetIsRecorded() {
     ArchiveProgress.Builder progress = ArchiveProgress.newBuilder().setBackupMillis(nowMillis);
     UpdateRecordRequest report = step(STEP_ACQUIRE, 1).setProgress(progress).build();
-    Function<Integer, BackupRecord> at =
-        level ->
-            BackupRecords.update(
-                record, report, new BackupRecords.UpdateContext(nowMillis, 7_000, level), random);
-
-    assertThat(at.apply(Levels.V0_3).getTargetsOrThrow("/backups").getAllFields().keySet())
-        .as("the fields of release 0.3")
-        .allMatch(field -> field.getNumber() <= TargetRecord.KEEP_LOG_MILLIS_FIELD_NUMBER);
-    record = at.apply(Levels.V0_4);
+    record =
+        BackupRecords.update(
+            record, report, new BackupRecords.UpdateContext(nowMillis, 7_000), random);
     assertThat(apply(step(STEP_RENEW, 1)).getBackupAheadMillis()).isEqualTo(7_000);
   }
 }

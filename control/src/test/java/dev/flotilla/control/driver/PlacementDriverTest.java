@@ -1,7 +1,6 @@
 package dev.flotilla.control.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.health.HealthSettings;
@@ -13,9 +12,7 @@ import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.planner.PlanStep;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
-import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.client.v1.GroupLayout;
-import dev.flotilla.proto.level.Levels;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -213,25 +210,6 @@ class PlacementDriverTest {
   }
 
   @Test
-  void beforeTheUpgradeIsFinalizedADrainWritesNothingNew() {
-    ClusterLevel old = ClusterLevel.newBuilder().setLevel(Levels.V0_2).build();
-    cluster.apply(new StateChange(cluster.state).put(old));
-    List<String> written = new ArrayList<>();
-    cluster.followers.add(
-        state -> written.add(state.groupSpecs() + " " + state.rawEntries().entries().keySet()));
-    drive();
-    cluster.down.add(6);
-    cluster.operations.removeNode("n1", NOW).join();
-    cluster.pass(WAIT.multipliedBy(2));
-    assertThat(cluster.state.nodeNamed("n1")).isEmpty();
-    assertThat(cluster.nodesOf("g2")).contains(6);
-    assertThat(String.join("", written))
-        .contains("replica_move")
-        .doesNotContain("cause", "members_changed", "placement");
-    assertThatThrownBy(() -> set("cooldown", "1s")).hasMessageContaining("upgrade finalize");
-  }
-
-  @Test
   void unevenBytesChangeAGroupsPointsByFivePercentAtATime() {
     cluster.bytes.putAll(Map.of(1, 3 * GIB, 2, GIB));
     int slots = cluster.state.slots().slotCount(1);
@@ -268,7 +246,7 @@ class PlacementDriverTest {
   }
 
   @Test
-  void noSlotMovesForFewBytesOrASilentNodeOrAnOldClientOrAfterAnUpgrade() {
+  void noSlotMovesForFewBytesOrASilentNode() {
     set("dead-after", "1h");
     cluster.bytes.putAll(Map.of(1, GIB / 4, 2, 0L));
     drive();
@@ -280,19 +258,9 @@ class PlacementDriverTest {
     cluster.pass(WAIT.multipliedBy(2));
     assertThat(waits()).contains("commits may be slow, because n6 is not healthy");
 
-    cluster.oldClients.add("10.0.0.9:4711");
-    cluster.down.clear();
-    cluster.pass(A_MOMENT);
-    assertThat(waits()).singleElement().asString().contains("client of 0.1", "10.0.0.9");
-
-    ClusterLevel finalized = ClusterLevel.newBuilder().setLevel(Levels.V0_3).build();
-    cluster.apply(new StateChange(cluster.state).put(finalized));
-    cluster.oldClients.clear();
-    cluster.pass(A_MOMENT);
-    assertThat(waits()).singleElement().asString().contains("balance-bytes=true");
     assertThat(heard).isEmpty();
 
-    set("balance-bytes", "true");
+    cluster.down.clear();
     cluster.pass(A_MOMENT);
     assertThat(points(1)).isEqualTo(244);
   }

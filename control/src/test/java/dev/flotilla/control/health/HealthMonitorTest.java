@@ -8,11 +8,8 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.control.state.StateChange;
-import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.health.v1.Liveness;
 import dev.flotilla.proto.health.v1.Symptom;
-import dev.flotilla.proto.level.Levels;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -259,16 +256,6 @@ final class HealthMonitorTest {
     scene.cluster.pass(ofMinutes(11).plusSeconds(1));
     assertThat(scene.health(3).state()).isEqualTo("suspect");
     assertThat(scene.cluster.state.healthMarks()).containsOnlyKeys(3);
-  }
-
-  @Test
-  void belowLevel4NothingIsWritten() {
-    scene.cluster.apply(
-        new StateChange(scene.cluster.state)
-            .put(ClusterLevel.newBuilder().setLevel(Levels.V0_2).build()));
-    scene.pauses.put(2, HealthScene.STUTTER);
-    assertNothingIsWrittenFor(ofMinutes(1));
-    assertThat(scene.health(2).state()).isEqualTo("slow");
   }
 
   @Test

@@ -6,10 +6,8 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.move.MoveScene.Fault;
 import dev.flotilla.control.resolver.LockResolver;
-import dev.flotilla.control.state.StateChange;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.Role;
-import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -18,7 +16,6 @@ import dev.flotilla.proto.kv.v1.Part;
 import dev.flotilla.proto.kv.v1.Prepare;
 import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.fsm.StateMachine.Unfinished;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -319,9 +316,6 @@ final class AbandonedTransactionsTest implements LockResolver.Node {
   }
 
   private void startMoves() {
-    ClusterLevel level =
-        ClusterLevel.newBuilder().setLevel(Levels.V0_4).setMovesAllowed(true).build();
-    scene.cluster.apply(new StateChange(scene.cluster.state).put(level));
     scene.drive();
   }
 

@@ -3,10 +3,7 @@ package dev.flotilla.control.move;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.control.driver.ClusterDriver;
-import dev.flotilla.control.state.StateChange;
-import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.ValueLimits;
 import java.time.Duration;
 import java.util.stream.IntStream;
@@ -21,12 +18,6 @@ class LimitRaiserTest {
 
   private final MoveScene scene = new MoveScene(1);
 
-  private void setLevel(int level) {
-    scene.cluster.apply(
-        new StateChange(scene.cluster.state)
-            .put(ClusterLevel.newBuilder().setLevel(level).build()));
-  }
-
   private Status writeTo(int group) {
     String key =
         IntStream.range(0, 100)
@@ -39,7 +30,6 @@ class LimitRaiserTest {
 
   @Test
   void theClustersLimitRisesOnlyAfterThatOfEveryGroupAlsoUnderAnotherDriver() {
-    setLevel(Levels.V0_5);
     ClusterDriver first = scene.drive();
     scene.group(2).down = true;
     assertThat(writeTo(1)).isEqualTo(Status.STATUS_INVALID);
@@ -56,15 +46,5 @@ class LimitRaiserTest {
     assertThat(scene.cluster.state.pendingValueLimit()).isEmpty();
     scene.group(2).failOver();
     assertThat(writeTo(2)).isEqualTo(Status.STATUS_OK);
-  }
-
-  @Test
-  void raisingTheValueLimitIsRefusedBelowLevelSix() {
-    setLevel(Levels.V0_4);
-
-    assertThat(scene.cluster.operations.raiseValueLimit(BYTES, false))
-        .failsWithin(Duration.ZERO)
-        .withThrowableThat()
-        .withMessageContaining("flotilla upgrade finalize");
   }
 }

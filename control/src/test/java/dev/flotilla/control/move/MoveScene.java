@@ -118,7 +118,7 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
   }
 
   void allowMoves(boolean allowed) {
-    ClusterLevel.Builder level = ClusterLevel.newBuilder().setLevel(Levels.V0_2);
+    ClusterLevel.Builder level = ClusterLevel.newBuilder().setLevel(Levels.NEWEST);
     cluster.apply(new StateChange(cluster.state).put(level.setMovesAllowed(allowed).build()));
   }
 

@@ -8,7 +8,6 @@ import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.control.quota.QuotaUsageCollector;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
-import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Commit;
 import dev.flotilla.proto.kv.v1.Put;
@@ -17,7 +16,6 @@ import dev.flotilla.proto.kv.v1.QuotaList;
 import dev.flotilla.proto.kv.v1.QuotaResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.ValueType;
-import dev.flotilla.proto.level.Levels;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +23,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the quota enforcer in a real driver with real state machines. The test is in this package
@@ -231,12 +230,6 @@ class QuotaEnforcerTest {
     write("t/", 1);
   }
 
-  private void setLevel(int level) {
-    scene.cluster.apply(
-        new StateChange(scene.cluster.state)
-            .put(ClusterLevel.newBuilder().setLevel(level).setMovesAllowed(true).build()));
-  }
-
   /** Writes the root of a stream that has a consumer group and {@link #STREAM_BYTES} of entries. */
   private void writeStream(String key) {
     String start = "010000020100";
@@ -262,20 +255,11 @@ class QuotaEnforcerTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"false, false", "true, false", "false, true", "true, true"})
-  void aRecountNeitherEvictsNorRefusesAndLeavesTheSameRoom(boolean evicts, boolean isRestored) {
+  @ValueSource(booleans = {false, true})
+  void aRecountNeitherEvictsNorRefusesAndLeavesTheSameRoom(boolean evicts) {
     writeStream("t/stream");
     write("t/", 600);
-    // Restored groups are already at feature level 7 when they receive the old quota, and have no
-    // count yet.
-    setLevel(isRestored ? Levels.V0_6 : Levels.V0_5);
     setQuotas(quota("t/", 1_000, evicts));
-    if (!isRestored) {
-      pass(3);
-      assertThat(status().keys()).isEqualTo(601);
-      assertThat(status().usedBytes()).isLessThan(STREAM_BYTES);
-      setLevel(Levels.V0_6);
-    }
 
     for (int i = 0; i < 398; i++) {
       write("t/", 1);
@@ -295,7 +279,6 @@ class QuotaEnforcerTest {
   void evictionSparesAStreamThatIsCoveredByTheAllowance() {
     write("t/", 90);
     writeStream("t/stream");
-    setLevel(Levels.V0_6);
     setQuotas(quota("t/", 100, true));
     pass(3);
     write("t/", 20);
@@ -308,7 +291,6 @@ class QuotaEnforcerTest {
   @Test
   void aQuotaThatHoldsItsExactCountGetsNoAllowance() {
     writeStream("t/stream");
-    setLevel(Levels.V0_6);
     setQuotas(quota("t/", 100_000, false));
     pass(3);
 
@@ -320,7 +302,6 @@ class QuotaEnforcerTest {
   void aRecountWaitsForASilentGroup() {
     writeStream("t/" + tagOf(2));
     scene.group(2).down = true;
-    setLevel(Levels.V0_6);
     setQuotas(quota("t/", 10, true));
     pass(15);
     scene.group(2).down = false;
@@ -332,7 +313,6 @@ class QuotaEnforcerTest {
 
   @Test
   void aVolatileQuotaEvictsWhereTheTtlsAreAndRefusesWhenNoneIsLeft() {
-    setLevel(Levels.V0_6);
     write("c/" + tagOf(1), 50);
     for (int i = 100; i < 200; i++) {
       ByteString key = ByteString.copyFromUtf8("c/" + tagOf(2) + i);
@@ -358,7 +338,6 @@ class QuotaEnforcerTest {
 
   @Test
   void aFullQuotaStaysFullWhileItCountsItsVolatileKeys() {
-    setLevel(Levels.V0_6);
     write("c/", 20);
     Quota refusing = quota("c/", 10, false).toBuilder().setExactSizes(true).build();
     setQuotas(refusing);
@@ -373,9 +352,8 @@ class QuotaEnforcerTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"7, 149, false", "7, 150, true", "6, 300, false"})
-  void fromLevel7AQuotaIsOverfullAtOneAndAHalfTimesItsLimit(int level, int keys, boolean overfull) {
-    setLevel(level);
+  @CsvSource({"149, false", "150, true"})
+  void aQuotaIsOverfullAtOneAndAHalfTimesItsLimit(int keys, boolean overfull) {
     write("t/", keys);
     setQuotas(quota("t/", 100, false));
     pass(3);
@@ -388,7 +366,6 @@ class QuotaEnforcerTest {
 
   @Test
   void theCountersOutliveARemovedGroup() {
-    setLevel(Levels.V0_6);
     write("c/" + tagOf(2), 20);
     setQuotas(quota("c/", 10, false));
     pass(3);

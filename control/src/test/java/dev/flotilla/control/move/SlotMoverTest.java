@@ -86,7 +86,7 @@ class SlotMoverTest {
     scene.setWeight(3, 1);
     scene.drive();
     pass(5);
-    assertThat(scene.calls).isZero();
+    assertThat(scene.steps).isEmpty();
   }
 
   @Test

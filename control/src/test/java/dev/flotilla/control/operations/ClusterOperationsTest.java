@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 class ClusterOperationsTest {
   private static final ChangeOptions NOW = ChangeOptions.DEFAULT;
-  private static final ChangeOptions DRY_RUN = new ChangeOptions(true, false);
+  private static final ChangeOptions DRY_RUN = new ChangeOptions(true);
 
   private final FakeCluster cluster = new FakeCluster(3, 9);
   private final ClusterOperations operations = cluster.operations;
@@ -216,7 +216,6 @@ class ClusterOperationsTest {
     assertThat(
             operations.addGroup(new NewGroup("events", "mvcc", 0, List.of()), NOW).join().slots())
         .isZero();
-    assertThat(cluster.state.slotMigrationEnabled()).as("clients of 0.1 go on").isFalse();
     assertRefused(
         () -> operations.removeGroup("events", false, NOW), Kind.CONFLICT, "--delete-data");
     operations.removeGroup("events", true, NOW).join();
@@ -224,22 +223,19 @@ class ClusterOperationsTest {
   }
 
   @Test
-  void theFirstMoveNamesOldClientsAndNeedsForce() {
-    cluster.oldClients.add("10.0.0.7:40000");
-    assertRefused(() -> add("g4"), Kind.CONFLICT, "10.0.0.7:40000");
-    assertThat(
-            operations
-                .addGroup(NewGroup.named("g4"), new ChangeOptions(false, true))
-                .join()
-                .changed())
-        .isTrue();
-    assertThat(add("g5").join().changed()).isTrue();
+  void aMoveAlsoLetsADriverOfThePreviousReleaseRunIt() {
+    cluster.apply(
+        new StateChange(cluster.state)
+            .put(ClusterLevel.newBuilder().setLevel(Levels.MINIMUM).build()));
+    add("g4").join();
+    assertThat(cluster.state.slotMigrationEnabled()).isTrue();
+    assertThat(cluster.state.featureLevel()).isEqualTo(Levels.MINIMUM);
   }
 
   @Test
-  void nothingChangesBeforeTheUpgradeIsFinalized() {
+  void nothingChangesBelowTheMinimumLevel() {
     cluster.apply(new StateChange(cluster.state).delete(StateKeys.FEATURE_LEVEL));
-    assertRefused(() -> add("g4"), Kind.CONFLICT, "flotilla upgrade finalize");
+    assertRefused(() -> add("g4"), Kind.CONFLICT, "upgrade its nodes first");
     assertThat(operations.overview().join().level()).isEqualTo(2);
   }
 
@@ -282,9 +278,7 @@ class ClusterOperationsTest {
   }
 
   /** Returns how many slots have to move in all. */
-  private int moveAThousandSlotsAtLevel(int level) {
-    cluster.apply(
-        new StateChange(cluster.state).put(ClusterLevel.newBuilder().setLevel(level).build()));
+  private int moveAThousandSlots() {
     assertThat(operations.overview().join().progress().done()).isTrue();
     int total = operations.setWeight("g1", 3, NOW).join().slots();
     List<Integer> owners = new ArrayList<>(cluster.state.slots().owners());
@@ -303,20 +297,8 @@ class ClusterOperationsTest {
   }
 
   @Test
-  void belowLevel5TimeLeftIsEstimatedFromTheAverageRate() {
-    int total = moveAThousandSlotsAtLevel(Levels.V0_3);
-    cluster.pass(Duration.ofSeconds(100));
-
-    Overview.Progress progress = operations.overview().join().progress();
-    assertThat(progress.done()).isFalse();
-    assertThat(progress.slotsTotal()).isEqualTo(total);
-    assertThat(progress.slotsLeft()).isEqualTo(total - 1_000);
-    assertThat(progress.secondsLeft()).isEqualTo(Math.ceilDiv(total - 1_000, 10));
-  }
-
-  @Test
   void anOutageDoesNotCountAsTimeSpentMoving() {
-    int total = moveAThousandSlotsAtLevel(Levels.V0_4);
+    int total = moveAThousandSlots();
     cluster.pass(Duration.ofMinutes(6));
     assertThat(operations.overview().join().progress().secondsLeft()).as("no pace yet").isZero();
 

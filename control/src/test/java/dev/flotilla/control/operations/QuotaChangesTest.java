@@ -7,10 +7,8 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
-import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.kv.v1.QuotaList;
-import dev.flotilla.proto.level.Levels;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -63,14 +61,6 @@ class QuotaChangesTest {
   }
 
   @Test
-  void aQuotaIsRefusedUntilTheUpgradeIsFinalized() {
-    ClusterLevel before = ClusterLevel.newBuilder().setLevel(Levels.V0_4).build();
-    cluster.apply(new StateChange(cluster.state).put(before));
-
-    assertRefused("a/", false, "flotilla upgrade finalize");
-  }
-
-  @Test
   void settingAQuotaAgainEndsItsAllowanceAndKeepsItsCounters() {
     set("a/", false);
     Quota quota =
@@ -85,19 +75,5 @@ class QuotaChangesTest {
     set("a/", false);
 
     assertThat(cluster.state.quotas()).containsExactly(quota).allMatch(Quota::getExactSizes);
-  }
-
-  @Test
-  void exactSizesAndTheVolatilePolicyNeedLevel7() {
-    cluster.apply(
-        new StateChange(cluster.state)
-            .put(ClusterLevel.newBuilder().setLevel(Levels.V0_5).build()));
-    set("a/", true);
-    Quota quota = cluster.state.quotas().getFirst();
-
-    assertThat(quota.getExactSizes()).isFalse();
-    assertThatThrownBy(() ->
-            new QuotaChanges(cluster.state).set(quota.toBuilder().setOnlyVolatile(true).build()))
-        .hasMessageContaining("flotilla upgrade finalize");
   }
 }

@@ -5,10 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.operations.RefusedChange.Kind;
-import dev.flotilla.control.state.StateChange;
 import dev.flotilla.proto.admin.v1.Role;
-import dev.flotilla.proto.client.v1.ClusterLevel;
-import dev.flotilla.proto.level.Levels;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -86,16 +83,6 @@ class SiteOperationsTest {
 
     operations.removeNode("n6", NOW).join();
     assertThat(set("east,central,west").join().changed()).isTrue();
-  }
-
-  @Test
-  void belowLevelSixNothingIsStored() {
-    cluster.apply(
-        new StateChange(cluster.state)
-            .put(ClusterLevel.newBuilder().setLevel(Levels.V0_4).build()));
-
-    assertRefused(() -> set("east,central,west"), Kind.CONFLICT, "flotilla upgrade finalize");
-    assertThat(set("").join().changed()).isFalse();
   }
 
   @Test

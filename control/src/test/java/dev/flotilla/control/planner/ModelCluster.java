@@ -92,7 +92,6 @@ final class ModelCluster {
   final List<PlanStep> history = new ArrayList<>();
 
   long nowMillis = 1_000_000_000;
-  int level = Levels.V0_3;
   private PlacementSettings settings = PlacementSettings.DEFAULT;
 
   /** Adds one node per given zone, each with the next id and on a separate host. */
@@ -166,7 +165,8 @@ final class ModelCluster {
   ClusterState state() {
     SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
     entries.put(StateKeys.SLOTS, TABLE);
-    entries.put(StateKeys.FEATURE_LEVEL, entry(ClusterLevel.newBuilder().setLevel(level).build()));
+    entries.put(
+        StateKeys.FEATURE_LEVEL, entry(ClusterLevel.newBuilder().setLevel(Levels.NEWEST).build()));
     entries.put(StateKeys.PLACEMENT, entry(settings.storeIn(Placement.getDefaultInstance())));
     nodes.forEach((id, node) -> entries.put(StateKeys.NODES + id, entry(node.spec.build())));
     groups.forEach((id, group) -> {

@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.Restart;
-import dev.flotilla.proto.level.Levels;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -121,16 +120,12 @@ class PlannerTest {
   }
 
   @Test
-  void whilePausedOrNotFinalizedOnlyDrainsRun() {
+  void whilePausedOnlyDrainsRun() {
     sixNodes();
     cluster.fail(DEAD, 3);
     cluster.node(1).health = DEGRADED;
     drain(5);
     assertThat(due()).hasSize(3);
-    cluster.level = Levels.V0_2;
-    assertThat(due()).containsExactly("drain g2 5>2");
-    assertThat(cluster.plan().waiting()).allMatch(step -> step.waitsFor().contains("finalize"));
-    cluster.level = Levels.V0_3;
     cluster.set("paused", "true");
     assertThat(due()).containsExactly("drain g2 5>2");
     assertThat(cluster.plan().waiting()).allMatch(step -> step.waitsFor().contains("is paused"));

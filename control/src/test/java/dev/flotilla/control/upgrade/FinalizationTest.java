@@ -2,7 +2,6 @@ package dev.flotilla.control.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
@@ -13,27 +12,21 @@ import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateChange;
-import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
-import dev.flotilla.proto.admin.v1.BalancerStatus;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.MembershipStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
-import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.kv.v1.Settings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 final class FinalizationTest implements StateStore {
   private static final List<RingGroup> RING =
@@ -54,71 +47,39 @@ final class FinalizationTest implements StateStore {
   private final Map<Integer, NodeStatus.Builder> nodes =
       new TreeMap<>(Map.of(1, node(1), 2, node(2), 3, node(3)));
   private final List<String> steps = new ArrayList<>();
-  private ClusterState state = level2();
-  private List<RingGroup> ringInFile = RING;
+  private ClusterState state = atLevel(8);
   private int failingDisk;
 
   @Test
   void everyFolderIsRaisedBeforeTheLevelAndARepetitionFinishesTheJob() {
     failingDisk = 2;
     assertThat(run(false)).isEqualTo(new Finalization.Interrupted(List.of("n2: disk full")));
-    assertThat(state.featureLevel()).isEqualTo(2);
+    assertThat(state.featureLevel()).isEqualTo(8);
 
     failingDisk = 0;
     assertThat(run(false)).isEqualTo(new Finalization.Done(true));
     assertThat(run(false)).isEqualTo(new Finalization.Done(false));
     assertThat(steps).containsExactly("n1", "n3", "n2", "meta");
     assertThat(state.featureLevel()).isEqualTo(9);
-    assertThat(state.slotMigrationEnabled()).isFalse();
   }
 
   @Test
   void anOldOrUnreachableNodeBlocksFinalizationEvenWithForce() {
-    nodes.get(2).clearNewestLevel();
+    nodes.get(2).setNewestLevel(8);
     nodes.remove(3);
     assertThat(run(true))
-        .isEqualTo(new Finalization.Refused(List.of("n2 runs release 0.1", "n3 does not answer")));
+        .isEqualTo(new Finalization.Refused(List.of("n2 runs release 0.7", "n3 does not answer")));
     assertThat(steps).isEmpty();
   }
 
   @Test
-  void fromLevel3OnlyTheLevelChangesWhateverTheFileSays() {
-    atLevel(3);
-    ClusterState before = state;
-    ringInFile = List.of(new RingGroup(1, "g1", 2), RING.getLast());
-
-    assertThat(run(false)).isEqualTo(new Finalization.Done(true));
-
-    assertThat(steps).containsExactly("n1", "n2", "n3", "meta");
-    assertThat(state.featureLevel()).isEqualTo(9);
-    assertThat(state.slotMigrationEnabled()).isTrue();
-    assertThat(state.groupSpecs()).isEqualTo(before.groupSpecs());
-  }
-
-  @Test
-  void processesOfRelease02AreNamedAsSuch() {
-    atLevel(3);
-    nodes.get(2).setNewestLevel(3);
-    nodes.get(3).addBalancersBuilder().setAddress("b:9").getProgramBuilder().setNewestLevel(3);
-
+  void theLevelRisesOnlyWhenNoProcessRunsAnEarlierRelease() {
+    nodes.get(2).setNewestLevel(8);
+    nodes.get(3).addBalancersBuilder().setAddress("b:9").getProgramBuilder().setNewestLevel(8);
     assertThat(run(false))
         .isEqualTo(
             new Finalization.Refused(
-                List.of("n2 runs release 0.2", "the balancer at b:9 runs release 0.2")));
-    assertThat(steps).isEmpty();
-  }
-
-  @ParameterizedTest
-  @CsvSource({"4, 0.3", "5, 0.4", "6, 0.5", "7, 0.6", "8, 0.7"})
-  void theLevelRisesOnlyWhenNoProcessRunsAnEarlierRelease(int level, String release) {
-    atLevel(level);
-    nodes.get(2).setNewestLevel(level);
-    nodes.get(3).addBalancersBuilder().setAddress("b:9").getProgramBuilder().setNewestLevel(level);
-    assertThat(run(false))
-        .isEqualTo(
-            new Finalization.Refused(
-                List.of(
-                    "n2 runs release " + release, "the balancer at b:9 runs release " + release)));
+                List.of("n2 runs release 0.7", "the balancer at b:9 runs release 0.7")));
     assertThat(steps).isEmpty();
 
     nodes.get(2).setNewestLevel(9);
@@ -132,51 +93,35 @@ final class FinalizationTest implements StateStore {
   void theCommonLevelIsThatOfTheOldestNodeAndAtMostOurs() {
     nodes.values().forEach(node -> node.setNewestLevel(10));
     assertThat(report().commonLevel()).isEqualTo(9);
-    nodes.get(2).setNewestLevel(4);
-    assertThat(report().commonLevel()).isEqualTo(4);
-  }
-
-  private void atLevel(int level) {
-    state =
-        new StateChange(genesis(RING).state())
-            .put(ClusterLevel.newBuilder().setLevel(level).setMovesAllowed(true).build())
-            .result();
-    nodes.values().forEach(node -> node.setFormat(level).setLevel(level));
+    nodes.get(2).setNewestLevel(8);
+    assertThat(report().commonLevel()).isEqualTo(8);
   }
 
   @Test
-  void anOldBalancerNeedsForce() {
-    nodes.get(3).addBalancers(BalancerStatus.newBuilder().setAddress("b:9"));
-    assertThat(run(false))
-        .isEqualTo(new Finalization.Refused(List.of("the balancer at b:9 runs release 0.1")));
-    assertThat(steps).isEmpty();
-    assertThat(run(true)).isEqualTo(new Finalization.Done(true));
-  }
-
-  @Test
-  void otherWeightsThanTheFoundingOnesAreRefusedBeforeAnyFolderIsRaised() {
-    ringInFile = List.of(new RingGroup(1, "g1", 2), RING.getLast());
+  void oldDataIsNotFinalizedBeforeItHasTheMinimumLevel() {
+    state = atLevel(7);
     assertThat(run(true)).isInstanceOf(Finalization.Refused.class);
     assertThat(steps).isEmpty();
   }
 
+  private static ClusterState atLevel(int level) {
+    return new StateChange(
+            new InitialClusterState(LAYOUT, RING, Settings.getDefaultInstance(), List.of()).state())
+        .put(ClusterState.levelRecord(level))
+        .result();
+  }
+
   @Test
-  void aKeyspaceThatOnlyTheClusterFileNamesStaysInTheCluster() {
-    List<GroupView> groups = new ArrayList<>(LAYOUT.groups());
-    groups.add(new GroupView(102, "jobs", GroupKind.MVCC, MEMBERS));
-    Layout file = new Layout("c", LAYOUT.slots(), groups);
-
-    ClusterState raised =
-        new InitialClusterState(file, RING, Settings.getDefaultInstance(), List.of())
-            .upgrade(state)
-            .result();
-
-    assertThat(raised.groupNamed("jobs")).isPresent();
-    assertThat(raised.members(102)).hasSize(3);
+  void anOldBalancerNeedsForce() {
+    nodes.get(3).addBalancersBuilder().setAddress("b:9").getProgramBuilder().setNewestLevel(8);
+    assertThat(run(false))
+        .isEqualTo(new Finalization.Refused(List.of("the balancer at b:9 runs release 0.7")));
+    assertThat(steps).isEmpty();
+    assertThat(run(true)).isEqualTo(new Finalization.Done(true));
   }
 
   private Finalization.Result run(boolean force) {
-    return new Finalization(this, this::raise, genesis(ringInFile)).run(report(), force).join();
+    return new Finalization(this, this::raise).run(report(), force).join();
   }
 
   private UpgradeReport report() {
@@ -213,19 +158,6 @@ final class FinalizationTest implements StateStore {
     return CompletableFuture.completedFuture(OptionalLong.of(state.revision()));
   }
 
-  private static InitialClusterState genesis(List<RingGroup> ring) {
-    return new InitialClusterState(LAYOUT, ring, Settings.getDefaultInstance(), List.of());
-  }
-
-  private static ClusterState level2() {
-    SortedMap<String, MetaCopy.Entry> entries =
-        new TreeMap<>(genesis(RING).state().rawEntries().entries());
-    entries
-        .keySet()
-        .removeIf(key -> !key.equals(StateKeys.SLOTS) && !key.startsWith(StateKeys.GROUPS));
-    return ClusterState.of(new MetaCopy(1, entries)).orElseThrow();
-  }
-
   private static NodeStatus.Builder node(int id) {
     NodeStatus.Builder node =
         NodeStatus.newBuilder()
@@ -233,8 +165,8 @@ final class FinalizationTest implements StateStore {
             .setName("n" + id)
             .setCluster("c")
             .setNewestLevel(9)
-            .setFormat(2)
-            .setLevel(2);
+            .setFormat(8)
+            .setLevel(8);
     for (RingGroup group : RING) {
       ReplicaStatus.Builder replica =
           node.addReplicasBuilder()

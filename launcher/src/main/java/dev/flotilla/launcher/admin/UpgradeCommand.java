@@ -13,7 +13,6 @@ import dev.flotilla.launcher.status.QuotaTable;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.proto.admin.v1.BalancerStatus;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.json.Json;
 import java.io.IOException;
@@ -50,9 +49,6 @@ public final class UpgradeCommand implements Callable<Integer> {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
-  /** The version assumed for a balancer that reports none. */
-  private static final String FALLBACK_VERSION = "0.1.0";
-
   @Mixin private ClusterOptions options = new ClusterOptions();
 
   @Parameters(
@@ -82,10 +78,7 @@ public final class UpgradeCommand implements Callable<Integer> {
         return finalizeUpgrade(cluster);
       }
       UpgradeReport report = new UpgradeReport(cluster.fetchView());
-      // Release 0.6 counts the usage of storage quotas differently, so reaching its level starts a
-      // recount. Before that, there is no recount to show.
-      return show(
-          report, report.level() >= Levels.V0_6 ? fetchQuotas(cluster, Duration.ZERO) : List.of());
+      return show(report, fetchQuotas(cluster, Duration.ZERO));
     }
   }
 
@@ -142,11 +135,6 @@ public final class UpgradeCommand implements Callable<Integer> {
     boolean finalized = report.level() >= Levels.NEWEST;
     List<String> obstacles = finalized ? List.of() : report.obstacles(/* force= */ false);
     List<String> lines = new ArrayList<>(List.of(table(report).text(terminal), ""));
-    lines.add(
-        report.oldClients().isEmpty()
-            ? "No client of release 0.1 is connected."
-            : "Connections from clients of release 0.1, its nodes and balancers included: "
-                + String.join(", ", report.oldClients()));
     String level = "The cluster has level " + report.level();
     if (finalized) {
       lines.add(terminal.green(level + ", the newest."));
@@ -173,10 +161,10 @@ public final class UpgradeCommand implements Callable<Integer> {
             report.view().nodes().stream().map(node -> document(report, node)).toList(),
             "balancers",
             report.balancers().stream()
-                .map(each -> Json.object("address", each.getAddress(), "version", version(each)))
+                .map(each ->
+                    Json.object(
+                        "address", each.getAddress(), "version", each.getProgram().getVersion()))
                 .toList(),
-            "oldClients",
-            report.oldClients(),
             "obstacles",
             obstacles,
             "quotas",
@@ -192,12 +180,13 @@ public final class UpgradeCommand implements Callable<Integer> {
           node.name(),
           node.address(),
           node.answers() ? node.status().getVersion() : new Cell(node.problem(), terminal::red),
-          node.answers() ? formatVersion(node) : null,
+          node.answers() ? node.status().getFormat() : null,
           report.isMember(node) ? "" : "in no group");
     }
     report
         .balancers()
-        .forEach(each -> table.row("balancer", each.getAddress(), version(each), "", ""));
+        .forEach(each ->
+            table.row("balancer", each.getAddress(), each.getProgram().getVersion(), "", ""));
     return table;
   }
 
@@ -208,19 +197,6 @@ public final class UpgradeCommand implements Callable<Integer> {
         "address", node.address(),
         "member", report.isMember(node),
         "version", node.answers() ? node.status().getVersion() : null,
-        "format", node.answers() ? formatVersion(node) : null);
-  }
-
-  /**
-   * Returns the format version of the node's data directory, which is numbered like the feature
-   * levels. Release 0.1 reports none.
-   */
-  private static int formatVersion(ClusterView.Node node) {
-    return Math.max(Levels.V0_1, node.status().getFormat());
-  }
-
-  private static String version(BalancerStatus balancer) {
-    String version = balancer.getProgram().getVersion();
-    return version.isEmpty() ? FALLBACK_VERSION : version;
+        "format", node.answers() ? node.status().getFormat() : null);
   }
 }

@@ -44,6 +44,9 @@ import java.util.stream.Stream;
  * #CONFIG_NAME} and, while the cluster runs, the {@link ProcessFile}.
  */
 public final class DataDirectory {
+  /** The last format whose release wrote the default value size limit into the file. */
+  private static final int LAST_FORMAT_WITH_LIMIT = 5;
+
   public static final String CONFIG_NAME = "flotilla.yaml";
 
   static final String LOCK_NAME = "LOCK";
@@ -191,7 +194,7 @@ public final class DataDirectory {
   private static ClusterConfig withoutLegacyValueLimit(ClusterConfig stored) {
     boolean isLegacy =
         formats(stored).stream().anyMatch(format -> format > 0)
-            && formats(stored).stream().allMatch(format -> format < Levels.V0_5);
+            && formats(stored).stream().allMatch(format -> format <= LAST_FORMAT_WITH_LIMIT);
     return isLegacy && stored.tuning().limits().maxValueBytes() == ValueLimits.LEGACY_MAX_BYTES
         ? stored.with(stored.tuning().withoutValueLimit())
         : stored;
@@ -224,15 +227,13 @@ public final class DataDirectory {
    * before it notices that the nodes' directories are too new.
    */
   private static String toYaml(ClusterConfig config) {
-    // Node directories that are new or not yet migrated will get the newest format.
+    // Node directories that are new will get the newest format, and old ones at least the minimum.
     int format =
         formats(config).stream()
-            .filter(found -> found >= Levels.V0_1)
+            .filter(found -> found > 0)
             .max(Integer::compare)
             .orElse(Levels.NEWEST);
-    return format == Levels.V0_1
-        ? ClusterYaml.write(config)
-        : ClusterYaml.writeWithFormat(config, format);
+    return ClusterYaml.writeWithFormat(config, Math.max(Levels.MINIMUM, format));
   }
 
   /** Updates the cluster file's {@code format} to that of the nodes after an upgrade. */

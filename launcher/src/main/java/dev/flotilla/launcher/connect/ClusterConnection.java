@@ -14,7 +14,6 @@ import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.client.v1.ClusterLayout;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.Installations;
@@ -42,15 +41,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A command's direct connections to the nodes of a cluster. The cluster file supplies the seed
- * addresses, from which the current layout is fetched. Below release 0.2's feature level, the
- * layout is static and comes from the file.
+ * addresses, from which the current layout is fetched.
  */
 public final class ClusterConnection implements AutoCloseable {
   private static final long REFRESH_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * How much longer to wait after a node has reported a feature level at which the layout is
-   * static. That node may be out of date, and another may still supply a current layout.
+   * How much longer to wait after a node has reported no feature level. That node has not read the
+   * metadata group yet, and another may still supply a current layout.
    */
   private static final long GRACE_MILLIS = 250;
 
@@ -105,7 +103,7 @@ public final class ClusterConnection implements AutoCloseable {
                   fetchLayout(address)
                       .thenAccept(level ->
                           doneWaiting.completeOnTimeout(
-                              null, level < Levels.V0_2 ? GRACE_MILLIS : 0, TimeUnit.MILLISECONDS)))
+                              null, level == 0 ? GRACE_MILLIS : 0, TimeUnit.MILLISECONDS)))
               .toArray(CompletableFuture<?>[]::new);
       CompletableFuture.anyOf(doneWaiting, CompletableFuture.allOf(responses))
           .exceptionally(_ -> null)
@@ -119,13 +117,13 @@ public final class ClusterConnection implements AutoCloseable {
 
   /**
    * Fetches a node's layout, and returns the feature level that the node reports. Adopts the layout
-   * unless it is outdated, belongs to another cluster, or has a level below that of release 0.2.
+   * unless it is outdated, belongs to another cluster, or has no level.
    */
   private CompletableFuture<Integer> fetchLayout(String address) {
     return LayoutRefresh.fetchLayout(address, network, timeout)
         .thenApply(response -> {
           int level = response.getLevel().getLevel();
-          if (level >= Levels.V0_2 && response.getClusterId().equals(fileConfig.clusterId())) {
+          if (level > 0 && response.getClusterId().equals(fileConfig.clusterId())) {
             CurrentLayout found = CurrentLayout.of(fileConfig, response);
             layout.updateAndGet(known ->
                 known != null && known.message().getEpoch() > response.getEpoch() ? known : found);

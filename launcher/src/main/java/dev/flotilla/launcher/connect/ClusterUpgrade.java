@@ -3,13 +3,11 @@ package dev.flotilla.launcher.connect;
 import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.client.meta.MetaException;
 import dev.flotilla.control.cluster.ClusterView;
-import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.control.upgrade.Finalization;
 import dev.flotilla.control.upgrade.UpgradeReport;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.transport.RecentBalancers;
 import dev.flotilla.server.config.ClusterConfig;
@@ -108,7 +106,7 @@ public final class ClusterUpgrade {
       return "Run this again when flotilla status shows that this has passed.";
     }
     return report.obstacles(force).isEmpty()
-        ? "Put the cluster file's groups and weights back as they were."
+        ? "Run this again in a moment."
         : "Restart the balancers that are named with this version, or add --force.";
   }
 
@@ -124,8 +122,7 @@ public final class ClusterUpgrade {
                       .raiseFormat(
                           node.address(),
                           format,
-                          Deadline.after(RPC_TIMEOUT_SECONDS, TimeUnit.SECONDS)),
-              initialState(config, report.view()))
+                          Deadline.after(RPC_TIMEOUT_SECONDS, TimeUnit.SECONDS)))
           .run(report, force)
           .join();
     } catch (CompletionException e) {
@@ -136,20 +133,5 @@ public final class ClusterUpgrade {
       }
       throw e;
     }
-  }
-
-  /**
-   * Builds the metadata group's initial content (groups, hash ring and nodes) from the
-   * configuration file, for an upgrade from release 0.1, which did not store all of it. Omits nodes
-   * that are not running, because they have left the cluster and must not be assigned replicas.
-   */
-  private static InitialClusterState initialState(ClusterConfig config, ClusterView view) {
-    InitialClusterState fromFile = FileLayout.initialStateForExistingData(config);
-    List<NodeSpec> running =
-        fromFile.nodes().stream()
-            .filter(node -> view.node(node.getId()).filter(UpgradeReport::isUpToDate).isPresent())
-            .toList();
-    return new InitialClusterState(
-        fromFile.layout(), fromFile.ring(), fromFile.settings(), running);
   }
 }

@@ -151,7 +151,7 @@ public final class TopologyApi {
   }
 
   private static String query(ChangeOptions options) {
-    return "?dry-run=" + options.dryRun() + "&force=" + options.force();
+    return "?dry-run=" + options.dryRun();
   }
 
   static <T> T read(HttpApi.Response response, Class<T> type) {

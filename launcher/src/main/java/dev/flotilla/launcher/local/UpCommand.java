@@ -384,7 +384,7 @@ public final class UpCommand implements Callable<Integer> {
     boolean isNew =
         config.bootstrap()
             && DataDirectory.formats(config).stream()
-                .noneMatch(format -> format >= Levels.V0_1 && format < Levels.NEWEST);
+                .noneMatch(format -> format >= Levels.FIRST && format < Levels.NEWEST);
     if (isNew || new UpgradeReport(readiness.view()).level() >= Levels.NEWEST) {
       return;
     }

@@ -13,13 +13,10 @@ public final class ChangeFlags {
   @Option(names = "--no-wait", description = "Returns once the change is stored.")
   public boolean noWait;
 
-  @Option(
-      names = "--force",
-      description =
-          "Moves slots even if clients of release 0.1 are connected, which then stop working.")
+  @Option(names = "--force", description = "Has no effect.")
   boolean force;
 
   public ChangeOptions options() {
-    return new ChangeOptions(dryRun, force);
+    return new ChangeOptions(dryRun);
   }
 }

@@ -27,13 +27,16 @@ final class ClusterUpgradeTest {
 
   private ClusterView view() {
     NodeStatus.Builder node =
-        NodeStatus.newBuilder().setNode(1).setLevel(Levels.V0_3).setNewestLevel(Levels.NEWEST);
+        NodeStatus.newBuilder().setNode(1).setLevel(Levels.MINIMUM).setNewestLevel(Levels.NEWEST);
     node.addReplicasBuilder()
         .setGroup(1)
         .setMembershipSettled(true)
         .setRole(millis < electionUntil ? Role.ROLE_CANDIDATE : Role.ROLE_LEADER);
     if (millis <= oldBalancerUntil) {
-      node.addBalancersBuilder().setAddress("b:1").getProgramBuilder().setNewestLevel(Levels.V0_3);
+      node.addBalancersBuilder()
+          .setAddress("b:1")
+          .getProgramBuilder()
+          .setNewestLevel(Levels.MINIMUM);
     }
     NodeAnswer answer =
         answers ? new NodeAnswer.Answered(node.build()) : new NodeAnswer.Unreachable("is silent");

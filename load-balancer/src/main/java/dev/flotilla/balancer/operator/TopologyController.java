@@ -315,20 +315,19 @@ public final class TopologyController {
       Function<R, String> summary,
       Predicate<R> changed) {
     QueryString query = QueryString.parse(request.query(), parameters);
-    ChangeOptions options = new ChangeOptions(query.flag("dry-run"), query.flag("force"));
+    ChangeOptions options = new ChangeOptions(query.flag("dry-run"));
     if (options.dryRun()) {
       return Changes.await(change.apply(options));
     }
     Changes.requireWritableAuditLog(admission);
-    String auditText = text + (options.force() ? " --force" : "");
     R result;
     try {
       result = Changes.await(change.apply(options));
     } catch (HttpProblem problem) {
-      admission.audit().logAdminAction(request.caller(), auditText, problem.detail());
+      admission.audit().logAdminAction(request.caller(), text, problem.detail());
       throw problem;
     }
-    admission.audit().logAdminAction(request.caller(), auditText, summary.apply(result));
+    admission.audit().logAdminAction(request.caller(), text, summary.apply(result));
     // Show the change in the dashboard's event log.
     if (changed.test(result)) {
       operator

@@ -623,7 +623,7 @@ paths:
                   restorableAgeMillis: {type: integer, format: int64, description: The age of the newest restore point in the backup target that is furthest behind; absent if there is none.}
                   balancers:
                     type: array
-                    description: Below feature level 7, lists only the responding balancer. The address of a closed port is empty.
+                    description:  The address of a closed port is empty.
                     items:
                       title: Balancer
                       type: object
@@ -1590,7 +1590,7 @@ components:
     PageLimit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 100, default: 25}}
     PageCursor: {name: cursor, in: query, description: The cursor from the previous page., schema: {type: string}}
     DryRun: {name: dry-run, in: query, description: "Only reports what would move, or why the change would be refused.", schema: {type: boolean, default: false}}
-    Force: {name: force, in: query, description: "Moves slots even if Java clients of release 0.1 are connected, which then stop working.", schema: {type: boolean, default: false}}
+    Force: {name: force, in: query, description: "Has no effect.", schema: {type: boolean, default: false}}
     ClientId:
       name: X-Client-Id
       in: header
@@ -1919,7 +1919,7 @@ components:
     Overview:
       type: object
       properties:
-        level: {type: integer, description: The cluster's feature level. Changes need level 3.}
+        level: {type: integer, description: The cluster's feature level. }
         epoch: {type: integer, format: int64, description: "The version of the slot table, which increases with every slot migration."}
         groups:
           type: array

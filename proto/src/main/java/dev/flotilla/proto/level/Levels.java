@@ -7,6 +7,9 @@ package dev.flotilla.proto.level;
  * can be rolled back to the previous release.
  */
 public final class Levels {
+  /** The level of a cluster that stores none, as release 0.1 did. Only old data has it. */
+  public static final int FIRST = 2;
+
   /** Release 0.1, which records no level. */
   public static final int V0_1 = 2;
 
@@ -48,8 +51,14 @@ public final class Levels {
 
   private Levels() {}
 
-  /** Returns the release that introduced a level, such as {@code 0.2}. Release 0.1 reports 0. */
+  /** Explains why a cluster at a level below {@link #MINIMUM} is not served. */
+  public static String belowMinimum(int level) {
+    return "the cluster is at level %d, and this release needs level %d; upgrade its nodes first"
+        .formatted(level, MINIMUM);
+  }
+
+  /** Returns the release that introduced a level, such as {@code 0.2}. */
   public static String release(int level) {
-    return "0." + (Math.max(V0_1, level) - 1);
+    return "0." + (Math.max(FIRST, level) - 1);
   }
 }

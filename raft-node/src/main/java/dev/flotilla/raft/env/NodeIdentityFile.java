@@ -29,13 +29,13 @@ public final class NodeIdentityFile {
   /** The older of release 0.1's two formats, which must be migrated before a node can use it. */
   public static final int FORMAT_1 = 1;
 
+  /** The newer of release 0.1's two formats, whose file has no level. */
+  private static final int FORMAT_2 = 2;
+
   private static final String FILE_NAME = "IDENTITY";
   private static final Pattern FIRST_LINE = Pattern.compile("flotilla-node (\\d{1,6})( .*)?");
 
-  /**
-   * The suffix of the first line. When release 0.1 refuses a newer directory, it quotes that line
-   * and advises moving the directory away; this note tells the operator to keep it.
-   */
+  /** The suffix of the first line, which an older program quotes when it refuses the directory. */
   private static final String DOWNGRADE_NOTE =
       " (of a newer Flotilla: keep this folder, and start that one)";
 
@@ -85,9 +85,10 @@ public final class NodeIdentityFile {
     }
     Optional<NodeIdentityFile> found = find(disk, clusterId, node);
     if (found.isPresent()) {
-      if (found.get().format == FORMAT_1) {
+      if (found.get().level < Levels.MINIMUM) {
         throw new NodeIdentityException(
-            Problem.FORMAT, "the folder has format 1, which must be migrated first");
+            Problem.FORMAT,
+            "the folder has level " + found.get().level + ", and must be upgraded first");
       }
       return found.get();
     }
@@ -103,7 +104,7 @@ public final class NodeIdentityFile {
             new NodeIdentity(clusterId, node, random.nextLong()),
             /* ready= */ false,
             newFormat,
-            Levels.V0_1);
+            Levels.MINIMUM);
     created.write();
     return created;
   }
@@ -143,10 +144,10 @@ public final class NodeIdentityFile {
     return generation;
   }
 
-  /** Records a generation durably. No release before 0.3 opens the directory afterwards. */
+  /** Records a generation durably. */
   public void setGeneration(long newGeneration) throws IOException {
     generation = newGeneration;
-    raise(Levels.V0_3, level);
+    write();
   }
 
   public NodeIdentity identity() {
@@ -165,11 +166,10 @@ public final class NodeIdentityFile {
   }
 
   private void write() throws IOException {
-    // Formats and feature levels share their numbers: release 0.1 has number 2.
-    boolean isFormat2 = format == Levels.V0_1;
     String text =
         "flotilla-node "
-            + (isFormat2 ? "1" : format + DOWNGRADE_NOTE)
+            + format
+            + DOWNGRADE_NOTE
             + "\ncluster "
             + identity.clusterId()
             + "\nnode "
@@ -178,7 +178,8 @@ public final class NodeIdentityFile {
             + Long.toUnsignedString(identity.incarnation(), 16)
             + "\nstate "
             + (ready ? "ready" : "new")
-            + (isFormat2 ? "" : "\nlevel " + level)
+            + "\nlevel "
+            + level
             + (generation == 0 ? "" : "\ngeneration " + Long.toUnsignedString(generation, 16))
             + "\n";
     byte[] bytes = (text + "crc32c " + checksum(text) + "\n").getBytes(StandardCharsets.UTF_8);
@@ -197,8 +198,8 @@ public final class NodeIdentityFile {
     }
     List<String> lines = text.lines().toList();
     int format = parseFormat(lines.getFirst());
-    boolean hasLevel = format > Levels.V0_1;
-    boolean hasGeneration = format >= Levels.V0_3 && lines.size() == 8;
+    boolean hasLevel = format > FORMAT_2;
+    boolean hasGeneration = hasLevel && lines.size() == 8;
     if (!hasGeneration && lines.size() != (hasLevel ? 7 : 6)) {
       throw new NodeIdentityException(FILE_NAME + " has " + lines.size() + " lines");
     }
@@ -241,7 +242,7 @@ public final class NodeIdentityFile {
           Problem.FORMAT, FILE_NAME + " has a format this version does not know: " + firstLine);
     }
     return switch (number) {
-      case 1 -> Levels.V0_1;
+      case 1 -> FORMAT_2;
       case 2 -> FORMAT_1;
       default -> number;
     };

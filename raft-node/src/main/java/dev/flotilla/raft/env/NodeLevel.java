@@ -54,12 +54,9 @@ public final class NodeLevel {
                     .orElseThrow(() -> new NodeIdentityException("IDENTITY is gone"))));
   }
 
-  /**
-   * Returns a non-persistent instance, for a node whose cluster records no feature level. Such a
-   * node accepts peers of release 0.1.
-   */
+  /** Returns an instance at the minimum level that stores nothing. */
   public static NodeLevel inMemory() {
-    return new NodeLevel(Levels.V0_1, Levels.V0_1, 0, _ -> {});
+    return new NodeLevel(Levels.MINIMUM, Levels.MINIMUM, 0, _ -> {});
   }
 
   public long generation() {
@@ -75,8 +72,6 @@ public final class NodeLevel {
   public synchronized boolean joinGeneration(long requested) throws IOException {
     if (requested != generation && requested != 0 && isEmpty.getAsBoolean()) {
       store.save(file -> file.setGeneration(requested));
-      // Storing a generation has also raised the file's format, to lock out releases before 0.3.
-      format = Math.max(format, Levels.V0_3);
       generation = requested;
     }
     return requested == generation;

@@ -1,6 +1,5 @@
 package dev.flotilla.raft.log;
 
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.env.DiskFile;
 import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
@@ -14,17 +13,11 @@ import java.nio.ByteOrder;
 final class SegmentHeader {
   private SegmentHeader() {}
 
-  /**
-   * Returns the header of a new segment. The identity's format is the version of the whole data
-   * directory. If that is still format 2 ({@code Levels.V0_1}), the header has the same fields, but
-   * carries the segment version that release 0.1 expects.
-   */
   static ByteBuffer encode(LogIdentity identity, long sequence) {
     ByteBuffer header =
         ByteBuffer.allocate(LogFormat.SEGMENT_HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
     header.putInt(0, LogFormat.SEGMENT_MAGIC);
-    header.putInt(
-        8, identity.format() == Levels.V0_1 ? LogFormat.VERSION_IN_FORMAT_2 : LogFormat.VERSION);
+    header.putInt(8, LogFormat.VERSION);
     header.putInt(12, identity.node());
     header.putLong(16, identity.incarnation());
     header.putLong(24, sequence);
@@ -51,7 +44,7 @@ final class SegmentHeader {
       throw new ForeignLogException(
           path + " has format version " + version + ", this is " + LogFormat.VERSION);
     }
-    LogIdentity found = new LogIdentity(header.getInt(12), header.getLong(16), identity.format());
+    LogIdentity found = new LogIdentity(header.getInt(12), header.getLong(16));
     if (!found.equals(identity)) {
       throw new ForeignLogException(
           path + " was written by " + describe(found) + ", this is " + describe(identity));

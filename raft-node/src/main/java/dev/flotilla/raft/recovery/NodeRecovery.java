@@ -107,7 +107,7 @@ public final class NodeRecovery {
             DATA_DIRECTORIES);
     long incarnation = identity.identity().incarnation();
     // Every log segment records its owner, so that a segment from another node or disk is detected.
-    LogIdentity owner = new LogIdentity(options.node(), incarnation, identity.format());
+    LogIdentity owner = new LogIdentity(options.node(), incarnation);
     WalRecovery walRecovery = new WalRecovery(options, disk, env.random(), owner, specs);
     List<RecoveredReplica> recovered = new ArrayList<>();
     WriteAheadLog wal = null;

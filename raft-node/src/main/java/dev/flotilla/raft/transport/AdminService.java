@@ -46,7 +46,6 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   private final DeletionLogLimiter clientDeletions;
   private final NodeHandler node;
   private final NodeLevel versionState;
-  private final Supplier<List<String>> oldClients;
   private final Supplier<List<MemoryAccount>> memory;
   private final HealthSource health;
 
@@ -57,13 +56,11 @@ final class AdminService extends AdminGrpc.AdminImplBase {
       String cluster,
       NodeHandler node,
       NodeLevel versionState,
-      Supplier<List<String>> oldClients,
       Supplier<List<MemoryAccount>> memory,
       HealthSource health) {
     this.cluster = cluster;
     this.clientDeletions = new DeletionLogLimiter(System::nanoTime, node::recordDeletion);
     this.health = health;
-    this.oldClients = oldClients;
     this.memory = memory;
     this.node = node;
     this.versionState = versionState;
@@ -95,7 +92,6 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         .setGeneration(versionState.generation())
         .setHeapBytes(Runtime.getRuntime().maxMemory())
         .addAllMemory(memory.get())
-        .addAllOldClients(oldClients.get())
         .addAllBalancers(balancers.list())
         .addAllFailingTasks(Tasks.PROCESS.failing())
         .addAllFailingTasks(balancers.failingTasksOfSupervisor())
@@ -127,9 +123,8 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void raiseFormat(RaiseFormatRequest request, StreamObserver<RaiseFormatReply> reply) {
     int format = request.getFormat();
-    // Formats are numbered like feature levels, starting with that of release 0.1.
-    if (format < Levels.V0_1 || format > Levels.NEWEST) {
-      String known = "this version knows formats " + Levels.V0_1 + " to " + Levels.NEWEST;
+    if (format > Levels.NEWEST) {
+      String known = "this version knows formats up to " + Levels.NEWEST;
       reply.onError(Status.INVALID_ARGUMENT.withDescription(known).asRuntimeException());
       return;
     }

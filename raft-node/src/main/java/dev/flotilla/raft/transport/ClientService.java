@@ -20,8 +20,7 @@ import io.grpc.BindableService;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -32,13 +31,11 @@ import org.jspecify.annotations.Nullable;
  * the node, refuses other requests, and serves the cluster layout.
  */
 final class ClientService extends ClientGrpc.ClientImplBase {
-  private static final int MAX_OLD_CLIENTS = 100;
-
   private final Supplier<ClusterLayout> layout;
   private final String clusterId;
   private final NodeHandler node;
   private final Network network;
-  private final Map<ClientStream, RequestObserver> streams = new ConcurrentHashMap<>();
+  private final Set<ClientStream> streams = ConcurrentHashMap.newKeySet();
 
   private final CallRules rules;
 
@@ -90,22 +87,8 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     out.setOnReadyHandler(stream::flush);
     out.setOnCancelHandler(closed);
     out.setOnCloseHandler(closed);
-    RequestObserver requests =
-        new RequestObserver(
-            stream, submit, MethodAccess.mayConfigure(call, clusterId), MethodAccess.caller());
-    streams.put(stream, requests);
-    return requests;
-  }
-
-  /** Returns the connected callers that have declared no feature level, like release 0.1. */
-  List<String> clientsWithoutFeatureLevel() {
-    return streams.values().stream()
-        .filter(requests -> requests.level == 0)
-        .map(requests -> requests.caller)
-        .distinct()
-        .sorted()
-        .limit(MAX_OLD_CLIENTS)
-        .toList();
+    streams.add(stream);
+    return new RequestObserver(stream, submit, MethodAccess.mayConfigure(call, clusterId));
   }
 
   @Override
@@ -120,7 +103,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
   }
 
   void endStreams() {
-    for (ClientStream stream : streams.keySet()) {
+    for (ClientStream stream : streams) {
       stream.finish();
     }
   }
@@ -132,23 +115,17 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     /** Whether the caller may write to the metadata group. */
     private final boolean privileged;
 
-    private final String caller;
-
     /** The feature level that the client has declared, or -1 until its first batch is accepted. */
-    private volatile int level = -1;
+    private int level = -1;
 
     /** Whether the client is an application, whose requests are also passed to {@code health}. */
     private boolean bypassesBalancer;
 
     RequestObserver(
-        ClientStream stream,
-        BiConsumer<ClientChannel, RequestBatch> submit,
-        boolean privileged,
-        String caller) {
+        ClientStream stream, BiConsumer<ClientChannel, RequestBatch> submit, boolean privileged) {
       this.stream = stream;
       this.submit = submit;
       this.privileged = privileged;
-      this.caller = caller;
     }
 
     @Override

@@ -105,7 +105,6 @@ public final class NodeServer implements AutoCloseable {
                     layout.get().getClusterId(),
                     node,
                     transport.level(),
-                    clients::clientsWithoutFeatureLevel,
                     transport::memoryAccounts,
                     health))
             .addService(heartbeats)

@@ -42,11 +42,8 @@ public final class RecentBalancers {
       supervisorFailures = Tasks.sanitize(request.getFailingTasksList());
       supervisorNanos = nanoTime.getAsLong();
     }
-    // Release 0.1 does not say which program sent a status request. Such a request is taken to be a
-    // balancer's if it also polls the node's event log (eventsAfter). That release's command-line
-    // tools do the same in watch mode, and are then mistaken for balancers.
     Program caller = request.getCaller();
-    if (request.hasCaller() ? !caller.getBalancer() : request.getEventsAfter() == 0) {
+    if (!caller.getBalancer()) {
       return;
     }
     String version = caller.getVersion();

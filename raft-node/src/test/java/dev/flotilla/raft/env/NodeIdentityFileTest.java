@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.testing.Fuzzer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -41,16 +42,17 @@ final class NodeIdentityFileTest {
     assertThat(open("c1", 3, 1).generation()).isEqualTo(-7);
   }
 
-  /** Release 0.3 may have restored the cluster, and its upgrade may not be finalized. */
+  /** The previous release may have restored the cluster, and its upgrade may not be finalized. */
   @Test
-  void joiningAGenerationKeepsTheFormatReadableByRelease03() throws IOException {
+  void joiningAGenerationKeepsTheFormatReadableByThePreviousRelease() throws IOException {
     NodeIdentityFile joined =
-        NodeIdentityFile.openOrCreate(disk, "c1", 3, new SplittableRandom(1), List.of(), 2);
+        NodeIdentityFile.openOrCreate(
+            disk, "c1", 3, new SplittableRandom(1), List.of(), Levels.MINIMUM);
     NodeLevel level = NodeLevel.of(disk, joined);
     level.allowGenerationChangeWhile(() -> true);
     assertThat(level.joinGeneration(7)).isTrue();
-    assertThat(level.format()).isEqualTo(4);
-    assertThat(open("c1", 3, 1).format()).isEqualTo(4);
+    assertThat(level.format()).isEqualTo(Levels.MINIMUM);
+    assertThat(open("c1", 3, 1).format()).isEqualTo(Levels.MINIMUM);
   }
 
   @Test
@@ -120,31 +122,33 @@ final class NodeIdentityFileTest {
   }
 
   @Test
-  void aFolderOfFormat2StaysReadableByItsReleaseUntilItIsRaised() throws IOException {
+  void aFolderStaysReadableByThePreviousReleaseUntilItIsRaised() throws IOException {
     NodeIdentityFile file =
-        NodeIdentityFile.openOrCreate(disk, "c1", 3, new SplittableRandom(1), List.of(), 2);
+        NodeIdentityFile.openOrCreate(
+            disk, "c1", 3, new SplittableRandom(1), List.of(), Levels.MINIMUM);
     NodeLevel level = NodeLevel.of(disk, file);
     open("c1", 3, 1).markLogCreated();
-    assertThat(lines()).hasSize(6).first().isEqualTo("flotilla-node 1");
+    assertThat(lines()).first().asString().startsWith("flotilla-node " + Levels.MINIMUM + " ");
 
-    level.raiseFormat(3);
+    level.raiseFormat(Levels.NEWEST);
     disk.crashLosingAllUnsynced();
-    assertThat(lines().getFirst()).startsWith("flotilla-node 3 ");
-    assertThat(open("c1", 3, 1).level()).isEqualTo(2);
+    assertThat(lines().getFirst()).startsWith("flotilla-node " + Levels.NEWEST + " ");
+    assertThat(open("c1", 3, 1).level()).isEqualTo(Levels.MINIMUM);
 
-    level.raiseLevel(3);
-    level.raiseLevel(2);
-    level.raiseFormat(2);
+    level.raiseLevel(Levels.NEWEST);
+    level.raiseLevel(Levels.MINIMUM);
+    level.raiseFormat(Levels.MINIMUM);
     disk.crashLosingAllUnsynced();
     NodeIdentityFile again = open("c1", 3, 1);
-    assertThat(List.of(again.format(), again.level())).containsExactly(3, 3);
+    assertThat(List.of(again.format(), again.level())).containsOnly(Levels.NEWEST);
     assertThat(again.isLogCreated()).isTrue();
     assertThat(again.identity()).isEqualTo(file.identity());
   }
 
   @Test
   void foldersOfOtherFormatsAreRefusedAsSuchAndNotChanged() throws IOException {
-    for (String firstLine : List.of("flotilla-node 2", "flotilla-node 99 (of a newer one)")) {
+    for (String firstLine :
+        List.of("flotilla-node 1", "flotilla-node 2", "flotilla-node 99 (of a newer one)")) {
       String text = firstLine + "\ncluster c1\nnode 3\nincarnation 5\nstate ready\n";
       text += "crc32c %08x\n".formatted(DiskFiles.crc32c(UTF_8.encode(text)));
       DiskFiles.writeAtomically(disk, "IDENTITY", UTF_8.encode(text));

@@ -25,7 +25,7 @@ final class LogFormatTest {
     byte[] content = disk.content("wal/0000000000000001.wal");
     HexFormat hex = HexFormat.of();
     assertThat(hex.formatHex(Arrays.copyOfRange(content, 0, 32)))
-        .isEqualTo("464c5753d23f791c0100000001000000efcdab00000000000100000000000000");
+        .isEqualTo("464c5753d3f200250300000001000000efcdab00000000000100000000000000");
     assertThat(hex.formatHex(Arrays.copyOfRange(content, 512, 592)))
         .isEqualTo(
             "464c57423f10092e0100000000000000010000000000000001000000000000002800000000000000"
@@ -37,20 +37,6 @@ final class LogFormatTest {
                 + "010301020300000000dff1c099000000000200000005000000030000000000000001000000000000"
                 + "0000000000000000004c444958050000000101000005000000030000000000000007000000000000"
                 + "00ef03000000000000736576656e");
-  }
-
-  @Test
-  void anUpgradedLogOfFormat2WritesSegmentsOfVersion3() throws IOException {
-    SimulatedDisk disk = new SimulatedDisk();
-    try (WriteAheadLog log = Logs.open(disk)) {
-      log.create(5, base(6, 2)).append(List.of(entry(7, 3, "seven")));
-      log.sync();
-    }
-    LogIdentity raised = new LogIdentity(1, Logs.IDENTITY.incarnation(), 3);
-    try (WriteAheadLog log = WriteAheadLog.open(disk, "wal", raised, Logs.TINY)) {
-      assertThat(log.group(5).orElseThrow().lastIndex()).isEqualTo(7);
-    }
-    assertThat(disk.content("wal/0000000000000002.wal")[8]).isEqualTo((byte) 3);
   }
 
   @Test

@@ -69,7 +69,6 @@ final class ClientServiceTest {
         }
       };
 
-  private int level;
   private final Network network = new Network(1);
   private final List<Request> submitted = new CopyOnWriteArrayList<>();
   private final List<Reply> replies = new CopyOnWriteArrayList<>();
@@ -114,13 +113,6 @@ final class ClientServiceTest {
   }
 
   @Test
-  void aClientThatDeclaresNoLevelIsListedAsOld() {
-    assertThat(send(Attributes.EMPTY, command(1, DATA)).clientsWithoutFeatureLevel()).hasSize(1);
-    level = 3;
-    assertThat(send(Attributes.EMPTY, command(1, DATA)).clientsWithoutFeatureLevel()).isEmpty();
-  }
-
-  @Test
   void withoutCertificatesEverybodyIsTrusted() {
     send(Attributes.EMPTY, command(1, DATA), command(2, META));
 
@@ -156,11 +148,7 @@ final class ClientServiceTest {
     new CallAttributes()
         .interceptCall(new Exchange(connection), new Metadata(), handler)
         .onMessage(
-            RequestBatch.newBuilder()
-                .setClusterId("c1")
-                .setLevel(level)
-                .addAllRequests(List.of(requests))
-                .build());
+            RequestBatch.newBuilder().setClusterId("c1").addAllRequests(List.of(requests)).build());
     return service;
   }
 

@@ -2,6 +2,7 @@ package dev.flotilla.raft.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.raft.v1.Hello;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -19,33 +20,28 @@ final class HandshakeTest {
   }
 
   @Test
-  void release01IsAcceptedUntilTheClusterHasALevelAboveIt() throws IOException {
-    Hello old = new Handshake(2, 9, "shop").newHello(1).toBuilder().clearNewestVersion().build();
-    handshake.level().raiseFormat(3);
-    assertThat(handshake.newHello(2).getProtocolVersion()).isEqualTo(2);
+  void thePreviousReleaseIsAcceptedUntilTheUpgradeIsFinalized() throws IOException {
+    Hello old = helloOfRelease(Levels.MINIMUM);
+    handshake.level().raiseFormat(Levels.NEWEST);
+    assertThat(handshake.newHello(2).getProtocolVersion()).isEqualTo(Levels.MINIMUM);
     assertThat(handshake.accept(old, 2)).isEmpty();
 
-    handshake.level().raiseLevel(3);
-    assertThat(handshake.newHello(2).getProtocolVersion()).isEqualTo(3);
+    handshake.level().raiseLevel(Levels.NEWEST);
     assertThat(handshake.isOutdated(old)).isTrue();
     assertThat(handshake.accept(old, 2))
-        .contains("node 2 speaks protocol version 2, node 1 version 3");
+        .contains(
+            "node 2 speaks protocol version %d, node 1 version %d"
+                .formatted(Levels.MINIMUM, Levels.NEWEST));
   }
 
   @Test
-  void release02IsAcceptedUntilTheClusterHasLevel4() throws IOException {
-    handshake.level().raiseLevel(3);
-    Hello old =
-        new Handshake(2, 9, "shop")
-            .newHello(1).toBuilder().setProtocolVersion(3).setNewestVersion(3).build();
+  void olderReleasesAreNeverAccepted() {
+    assertThat(handshake.accept(helloOfRelease(Levels.MINIMUM - 1), 2)).isPresent();
+  }
 
-    handshake.level().raiseFormat(4);
-    assertThat(handshake.newHello(2).getProtocolVersion()).isEqualTo(3);
-    assertThat(handshake.accept(old, 2)).isEmpty();
-
-    handshake.level().raiseLevel(4);
-    assertThat(handshake.accept(old, 2))
-        .contains("node 2 speaks protocol version 3, node 1 version 4");
+  private static Hello helloOfRelease(int level) {
+    return new Handshake(2, 9, "shop")
+        .newHello(1).toBuilder().setProtocolVersion(level).setNewestVersion(level).build();
   }
 
   @Test
@@ -77,18 +73,18 @@ final class HandshakeTest {
   @Test
   void aNodeLearnsTheLevelFromItsOwnClusterOnly() throws IOException {
     Handshake ahead = new Handshake(2, 9, "shop");
-    ahead.level().raiseLevel(3);
+    ahead.level().raiseLevel(Levels.NEWEST);
     assertThat(ahead.accept(handshake.newHello(2), 1)).isEmpty();
 
     Hello greeting = ahead.newHello(1);
     assertThat(handshake.accept(greeting.toBuilder().setClusterId("bank").build(), 2)).isPresent();
     assertThat(handshake.accept(greeting.toBuilder().setProtocolVersion(99).build(), 2))
         .isPresent();
-    assertThat(handshake.level().format()).isEqualTo(2);
+    assertThat(handshake.level().format()).isEqualTo(Levels.MINIMUM);
 
     assertThat(handshake.accept(greeting, 2)).isEmpty();
-    assertThat(handshake.level().format()).isEqualTo(3);
-    assertThat(handshake.level().level()).isEqualTo(3);
+    assertThat(handshake.level().format()).isEqualTo(Levels.NEWEST);
+    assertThat(handshake.level().level()).isEqualTo(Levels.NEWEST);
   }
 
   private String validationError(String cluster) {

@@ -2,6 +2,7 @@ package dev.flotilla.raft.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.raft.v1.Hello;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.raft.env.NodeMemory;
@@ -102,7 +103,7 @@ final class PeerLinkTest {
     call.incoming.onNext(MessageBatch.getDefaultInstance());
     assertThat(events).containsExactly("up");
 
-    handshake.level().raiseLevel(3);
+    handshake.level().raiseLevel(Levels.NEWEST);
     call.incoming.onNext(MessageBatch.getDefaultInstance());
     assertThat(events).containsExactly("up", "down");
   }

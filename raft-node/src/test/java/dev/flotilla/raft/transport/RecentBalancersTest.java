@@ -6,6 +6,7 @@ import dev.flotilla.proto.admin.v1.BalancerStatus;
 import dev.flotilla.proto.admin.v1.Program;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.health.v1.FailingTask;
+import dev.flotilla.proto.level.Levels;
 import org.junit.jupiter.api.Test;
 
 final class RecentBalancersTest {
@@ -14,14 +15,14 @@ final class RecentBalancersTest {
 
   @Test
   void pollingBalancersAreListedUntilTheyExpireButCliCallersAreNot() {
-    StatusRequest following = StatusRequest.newBuilder().setEventsAfter(7).build();
-    Program.Builder program = Program.newBuilder().setNewestLevel(3);
+    Program.Builder program = Program.newBuilder().setNewestLevel(Levels.NEWEST);
+    StatusRequest command = StatusRequest.newBuilder().setCaller(program).build();
+    StatusRequest following =
+        StatusRequest.newBuilder().setCaller(program.setBalancer(true)).build();
     balancers.onStatusRequest("old", following);
-    balancers.onStatusRequest("old command", following.toBuilder().setEventsAfter(0).build());
-    balancers.onStatusRequest("new command", following.toBuilder().setCaller(program).build());
+    balancers.onStatusRequest("command", command);
     nanos += RecentBalancers.RETENTION_NANOS;
-    balancers.onStatusRequest(
-        "new", StatusRequest.newBuilder().setCaller(program.setBalancer(true)).build());
+    balancers.onStatusRequest("new", following);
     assertThat(balancers.list()).map(BalancerStatus::getAddress).containsExactly("old", "new");
     nanos++;
     assertThat(balancers.list()).map(BalancerStatus::getAddress).containsExactly("new");

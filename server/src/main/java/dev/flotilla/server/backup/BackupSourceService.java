@@ -179,7 +179,7 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
         reply,
         () ->
             requireMetaBackups()
-                .update(request, requireState().featureLevel())
+                .update(request)
                 .whenComplete((_, failure) -> {
                   Status status = failure == null ? Status.OK : GrpcResponses.statusOf(failure);
                   boolean renewed =
@@ -214,16 +214,10 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   }
 
   private ClusterState requireState() {
-    ClusterState known =
-        state.get().orElseThrow(() -> unavailable("the cluster is not initialised yet"));
-    if (known.featureLevel() < Levels.V0_3) {
-      throw Status.FAILED_PRECONDITION
-          .withDescription(
-              "backups need level %d and the cluster has %d; run flotilla upgrade finalize"
-                  .formatted(Levels.V0_3, known.featureLevel()))
-          .asRuntimeException();
-    }
-    return known;
+    return state
+        .get()
+        .filter(known -> known.featureLevel() >= Levels.MINIMUM)
+        .orElseThrow(() -> unavailable("the cluster is not initialised yet"));
   }
 
   private MetaBackups requireMetaBackups() {

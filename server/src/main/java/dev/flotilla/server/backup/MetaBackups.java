@@ -92,14 +92,13 @@ final class MetaBackups implements AutoCloseable {
                 .thenApply(stored -> reply(BackupRecords.parse(stored), time.millis())));
   }
 
-  CompletableFuture<RecordReply> update(UpdateRecordRequest request, int featureLevel) {
-    return update(request, featureLevel, 1);
+  CompletableFuture<RecordReply> update(UpdateRecordRequest request) {
+    return update(request, 1);
   }
 
-  private CompletableFuture<RecordReply> update(
-      UpdateRecordRequest request, int featureLevel, int attempt) {
+  private CompletableFuture<RecordReply> update(UpdateRecordRequest request, int attempt) {
     return leaderTime()
-        .thenApply(time -> updateContext(time, featureLevel))
+        .thenApply(time -> updateContext(time))
         .thenCompose(context ->
             meta.get(BackupRecords.KEY).thenCompose(stored -> write(request, stored, context)))
         .thenCompose(written -> {
@@ -108,7 +107,7 @@ final class MetaBackups implements AutoCloseable {
           }
           return written
               .map(CompletableFuture::completedFuture)
-              .orElseGet(() -> update(request, featureLevel, attempt + 1));
+              .orElseGet(() -> update(request, attempt + 1));
         });
   }
 
@@ -119,11 +118,10 @@ final class MetaBackups implements AutoCloseable {
    * clock, which inflates that difference. It is therefore capped at the difference from this
    * node's clock.
    */
-  private static BackupRecords.UpdateContext updateContext(
-      BackupHandler.GroupTime time, int featureLevel) {
+  private static BackupRecords.UpdateContext updateContext(BackupHandler.GroupTime time) {
     long aheadMillis =
         Math.clamp(time.millis() - System.currentTimeMillis(), 0, time.aheadMillis());
-    return new BackupRecords.UpdateContext(time.millis(), aheadMillis, featureLevel);
+    return new BackupRecords.UpdateContext(time.millis(), aheadMillis);
   }
 
   private CompletableFuture<Optional<RecordReply>> write(

@@ -104,7 +104,7 @@ public final class ClusterYaml {
   private static void checkFormat(YamlTree file) {
     JsonNode format = file.root().remove("format");
     if (format != null
-        && IntStream.rangeClosed(Levels.V0_2, Levels.NEWEST)
+        && IntStream.rangeClosed(Levels.FIRST + 1, Levels.NEWEST)
             .noneMatch(known -> format.asString("").equals(Integer.toString(known)))) {
       throw new ConfigException(
           file.originOf(format, file.name()),

@@ -22,7 +22,8 @@ import java.util.TreeMap;
 
 /**
  * The cluster's current layout from the metadata group, merged with the addresses and settings of
- * the cluster file. Below release 0.2's feature level, the groups and nodes are the file's.
+ * the cluster file. Without a level, or with the data of release 0.1, the groups and nodes are the
+ * file's.
  *
  * @param config the file's configuration with the current groups and members, and without removed
  *     nodes. It serves lookups only, and is not used to bootstrap groups
@@ -36,8 +37,8 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
   }
 
   /**
-   * Merges the metadata group's state with the cluster file. The message also carries the sites,
-   * whether slot migrations are allowed, and each removed node's incarnation.
+   * Merges the metadata group's state with the cluster file. The message also carries the level,
+   * the sites, and each removed node's incarnation.
    */
   public static CurrentLayout of(ClusterConfig file, ClusterState state) {
     ClusterLayout.Builder message =
@@ -45,12 +46,7 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
             .setClusterId(file.clusterId())
             .addAllGroups(state.groups().values())
             .addAllSites(PlacementSettings.of(state.placement()).sites());
-    if (state.featureLevel() >= Levels.V0_2) {
-      message
-          .getLevelBuilder()
-          .setLevel(state.featureLevel())
-          .setMovesAllowed(state.slotMigrationEnabled());
-    }
+    message.getLevelBuilder().setLevel(state.featureLevel());
     for (NodeSpec node : state.nodes().values()) {
       boolean removed = node.getState() == NodeState.NODE_STATE_REMOVED;
       message
@@ -81,7 +77,7 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
     ClusterLayout built = message.build();
     Layout layout = Layout.of(built);
     ClusterConfig config =
-        layout.level() < Levels.V0_2
+        layout.level() <= Levels.FIRST
             ? file
             : file.with(
                 layout.groups().stream().map(group -> toConfigGroup(file, group)).toList(),

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * group's keys as a {@code RangeResponse}.
  */
 public final class LayoutFile {
-  static final String NAME = "LAYOUT";
+  public static final String NAME = "LAYOUT";
 
   private static final Logger LOG = LoggerFactory.getLogger(LayoutFile.class);
   private static final int MAX_BYTES = 64 << 20;

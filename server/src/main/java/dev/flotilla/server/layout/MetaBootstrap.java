@@ -14,7 +14,6 @@ import dev.flotilla.proto.mvcc.v1.Status;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.IntFunction;
 
 /**
  * Writes the initial cluster state to the metadata group, unless the group already has a state. The
@@ -35,21 +34,19 @@ public final class MetaBootstrap {
   }
 
   /**
-   * Writes the initial state of a new cluster, at the highest level that all its nodes support.
-   * Nodes refuse peers that lack the cluster's level, so a higher one would lock the older ones
-   * out.
-   *
-   * @param peers the status of the other nodes that respond
+   * Returns the highest level that all responding nodes support. Nodes refuse peers that lack the
+   * cluster's level, so a higher one would lock those of the previous release out.
    */
-  public CompletableFuture<Boolean> bootstrap(
-      IntFunction<InitialClusterState> stateAtLevel, List<NodeStatus> peers) {
-    int level =
-        peers.stream()
-            .mapToInt(NodeStatus::getNewestLevel)
-            // Release 0.1 stores another kind of state.
-            .filter(newest -> newest >= Levels.V0_2)
-            .reduce(Levels.NEWEST, Math::min);
-    return commit(stateAtLevel.apply(level).bootstrapTransaction(level));
+  public static int commonLevel(List<NodeStatus> peers) {
+    return peers.stream()
+        .mapToInt(NodeStatus::getNewestLevel)
+        .filter(newest -> newest >= Levels.MINIMUM)
+        .reduce(Levels.NEWEST, Math::min);
+  }
+
+  /** Writes the initial state of a new cluster. */
+  public CompletableFuture<Boolean> bootstrap(InitialClusterState state, int level) {
+    return commit(state.bootstrapTransaction(level));
   }
 
   /**
@@ -60,13 +57,9 @@ public final class MetaBootstrap {
   public CompletableFuture<Boolean> restore(ClusterState last) {
     MetaTransaction write = ifEmpty();
     LayoutFile.entriesOf(last).forEach((key, entry) -> write.put(key, entry.value()));
-    // Raising the revision needs the feature level of release 0.2.
-    if (last.featureLevel() < Levels.V0_2) {
-      return commit(write);
-    }
     Command.Builder raise =
         Command.newBuilder()
-            .setLevel(last.featureLevel())
+            .setLevel(Levels.MINIMUM)
             .setRaiseRevision(
                 RaiseRevision.newBuilder().setRevision(last.revision() + REVISION_MARGIN));
     // Check first that the group is empty, because raising the revision would discard an intact

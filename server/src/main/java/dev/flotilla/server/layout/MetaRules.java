@@ -10,7 +10,6 @@ import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.ReplicaMove;
-import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.operation.CommandOperation;
@@ -34,26 +33,11 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
   /** A key that never exists (a zero byte), which clients read to wait for the next revision. */
   private static final KeyInterval NO_KEY = KeyInterval.ofKey(KeyInterval.UNBOUNDED);
 
-  /**
-   * The read with which a release 0.1 client probes for a leader. Once slots can migrate, such
-   * clients are rejected with advice to upgrade. The client would report a rejected probe only as a
-   * missing leader, so the probe is let through, and the request after it gets the advice. An
-   * application's read of the same key differs from the probe by including a size limit.
-   */
-  private static final ByteString LEGACY_LEADER_PROBE =
-      dev.flotilla.proto.kv.v1.Query.newBuilder()
-          .setGet(Get.newBuilder().setKey(ByteString.copyFromUtf8("?")))
-          .build()
-          .toByteString();
-
   @Override
   public @Nullable String rejectionReason(Request request, int clientLevel, boolean privileged) {
-    // clientLevel is the feature level that the client has declared, or 0 if it declared none.
-    if (clientLevel < Levels.V0_2
-        && !request.getQuery().equals(LEGACY_LEADER_PROBE)
-        && state.get().filter(ClusterState::slotMigrationEnabled).isPresent()) {
-      return "this cluster moves slots between its groups, which the client of Flotilla 0.1 cannot"
-          + " follow: update the jar to 0.2.0 or later";
+    if (clientLevel < Levels.MINIMUM) {
+      return "this client or balancer is of Flotilla %s: update the jar to %s or later"
+          .formatted(Levels.release(clientLevel), Levels.release(Levels.MINIMUM));
     }
     if (privileged
         || request.getGroup() != metaGroupId
@@ -81,7 +65,7 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
       return null;
     }
     int requiredLevel = CommandOperation.levelOf(request.getCommand());
-    return requiredLevel <= current.featureLevel()
+    return requiredLevel <= Math.max(Levels.MINIMUM, current.featureLevel())
         ? null
         : "this command needs level %d and the cluster has %d; run flotilla upgrade finalize"
             .formatted(requiredLevel, current.featureLevel());

@@ -26,7 +26,6 @@ import dev.flotilla.control.move.MoveSettings;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.resolver.LockResolver;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.net.Network;
@@ -49,6 +48,7 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -137,8 +137,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     this.moveListener = moveListener;
     this.faultInjector = faultInjector;
     this.clusterFile = clusterFile;
-    // A migrated directory has the format version of release 0.2.
-    this.isMigrated = directory.level().format() == Levels.V0_2;
+    this.isMigrated = directory.isMigrated();
     this.node = node;
     this.groups = groups;
     this.layoutTracker = layoutTracker;
@@ -250,6 +249,9 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
       updateRouter(each);
     }
     updatePeers(state);
+    if (state.featureLevel() < Levels.MINIMUM) {
+      return; // Without a state, the agent of meta's leader calls bootstrapClusterState.
+    }
     node.budget().setFloorPercent(PlacementSettings.of(state.placement()).backgroundPercent());
     agent.update(state);
     registration.update(state);
@@ -338,16 +340,25 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
 
   /**
    * Bootstraps the empty metadata group. The node's cached state is preferred to the cluster file,
-   * because it is more recent if the group has lost its data.
+   * because it is more recent if the group has lost its data. Old data is then raised to the
+   * minimum level.
    */
   @Override
   public CompletableFuture<?> bootstrapClusterState() {
     MetaBootstrap bootstrap = new MetaBootstrap(command -> node.propose(metaId(), command));
     return layoutTracker
         .state()
-        .map(bootstrap::restore)
-        .orElseGet(
-            () -> pollPeers().thenCompose(peers -> bootstrap.bootstrap(this::initialState, peers)))
+        .map(last ->
+            bootstrap.restore(last).thenCompose(written -> raiseOldState().thenApply(_ -> written)))
+        .orElseGet(() ->
+            isMigrated
+                ? bootstrap.bootstrap(
+                    FileLayout.initialStateForExistingData(clusterFile), Levels.MINIMUM)
+                : pollPeers()
+                    .thenCompose(peers ->
+                        bootstrap.bootstrap(
+                            FileLayout.initialState(clusterFile),
+                            MetaBootstrap.commonLevel(peers))))
         .thenAccept(written -> {
           if (written) {
             LOG.info("event=layout-written");
@@ -355,10 +366,26 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
         });
   }
 
-  private InitialClusterState initialState(int level) {
-    return isMigrated || level < Levels.V0_5
-        ? FileLayout.initialStateForExistingData(clusterFile)
-        : FileLayout.initialState(clusterFile);
+  /** The write is conditional, and the agent repeats the call until it has a state. */
+  private CompletableFuture<?> raiseOldState() {
+    return store
+        .read()
+        .thenCompose(state -> {
+          if (state.featureLevel() < Levels.MINIMUM) {
+            try {
+              return store.commit(
+                  FileLayout.initialStateForExistingData(clusterFile).raiseToMinimum(state));
+            } catch (IllegalArgumentException e) {
+              stopRequested.complete(
+                  new NodeStopReason(
+                      /* removed= */ false,
+                      "The data of release 0.1 cannot be upgraded: "
+                          + e.getMessage()
+                          + ". Put them back as they were."));
+            }
+          }
+          return CompletableFuture.completedFuture(OptionalLong.empty());
+        });
   }
 
   /** Returns the status of those nodes of the cluster file that respond. */

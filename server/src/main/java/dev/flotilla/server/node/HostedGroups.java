@@ -92,9 +92,9 @@ public final class HostedGroups {
             group.name());
       }
     }
-    // The cluster state stores each group's spec only from release 0.2's feature level on.
+    // The data of release 0.1 has neither specs nor settings.
     Optional<ClusterState> state =
-        layoutTracker.state().filter(found -> found.featureLevel() >= Levels.V0_2);
+        layoutTracker.state().filter(found -> found.featureLevel() > Levels.FIRST);
     List<ReplicaSpec> replicas = new ArrayList<>();
     for (ClusterConfig.Group group : hostedBy(current.config(), self)) {
       GroupSpec spec = state.map(found -> found.groupSpecs().get(group.id())).orElse(null);

@@ -95,7 +95,8 @@ public final class NodeInstance {
       lock = cleanup.add(lock(self));
       NioDisk disk = new NioDisk(self.directory());
       RandomStreams random = new SystemStreams();
-      NodeDirectory directory = NodeDirectory.open(config, self, disk, random, shared.engines());
+      NodeDirectory directory =
+          NodeDirectory.open(config, self, disk, network, random, shared.engines());
       GrpcTransport transport =
           new GrpcTransport(
               self.id(),

@@ -8,7 +8,6 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.server.ServerException;
 import java.util.concurrent.CompletableFuture;
@@ -69,10 +68,6 @@ final class Registration {
   }
 
   void update(ClusterState state) {
-    // Registration needs the feature level of release 0.2.
-    if (state.featureLevel() < Levels.V0_2) {
-      return;
-    }
     storedRegistration = state.nodes().get(self.getId());
     if (isRemoved(state, self)) {
       stopRequested.complete(removedReason(self.getName()));

@@ -3,7 +3,9 @@ package dev.flotilla.server.upgrade;
 import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.kv.engine.RocksDbEngine;
 import dev.flotilla.kv.engine.RocksDbResources;
+import dev.flotilla.net.Network;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.env.NioDisk;
 import dev.flotilla.raft.env.NodeIdentityException;
@@ -16,38 +18,52 @@ import dev.flotilla.raft.log.ReplicaDamagedException;
 import dev.flotilla.raft.recovery.NodeRecovery;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.layout.LayoutFile;
 import dev.flotilla.server.upgrade.format1.Format1Migration;
 import dev.flotilla.text.Failures;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A node's opened data directory, in a format that this release supports. The {@code level} has its
  * format and the feature level, which both use the numbers in {@link Levels}.
+ *
+ * @param isMigrated whether the data comes from format 1, which had no group {@code meta}
  */
-public record NodeDirectory(long incarnation, NodeLevel level) {
+public record NodeDirectory(long incarnation, NodeLevel level, boolean isMigrated) {
+  /** An empty file that records {@link #isMigrated}, which the raised format no longer shows. */
+  private static final String MIGRATED = "MIGRATED";
+
   private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);
 
   /**
-   * Opens, migrates or creates the data directory. The caller must hold the directory's lock.
+   * Opens, upgrades or creates the data directory. The caller must hold the directory's lock.
    *
    * <p>A new cluster's directory gets the newest format. A node that joins an existing cluster
-   * starts with the format of release 0.1, until it learns the feature level. That cluster may be
-   * in the middle of an upgrade, and the older release must be able to read the directory if the
+   * starts with the previous release's format, until it learns the feature level. That cluster may
+   * be in the middle of an upgrade, and the older release must be able to read the directory if the
    * upgrade is rolled back.
    *
-   * @throws ServerException if the directory cannot be used
+   * @throws ServerException if the directory cannot be used, or a peer serves at too low a level
    */
   public static NodeDirectory open(
       ClusterConfig config,
       ClusterConfig.Node self,
       NioDisk disk,
+      Network network,
       RandomStreams random,
       RocksDbResources engines) {
     try {
+      if (NodeIdentityFile.find(disk, config.clusterId(), self.id())
+          .filter(found -> found.level() >= Levels.MINIMUM)
+          .isEmpty()) {
+        OldPeers.requireNone(config, self, network);
+      }
       new Format1Migration(
               config,
               self,
@@ -55,6 +71,11 @@ public record NodeDirectory(long incarnation, NodeLevel level) {
               directory -> new RocksDbEngine(disk.root(), directory, engines),
               random.stream("migration"))
           .run();
+      Optional<NodeIdentityFile> stored =
+          NodeIdentityFile.find(disk, config.clusterId(), self.id());
+      if (stored.isPresent() && stored.get().level() < Levels.MINIMUM) {
+        raiseToMinimum(disk, stored.get(), self);
+      }
       NodeIdentityFile identity =
           NodeIdentityFile.openOrCreate(
               disk,
@@ -62,11 +83,24 @@ public record NodeDirectory(long incarnation, NodeLevel level) {
               self.id(),
               random.stream("incarnation"),
               NodeRecovery.DATA_DIRECTORIES,
-              config.bootstrap() ? Levels.NEWEST : Levels.V0_1);
-      return new NodeDirectory(identity.identity().incarnation(), NodeLevel.of(disk, identity));
+              config.bootstrap() ? Levels.NEWEST : Levels.MINIMUM);
+      return new NodeDirectory(
+          identity.identity().incarnation(), NodeLevel.of(disk, identity), disk.exists(MIGRATED));
     } catch (IOException e) {
       throw startupFailure(self, e);
     }
+  }
+
+  /** No data is converted. From now on, the handshake keeps out peers that lack the level. */
+  private static void raiseToMinimum(
+      NioDisk disk, NodeIdentityFile identity, ClusterConfig.Node self) throws IOException {
+    if (identity.format() == Format1Migration.MIGRATED_FORMAT && !disk.exists(LayoutFile.NAME)) {
+      DiskFiles.writeAtomically(disk, MIGRATED, ByteBuffer.allocate(0));
+      disk.syncDirectory("");
+    }
+    LOG.info(
+        "event=level-raised node={} from={} to={}", self.name(), identity.level(), Levels.MINIMUM);
+    identity.raise(Levels.MINIMUM, Levels.MINIMUM);
   }
 
   /**

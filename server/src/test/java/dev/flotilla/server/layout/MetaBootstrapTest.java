@@ -58,7 +58,7 @@ final class MetaBootstrapTest {
 
   @Test
   void aMetaThatHasAStateIsLeftAlone() throws IOException {
-    assertThat(founding.bootstrap(_ -> genesis, List.of())).isCompletedWithValue(true);
+    assertThat(founding.bootstrap(genesis, Levels.NEWEST)).isCompletedWithValue(true);
     long founded = revision();
     assertThat(founding.restore(last)).isCompletedWithValue(false);
     assertThat(revision()).isEqualTo(founded);
@@ -67,10 +67,11 @@ final class MetaBootstrapTest {
   @Test
   void aNewClusterGetsTheLevelOfItsOldestNode() throws IOException {
     List<NodeStatus> peers =
-        Stream.of(Levels.NEWEST, Levels.V0_6)
+        Stream.of(Levels.NEWEST, Levels.MINIMUM, Levels.MINIMUM - 1)
             .map(level -> NodeStatus.newBuilder().setNewestLevel(level).build())
             .toList();
-    assertThat(founding.bootstrap(_ -> genesis, peers)).isCompletedWithValue(true);
+    assertThat(founding.bootstrap(genesis, MetaBootstrap.commonLevel(peers)))
+        .isCompletedWithValue(true);
 
     TxnRequest.Builder read = TxnRequest.newBuilder();
     read.addSuccessBuilder()
@@ -84,7 +85,7 @@ final class MetaBootstrapTest {
             .getResponseRange()
             .getKvs(0)
             .getValue();
-    assertThat(ClusterLevel.parseFrom(stored).getLevel()).isEqualTo(Levels.V0_6);
+    assertThat(ClusterLevel.parseFrom(stored).getLevel()).isEqualTo(Levels.MINIMUM);
   }
 
   private long revision() throws IOException {

@@ -8,12 +8,9 @@ import dev.flotilla.control.state.StateChange;
 import dev.flotilla.proto.admin.v1.AddMember;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.ReplaceMember;
-import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.control.v1.ReplicaMove;
-import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.kv.v1.Commit;
-import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
@@ -34,7 +31,7 @@ final class MetaRulesTest {
   private boolean mayRead(Query.Builder query) {
     Request request =
         Request.newBuilder().setGroup(META).setQuery(query.build().toByteString()).build();
-    return rules.rejectionReason(request, 3, false) == null;
+    return rules.rejectionReason(request, Levels.NEWEST, false) == null;
   }
 
   private static Query.Builder range(String key, String end) {
@@ -65,61 +62,17 @@ final class MetaRulesTest {
                 Query.newBuilder().setTxn(TxnRequest.getDefaultInstance())))
         .noneMatch(this::mayRead);
     Request write = Request.newBuilder().setGroup(META).setCommand(ByteString.EMPTY).build();
-    assertThat(rules.rejectionReason(write, 3, false)).contains("the group meta is for");
-    assertThat(rules.rejectionReason(write, 3, true)).isNull();
+    assertThat(rules.rejectionReason(write, Levels.NEWEST, false))
+        .contains("the group meta is for");
+    assertThat(rules.rejectionReason(write, Levels.NEWEST, true)).isNull();
   }
 
   @Test
-  void anOldClientIsServedUntilMovesAreAllowed() {
+  void aClientBeforeThePreviousReleaseIsToldToUpdate() {
     Request write = Request.newBuilder().setGroup(1).setCommand(ByteString.EMPTY).build();
-    assertThat(rules.rejectionReason(write, 0, true)).isNull();
-    state =
-        new StateChange(state)
-            .put(ClusterLevel.newBuilder().setLevel(3).setMovesAllowed(true).build())
-            .result();
     assertThat(rules.rejectionReason(write, 0, true)).contains("update the jar");
-    assertThat(rules.rejectionReason(write, 3, false)).isNull();
-  }
-
-  /**
-   * The 0.1 client ignores rejections during leader discovery, and sends nothing until it has found
-   * a leader.
-   */
-  @Test
-  void anOldClientStillFindsTheLeaderThatTellsItToUpdate() {
-    state =
-        new StateChange(state)
-            .put(ClusterLevel.newBuilder().setLevel(3).setMovesAllowed(true).build())
-            .result();
-    assertThat(rules.rejectionReason(get("?", 0), 0, false)).isNull();
-    assertThat(rules.rejectionReason(get("?", 1_024), 0, false)).contains("update the jar");
-    assertThat(rules.rejectionReason(get("a", 0), 0, false)).contains("update the jar");
-  }
-
-  @Test
-  void aCommandOfALaterLevelIsRefusedUntilTheUpgradeIsFinalized() {
-    state = new StateChange(state).put(ClusterLevel.newBuilder().setLevel(4).build()).result();
-    Command.Builder command = Command.newBuilder().setPut(Put.getDefaultInstance());
-    assertThat(refusal(1, command)).isNull();
-    command.getPutBuilder().setKeepTtl(true);
-    assertThat(refusal(1, command)).contains("needs level 5", "flotilla upgrade finalize");
-    command.setCommit(Commit.getDefaultInstance());
-    assertThat(refusal(1, command)).contains("needs level 5");
-    assertThat(refusal(META, command)).as("its commands are other messages").isNull();
-
-    state = new StateChange(state).put(ClusterLevel.newBuilder().setLevel(5).build()).result();
-    assertThat(refusal(1, command)).isNull();
-  }
-
-  private String refusal(int group, Command.Builder command) {
-    Request.Builder request = Request.newBuilder().setCommand(command.build().toByteString());
-    return rules.retryReason(request.setGroup(group).build());
-  }
-
-  private static Request get(String key, int maxValueBytes) {
-    var query = dev.flotilla.proto.kv.v1.Query.newBuilder();
-    query.getGetBuilder().setKey(ByteString.copyFromUtf8(key)).setMaxValueBytes(maxValueBytes);
-    return Request.newBuilder().setGroup(1).setQuery(query.build().toByteString()).build();
+    assertThat(rules.rejectionReason(write, Levels.MINIMUM - 1, true)).contains("update the jar");
+    assertThat(rules.rejectionReason(write, Levels.MINIMUM, false)).isNull();
   }
 
   @Test

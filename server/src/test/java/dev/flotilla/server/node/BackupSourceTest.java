@@ -20,12 +20,9 @@ import dev.flotilla.control.source.SourceException;
 import dev.flotilla.control.source.SourceException.Reason;
 import dev.flotilla.control.source.WriterLease;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
-import dev.flotilla.proto.client.v1.ClusterLevel;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.raft.v1.Entry;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.Cut;
@@ -304,27 +301,6 @@ final class BackupSourceTest {
 
   private static Writer writerOf(String target) throws SourceException {
     return source.readBackupRecord().getRecord().getTargetsOrThrow(target).getWriter();
-  }
-
-  @Test
-  void beforeTheUpgradeIsFinalizedOnlyCheckpointsAreGiven() throws Exception {
-    setLevel(Levels.V0_2);
-    try {
-      assertFails(Reason.REFUSED, "upgrade finalize", source::takeCut);
-      assertFails(
-          Reason.REFUSED, "upgrade finalize", () -> source.acquireWriterLease("t", "n", PATIENCE));
-      source.checkpoint(metaId, 0).close();
-    } finally {
-      setLevel(Levels.V0_3);
-    }
-  }
-
-  private static void setLevel(int level) {
-    ClusterLevel record = ClusterLevel.newBuilder().setLevel(level).build();
-    meta.store()
-        .commit(new MetaTransaction().put(StateKeys.FEATURE_LEVEL, record.toByteString()))
-        .join();
-    soon().until(() -> nodes.keySet().stream().allMatch(node -> levelKnownTo(node) == level));
   }
 
   private static int levelKnownTo(int node) {

@@ -255,8 +255,7 @@ final class MigrationTest {
             .orElseThrow()
             .identity()
             .incarnation();
-    return WriteAheadLog.open(
-        disk, "wal", new LogIdentity(node, incarnation, 3), WalOptions.DEFAULT);
+    return WriteAheadLog.open(disk, "wal", new LogIdentity(node, incarnation), WalOptions.DEFAULT);
   }
 
   /** Applies the rest of the log of g1, audits the state, and returns all entries of the log. */

@@ -3,16 +3,19 @@ package dev.flotilla.system.upgrade;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.RocksDbEngine;
 import dev.flotilla.kv.engine.RocksDbLibrary;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.server.layout.LayoutFile;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.testing.FreePorts;
@@ -29,6 +32,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -40,7 +44,11 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * The data of every release opens whole: keys, values, revisions and expiry, and from format 5 on
- * typed keys and the locks of transactions. The cluster can then be finalized and grow.
+ * typed keys and the locks of transactions. The cluster serves at the minimum level by itself, and
+ * can then be finalized and grow.
+ *
+ * <p>The script {@code record-unfinished} describes the recordings that end in the middle of a
+ * change.
  *
  * <p>The recordings {@code format-8-early} come from a build between 0.6.0 and 0.7.0, which had
  * neither overflow pages nor the atomic flush.
@@ -72,7 +80,10 @@ final class StoredDataTest {
         "format-3-killed",
         "format-3-stopped",
         "format-4-killed",
-        "format-4-stopped"
+        "format-4-stopped",
+        "format-2-unfinalized",
+        "format-2-interrupted",
+        "format-3-frozen"
       })
   void opensWhole(String name) throws Exception {
     open(name, false);
@@ -91,7 +102,10 @@ final class StoredDataTest {
         "format-8-early-killed",
         "format-8-early-stopped",
         "format-8-killed",
-        "format-8-stopped"
+        "format-8-stopped",
+        "format-7-interrupted",
+        "format-7-unfinalized",
+        "format-7-committed"
       })
   void opensWithItsTypedKeysAndEndsItsTransactions(String name) throws Exception {
     open(name, true);
@@ -125,8 +139,12 @@ final class StoredDataTest {
     balancer = "http://" + config.balancer().advertise();
     try (InJvmCluster cluster = ClusterBuilder.inThisJvm(config)) {
       cluster.awaitReady();
+      awaitMinimumLevel(config);
       if (hasTypesAndLocks) {
-        awaitAnAbort(config);
+        if (name.matches(
+            ".*-(killed|stopped)")) { // In the others, the recorded release has ended them.
+          awaitAnAbort(config);
+        }
         typed.assertSameReplies();
       }
       if (hasPagedValues) {
@@ -136,6 +154,17 @@ final class StoredDataTest {
       List<String> values = Files.readAllLines(temp.resolve("values.txt"));
       assertSameKeys(keys, values);
       String data = directory.path().toString();
+      if (name.matches(".*-(frozen|committed)")) {
+        Awaitility.await("the recorded move ends")
+            .atMost(PATIENCE)
+            .until(
+                () -> state(config),
+                state ->
+                    state.slotMoves().isEmpty()
+                        && state.slots().slotCount(3) > 0
+                        && state.slots().owners().equals(state.desiredSlots().owners()));
+        assertSameKeys(keys, values);
+      }
       Awaitility.await("the cluster is finalized")
           .atMost(PATIENCE)
           .untilAsserted(() -> run("upgrade", "finalize", "-c", data));
@@ -154,7 +183,7 @@ final class StoredDataTest {
             .atMost(PATIENCE)
             .until(() -> !run("upgrade", "-c", data).contains("still being counted"));
       }
-      run("groups", "add", "g3", "-c", data);
+      run("groups", "add", "added", "-c", data);
       assertSameKeys(keys, values);
       if (hasTypesAndLocks) {
         typed.assertTheyGrow();
@@ -167,8 +196,100 @@ final class StoredDataTest {
                   .body())
           .contains("\"entryId\":4,");
 
+      if (name.startsWith("format-1")) {
+        assertTheValueLimitRises(data);
+      }
+
       run("verify", "--timeout", "90s", "-c", data);
     }
+  }
+
+  /** The node n2 is a voter of every group. */
+  @Tag("slow")
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "format-2-killed",
+        "format-2-unfinalized",
+        "format-2-interrupted",
+        "format-3-killed",
+        "format-3-frozen",
+        "format-4-killed",
+        "format-5-killed",
+        "format-7-interrupted",
+        "format-6-killed",
+        "format-7-killed",
+        "format-7-unfinalized",
+        "format-7-committed",
+        "format-8-killed"
+      })
+  void opensWithOneVoterMissing(String name) throws Exception {
+    ClusterConfig config = unpack(name);
+    try (SomeNodes _ = new SomeNodes(config, "n1", "n3", "n4")) {
+      awaitMinimumLevel(config);
+      awaitSameKeys();
+      assertThat(send("PUT", "/v1/kv/new", "value").statusCode()).isEqualTo(201);
+    }
+  }
+
+  /** Without a majority, nobody can raise the level of meta. */
+  @Tag("slow")
+  @ParameterizedTest
+  @ValueSource(strings = {"format-3-stopped", "format-7-stopped"})
+  void isRecoveredAtItsOldLevel(String name) throws Exception {
+    ClusterConfig config = unpack(name);
+    try (SomeNodes _ = new SomeNodes(config, "n1", "n4")) {
+      for (String group : List.of("meta", "g2")) {
+        Awaitility.await(group + " is recovered, once the groups with a majority have leaders")
+            .atMost(PATIENCE)
+            .untilAsserted(() ->
+                run(
+                    "recover",
+                    group,
+                    "--lost",
+                    "n2,n3",
+                    "--confirm",
+                    group,
+                    "-c",
+                    temp.resolve("data").toString()));
+      }
+      awaitMinimumLevel(config);
+      awaitSameKeys();
+    }
+  }
+
+  private ClusterConfig unpack(String name) throws IOException, InterruptedException {
+    DataDirectory directory = new DataDirectory(RecordedData.unpack(name, temp));
+    ClusterConfig config =
+        directory.prepare(new LocalLayout(FreePorts.base(), 2, 3, 3), MEMBERS_STAY);
+    balancer = "http://" + config.balancer().advertise();
+    return config;
+  }
+
+  private void awaitSameKeys() throws IOException {
+    JsonNode keys = Json.MAPPER.readTree(temp.resolve("keys.json")).path("keys");
+    List<String> values = Files.readAllLines(temp.resolve("values.txt"));
+    Awaitility.await("the keys are served")
+        .atMost(PATIENCE)
+        .untilAsserted(() -> assertSameKeys(keys, values));
+  }
+
+  private static ClusterState state(ClusterConfig config) {
+    return LayoutFile.read(config.node(1).directory()).orElseThrow();
+  }
+
+  private static void awaitMinimumLevel(ClusterConfig config) {
+    Awaitility.await("meta has the minimum level")
+        .atMost(PATIENCE)
+        .ignoreException(NoSuchElementException.class)
+        .until(() -> state(config).featureLevel() == Levels.MINIMUM);
+  }
+
+  private void assertTheValueLimitRises(String data) {
+    run("limits", "raise", "-c", data);
+    Awaitility.await("a large value is accepted")
+        .atMost(PATIENCE)
+        .until(() -> send("PUT", "/v1/kv/large", "x".repeat(2 << 20)).statusCode() == 201);
   }
 
   private void awaitAnAbort(ClusterConfig config) {

@@ -2,7 +2,6 @@ package dev.flotilla.server.upgrade.format1;
 
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.kv.engine.KvEngine;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.core.HardState;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.SnapshotMeta;
@@ -40,6 +39,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class Format1Migration {
   private static final Logger LOG = LoggerFactory.getLogger(Format1Migration.class);
+
+  /** The format that a migration produces. */
+  public static final int MIGRATED_FORMAT = 3;
 
   private static final String STAGING = "migration";
   private static final String WAL = "wal";
@@ -87,8 +89,7 @@ public final class Format1Migration {
       } catch (IOException | RuntimeException e) {
         throw migrationFailure(e);
       }
-      // Commit by raising the format and the feature level to those of release 0.2.
-      identity.get().raise(Levels.V0_2, Levels.V0_2);
+      identity.get().raise(MIGRATED_FORMAT, MIGRATED_FORMAT); // commits the migration
     }
     if (disk.exists(STAGING)) {
       replaceOldFiles();
@@ -97,7 +98,7 @@ public final class Format1Migration {
   }
 
   private void stage(NodeIdentity identity) throws IOException {
-    LogIdentity owner = new LogIdentity(identity.node(), identity.incarnation(), Levels.V0_2);
+    LogIdentity owner = new LogIdentity(identity.node(), identity.incarnation());
     try (Format1Segments segments = new Format1Segments()) {
       Format1Log old = segments.read(disk, WAL, identity);
       // Discard everything from an earlier attempt except the state copies, which can be resumed.

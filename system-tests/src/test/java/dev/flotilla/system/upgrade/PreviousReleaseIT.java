@@ -2,7 +2,11 @@ package dev.flotilla.system.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
 import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.cluster.ServerProcess;
 import dev.flotilla.testing.FreePorts;
@@ -17,8 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code flotilla up} upgrades old data, which the previous release then refuses to touch. */
-final class EarlierProgramsIT {
+/** The previous release and this one each refuse what they must not touch. */
+final class PreviousReleaseIT {
   @TempDir Path temp;
   private final int base = FreePorts.base();
 
@@ -44,6 +48,46 @@ final class EarlierProgramsIT {
     assertThat(data.resolve("n1/IDENTITY"))
         .content()
         .startsWith("flotilla-node " + Levels.NEWEST + " ");
+  }
+
+  /** The previous release serves old data at its old level, until its upgrade is finalized. */
+  @ParameterizedTest
+  @ValueSource(strings = {"format-2-stopped", "format-7-stopped"})
+  void aNodeDoesNotStartBesideAPeerBelowTheMinimumLevel(String name) throws Exception {
+    Path data = RecordedData.unpack(name, temp);
+    ClusterConfig config =
+        new DataDirectory(data).prepare(new LocalLayout(base, 2, 3, 3), Overrides.none());
+    Path empty = config.node(3).directory();
+    Files.move(empty, temp.resolve("lost"));
+    ServerProcess peer = node(Release.previous(), "n2", data);
+    ServerProcess node = node(Release.THIS, "n1", data);
+    try {
+      peer.start();
+      peer.awaitPrinted("serves");
+      var before = RecordedData.checksums(data.resolve("n1"));
+      for (String refused : List.of("n1", "n3")) {
+        Release.Ran ran = Release.THIS.run("node", refused, "-c", data.toString());
+        assertThat(ran.exitCode()).as(ran.output()).isEqualTo(78);
+        assertThat(ran.output())
+            .contains("n2 serves at level", "upgrade finalize", "stop all nodes");
+      }
+      assertThat(RecordedData.checksums(data.resolve("n1"))).containsAllEntriesOf(before);
+      assertThat(empty.resolve("IDENTITY")).doesNotExist();
+
+      peer.stop();
+      node.start();
+      node.awaitPrinted("serves");
+      assertThat(data.resolve("n1/IDENTITY")).content().contains("level " + Levels.MINIMUM);
+    } finally {
+      peer.kill();
+      node.kill();
+    }
+  }
+
+  private ServerProcess node(Release release, String name, Path data) {
+    List<String> command = List.of("node", name, "-c", data.toString());
+    return new ServerProcess(
+        name, release, List.of(), command, Map.of(), temp.resolve(name + ".out"));
   }
 
   private String[] up(Path data) {
