@@ -225,11 +225,11 @@ final class KeyListing {
    * reading the page's records is cheaper.
    */
   private @Nullable Set<ByteString> expiredRecords(int pageKeys) {
-    java.util.List<ExpiryIndex.DueEntry> entries = records.expiry().due(nowMillis, pageKeys);
-    if (entries.size() == pageKeys) {
+    ExpiryIndex.Due due = records.expiry().due(nowMillis, pageKeys);
+    if (due.entries().size() == pageKeys || due.isCut()) {
       return pageKeys > 0 && hasNoExpiredKeysInPage() ? Set.of() : null;
     }
-    return entries.stream()
+    return due.entries().stream()
         .map(entry -> UnsafeByteOperations.unsafeWrap(entry.recordKey()))
         .collect(Collectors.toSet());
   }

@@ -64,7 +64,7 @@ public record KvRestore(
   /** Converts the state of an old group in place. Requires {@link #canReuse}. */
   public void reuse(KvEngine engine) {
     KvState state = new KvState(engine, 0);
-    var _ = state.openRecords(new ExpiryIndex(state.stagedWrites())); // for pending tombstones
+    var _ = state.openRecords(new ExpiryIndex(state)); // for pending tombstones
     finish(state);
   }
 
@@ -104,7 +104,7 @@ public record KvRestore(
    */
   public ResolvedLocks endTransactions(KvEngine engine, CutDecisions cut) {
     KvState state = new KvState(engine, 0);
-    RecordStore records = state.openRecords(new ExpiryIndex(state.stagedWrites()));
+    RecordStore records = state.openRecords(new ExpiryIndex(state));
     ParticipantSteps steps = new ParticipantSteps(new KeyValues(state, records), records);
     endFlushes(state, records, cut);
     int lockedKeys = state.locks().lockedKeys();

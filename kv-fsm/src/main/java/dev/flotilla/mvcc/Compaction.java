@@ -1,7 +1,7 @@
 package dev.flotilla.mvcc;
 
+import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.mvcc.v1.Status;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -69,36 +69,56 @@ final class Compaction {
     if (!state.hasHistoryToRemove()) {
       return;
     }
-    List<StoredEvent> events = new ArrayList<>();
-    state.scanWithinPrefix(
+    Removal removal = new Removal(maxBytes);
+    state.scanInSteps(
         MvccKeys.event(state.removedRevision(), state.removedOffset()),
         MvccKeys.event(state.compactRevision(), 0),
-        (key, record) -> events.add(new StoredEvent(key, record)) && events.size() < limit);
-    prefetch.accept(() -> events.stream().map(StoredEvent::pastKey).toList());
-    long bytes = 0;
-    for (StoredEvent event : events) {
-      VersionedStore.Change change = event.change();
-      if (bytes >= maxBytes) {
-        state.setRemovedUpTo(change.revision(), change.offset());
-        return;
+        limit,
+        removal::removeAll);
+    if (removal.events < limit && !removal.isFull) {
+      state.setRemovedUpTo(state.compactRevision(), 0);
+    }
+  }
+
+  /** One batch, which ends before the first event that finds its bytes used up. */
+  private final class Removal {
+    private long bytesLeft;
+    private int events;
+    private boolean isFull;
+
+    Removal(long maxBytes) {
+      bytesLeft = maxBytes;
+    }
+
+    boolean removeAll(List<ReplicatedState.Stored> records) {
+      List<StoredEvent> step =
+          records.stream().map(record -> new StoredEvent(record.key(), record.value())).toList();
+      prefetch.accept(() -> step.stream().map(StoredEvent::pastKey).toList());
+      for (StoredEvent event : step) {
+        VersionedStore.Change change = event.change();
+        isFull = bytesLeft <= 0;
+        state.setRemovedUpTo(change.revision(), change.offset() + (isFull ? 0 : 1));
+        if (isFull) {
+          return false;
+        }
+        remove(event);
       }
+      return true;
+    }
+
+    private void remove(StoredEvent event) {
       byte[] past = event.pastKey();
-      if (change.delete()) {
+      if (event.change().delete()) {
         // Move a deferred delete's value to the history now, so that it can be removed.
-        state.deferredDeletes().moveToHistory(change.key());
+        state.deferredDeletes().moveToHistory(event.change().key());
       }
       byte[] replaced = state.get(past);
       if (replaced != null) {
         state.replace(past, replaced, null);
-        bytes += replaced.length;
+        bytesLeft -= replaced.length;
       }
       state.replace(event.key(), event.record(), null);
-    }
-    if (events.size() < limit) {
-      state.setRemovedUpTo(state.compactRevision(), 0);
-    } else {
-      byte[] last = events.getLast().key();
-      state.setRemovedUpTo(MvccKeys.revision(last), MvccKeys.offset(last) + 1);
+      events++;
     }
   }
 }

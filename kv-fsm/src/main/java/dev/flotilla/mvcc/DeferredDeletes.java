@@ -3,8 +3,6 @@ package dev.flotilla.mvcc;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 
 /**
@@ -35,7 +33,13 @@ final class DeferredDeletes {
 
   /** Checks whether deferred deletes exist. Must be called after loading the state. */
   void load() {
-    mayExist = !firstKeys(1).isEmpty();
+    mayExist = false;
+    state.scanWithinPrefix(
+        FIRST,
+        (_, _) -> {
+          mayExist = true;
+          return false;
+        });
   }
 
   boolean mayExist() {
@@ -81,20 +85,17 @@ final class DeferredDeletes {
     if (!mayExist) {
       return;
     }
-    int bytes = 0;
-    for (ByteString key : firstKeys(limit)) {
-      bytes += moveToHistory(key);
-      if (bytes >= maxBytes) {
-        break;
-      }
-    }
+    int[] bytes = {0};
+    state.scanInSteps(
+        FIRST,
+        null,
+        limit,
+        markers -> {
+          for (int i = 0; i < markers.size() && bytes[0] < maxBytes; i++) {
+            bytes[0] += moveToHistory(MvccKeys.userKeyOfDeferred(markers.get(i).key()));
+          }
+          return bytes[0] < maxBytes;
+        });
     load();
-  }
-
-  private List<ByteString> firstKeys(int limit) {
-    List<ByteString> keys = new ArrayList<>();
-    state.scanWithinPrefix(
-        FIRST, (key, _) -> keys.add(MvccKeys.userKeyOfDeferred(key)) && keys.size() < limit);
-    return keys;
   }
 }

@@ -51,6 +51,7 @@ final class EventReader {
 
     private int nextOffset;
     private int scanned;
+    private int keyBytes;
 
     Page(ReadEvents query) {
       this.query = query;
@@ -64,12 +65,16 @@ final class EventReader {
       state.scanWithinPrefix(
           MvccKeys.event(query.getRevision(), query.getOffset()),
           (key, record) -> {
-            if (++scanned > MAX_SCANNED || changes.size() == maxEvents) {
+            if (++scanned > MAX_SCANNED || changes.size() == maxEvents || keyBytes >= MAX_BYTES) {
               endBefore(MvccKeys.revision(key), MvccKeys.offset(key));
               return false;
             }
             VersionedStore.Change change = VersionedStore.Change.parse(key, record);
-            return (interval != null && !interval.contains(change.key())) || changes.add(change);
+            if (interval == null || interval.contains(change.key())) {
+              changes.add(change);
+              keyBytes += change.key().size();
+            }
+            return true;
           });
       addEvents();
       if (nextOffset != 0 && nextRevision > query.getRevision()) {

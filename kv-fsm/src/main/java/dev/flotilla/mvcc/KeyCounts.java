@@ -37,6 +37,7 @@ final class KeyCounts {
   private static final int MIN_EVENTS = 1_000;
 
   private static final int MAX_EVENTS = 20_000;
+  private static final int MAX_EVENT_BYTES = 4 << 20;
 
   /** Memory for the blocks of one revision. */
   static final int MAX_MEMORY_BYTES = 2 << 20;
@@ -90,8 +91,8 @@ final class KeyCounts {
         interval,
         revision,
         (key, value) -> {
-          budget.spend(value.valueBytes());
-          block.spend(value.valueBytes());
+          budget.spend(key.size() + value.valueBytes());
+          block.spend(key.size() + value.valueBytes());
           count[0] =
               new Count(count[0].keys() + 1, block.isExhausted() ? KeyInterval.after(key) : null);
           return !block.isExhausted();
@@ -199,13 +200,17 @@ final class KeyCounts {
         return false;
       }
       List<VersionedStore.Change> changes = new ArrayList<>();
+      RangeReader.ReadBudget budget = new RangeReader.ReadBudget(maxEvents + 1, MAX_EVENT_BYTES);
       // The history's events are stored in revision order. Read those between the two revisions.
       state.scanWithinPrefix(
           MvccKeys.event(Math.min(revision, target) + 1, 0),
           MvccKeys.event(Math.max(revision, target) + 1, 0),
-          (key, record) ->
-              changes.add(VersionedStore.Change.parse(key, record)) && changes.size() <= maxEvents);
-      if (changes.size() > maxEvents) {
+          (key, record) -> {
+            changes.add(VersionedStore.Change.parse(key, record));
+            budget.spend(record.length);
+            return !budget.isExhausted();
+          });
+      if (budget.isExhausted()) {
         return false;
       }
       boolean forwards = target > revision;

@@ -110,7 +110,7 @@ final class KeyScan {
             if (value.revision() <= revision) {
               found.put(key, value);
             }
-            end[0] = countAndCheckFull(value) ? KeyInterval.after(key) : null;
+            end[0] = countAndCheckFull(key, value) ? KeyInterval.after(key) : null;
             return end[0] == null;
           });
       return end[0];
@@ -131,8 +131,8 @@ final class KeyScan {
       return cursor.end == null ? end : cursor.end;
     }
 
-    private boolean countAndCheckFull(VersionedValue value) {
-      bytes += value.bytes().length;
+    private boolean countAndCheckFull(ByteString key, VersionedValue value) {
+      bytes += key.size() + value.bytes().length;
       return ++keys == maxKeys || bytes >= MAX_CHUNK_BYTES;
     }
 
@@ -171,7 +171,7 @@ final class KeyScan {
         VersionedValue value = state.deferredDeletes().pastValue(key, record);
         if (value.revision() <= revision) {
           found.put(key, value);
-          end = countAndCheckFull(value) ? KeyInterval.after(key) : null;
+          end = countAndCheckFull(key, value) ? KeyInterval.after(key) : null;
         }
         return end == null;
       }

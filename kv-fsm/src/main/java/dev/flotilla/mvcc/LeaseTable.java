@@ -4,12 +4,12 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
+import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.mvcc.v1.LeaseInfo;
 import dev.flotilla.proto.mvcc.v1.LeasePage;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.range.KeyInterval;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -221,23 +221,15 @@ final class LeaseTable {
 
   /** Deletes a lease's keys and then the lease, over several log entries if they are too many. */
   private int deleteKeys(long id, Lease lease) {
-    int maxChanges = state.settings().maxChanges();
-    List<ByteString> keys = keys(id, ByteString.EMPTY, maxChanges + 1);
     state.beginRevision();
-    int deleted = 0;
-    long bytes = 0;
-    while (deleted < Math.min(keys.size(), maxChanges)
-        && bytes < VersionedStore.maxDeletedBytes(lease.mayDefer())) {
-      ByteString key = keys.get(deleted++);
-      VersionedValue value = store.getUndeferred(key); // a delete detaches its key
-      if (value == null) {
-        throw new IllegalStateException("a lease has a key that is not there");
-      }
-      bytes += value.valueBytes();
-      store.delete(key, value, lease.mayDefer() && bytes > VersionedStore.DEFER_THRESHOLD_BYTES);
-    }
+    KeyDeletion deletion = new KeyDeletion(lease.mayDefer());
+    state.scanInSteps(
+        MvccKeys.attachment(id, ByteString.EMPTY),
+        MvccKeys.afterAttachments(id),
+        Integer.MAX_VALUE,
+        deletion::deleteAll);
     byte[] key = MvccKeys.lease(id);
-    boolean done = deleted == keys.size();
+    boolean done = !deletion.isFull;
     if (!done) {
       expiry.add(state.clockMillis(), key);
     }
@@ -249,17 +241,39 @@ final class LeaseTable {
             /* ended= */ true,
             lease.owner());
     state.replace(key, lease.encode(), done ? null : endedLease.encode());
-    return deleted;
+    return deletion.keys;
   }
 
-  /** Returns up to {@code limit} of the lease's keys in order, starting at {@code from}. */
-  private List<ByteString> keys(long id, ByteString from, int limit) {
-    List<ByteString> keys = new ArrayList<>();
-    state.scanWithinPrefix(
-        MvccKeys.attachment(id, from),
-        MvccKeys.afterAttachments(id),
-        (key, record) -> keys.add(MvccKeys.userKeyOfAttachment(key)) && keys.size() < limit);
-    return keys;
+  /** Deletes a lease's keys until one revision is full. */
+  private final class KeyDeletion {
+    private final boolean mayDefer;
+    private int keys;
+    private long bytes;
+
+    /** Whether a key is left for a later revision. */
+    private boolean isFull;
+
+    KeyDeletion(boolean mayDefer) {
+      this.mayDefer = mayDefer;
+    }
+
+    boolean deleteAll(List<ReplicatedState.Stored> attachments) {
+      for (ReplicatedState.Stored attachment : attachments) {
+        isFull = state.isRevisionFull() || bytes >= VersionedStore.maxDeletedBytes(mayDefer);
+        if (isFull) {
+          return false;
+        }
+        ByteString key = MvccKeys.userKeyOfAttachment(attachment.key());
+        VersionedValue value = store.getUndeferred(key); // a delete detaches its key
+        if (value == null) {
+          throw new IllegalStateException("a lease has a key that is not there");
+        }
+        keys++;
+        bytes += value.valueBytes();
+        store.delete(key, value, mayDefer && bytes > VersionedStore.DEFER_THRESHOLD_BYTES);
+      }
+      return true;
+    }
   }
 
   /** Returns a lease's TTL at the group's time, its owner, and optionally a page of its keys. */
@@ -276,16 +290,31 @@ final class LeaseTable {
             .setRemainingSeconds(Math.max(0, endsAt - nowMillis) / MILLIS_PER_SECOND);
     if (withKeys) {
       ByteString from = afterKey.isEmpty() ? afterKey : KeyInterval.after(afterKey);
-      List<ByteString> keys = keys(id, from, MAX_LISTED + 1);
-      info.setMore(keys.size() > MAX_LISTED);
-      info.addAllKeys(keys.subList(0, Math.min(keys.size(), MAX_LISTED)));
+      long[] bytes = {0};
+      state.scanWithinPrefix(
+          MvccKeys.attachment(id, from),
+          MvccKeys.afterAttachments(id),
+          (key, _) -> {
+            if (isPageFull(info.getKeysCount(), bytes[0])) {
+              info.setMore(true);
+              return false;
+            }
+            info.addKeys(MvccKeys.userKeyOfAttachment(key));
+            bytes[0] += key.length;
+            return true;
+          });
     }
     return info.build();
+  }
+
+  private static boolean isPageFull(int items, long bytes) {
+    return items == MAX_LISTED || bytes >= ReplicatedState.STEP_BYTES;
   }
 
   /** Returns one page of lease ids, starting at the given storage key. */
   LeasePage list(byte[] from) {
     LeasePage.Builder page = LeasePage.newBuilder();
+    long[] bytes = {0};
     state.scanWithinPrefix(
         from,
         (key, record) -> {
@@ -293,10 +322,11 @@ final class LeaseTable {
           if (lease.ended()) {
             return true;
           }
-          if (page.getIdsCount() == MAX_LISTED) {
+          if (isPageFull(page.getIdsCount(), bytes[0])) {
             page.setMore(true);
             return false;
           }
+          bytes[0] += record.length;
           page.addIds(MvccKeys.leaseId(key))
               .addOwners(Objects.requireNonNullElse(lease.owner(), ""));
           return true;

@@ -138,7 +138,7 @@ final class MvccCommandExecutor {
     try {
       CommandResult.Builder result = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
       switch (command.getOpCase()) {
-        case TXN -> result.setTxn(transactions.execute(command.getTxn(), level3));
+        case TXN -> result.setTxn(transactions.execute(command.getTxn(), command.getLevel()));
         case COMPACT -> compaction.compact(command.getCompact().getRevision());
         case GRANT_LEASE -> {
           GrantLease grant = command.getGrantLease();

@@ -2,6 +2,7 @@ package dev.flotilla.mvcc;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.GetLease;
 import dev.flotilla.proto.mvcc.v1.ListLeases;
 import dev.flotilla.proto.mvcc.v1.Query;
@@ -101,7 +102,6 @@ final class MvccQueryExecutor {
     if (!TxnCheck.isReadOnly(txn)) {
       throw new RefusedException(Status.STATUS_INVALID, "a query cannot write");
     }
-    // Only deletes can be deferred, and a query contains none.
-    return transactions.execute(txn, /* mayDefer= */ false);
+    return transactions.execute(txn, Levels.NEWEST);
   }
 }

@@ -160,15 +160,23 @@ final class MvccState extends ReplicatedState {
     changes = 0;
   }
 
+  boolean isRevisionFull() {
+    return changes == settings.maxChanges();
+  }
+
+  RefusedException tooManyChanges() {
+    return new RefusedException(
+        Status.STATUS_TOO_LARGE, "more than " + changes + " keys would change at once");
+  }
+
   /**
    * Counts a change and returns its offset within the revision being written.
    *
    * @throws RefusedException when one revision would change too many keys
    */
   int nextChange() {
-    if (changes == settings.maxChanges()) {
-      throw new RefusedException(
-          Status.STATUS_TOO_LARGE, "more than " + changes + " keys would change at once");
+    if (isRevisionFull()) {
+      throw tooManyChanges();
     }
     if (changes == 0) {
       revision++;

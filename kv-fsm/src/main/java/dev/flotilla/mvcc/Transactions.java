@@ -1,6 +1,8 @@
 package dev.flotilla.mvcc;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.kv.state.ReplicatedState;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Compare;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeResponse;
@@ -30,6 +32,9 @@ final class Transactions {
   /** The maximum number of keys that one transaction may read. */
   private static final int MAX_KEYS = 100_000;
 
+  /** The maximum size of the keys, without values, that one transaction's deletes may return. */
+  private static final int MAX_PREVIOUS_KEY_BYTES = 8 << 20;
+
   /** The value that comparisons use for a key that does not exist. */
   private static final VersionedValue MISSING = new VersionedValue(0, 0, 0, 0, 0, new byte[0], 0);
 
@@ -51,12 +56,12 @@ final class Transactions {
   /**
    * Validates and executes a transaction.
    *
-   * @param mayDefer whether a large delete may use {@link DeferredDeletes}
+   * @param level the feature level in the command, on which the limits depend
    * @throws RefusedException if the transaction is rejected, possibly after some of its writes
    */
-  TxnResponse execute(TxnRequest txn, boolean mayDefer) {
+  TxnResponse execute(TxnRequest txn, int level) {
     TxnCheck.check(txn, state.settings().maxOperations());
-    return new Execution(mayDefer).run(txn);
+    return new Execution(level).run(txn);
   }
 
   private final class Execution {
@@ -64,14 +69,22 @@ final class Transactions {
         new RangeReader.ReadBudget(MAX_KEYS, state.settings().maxResultBytes());
 
     private final RangeReader.ReadBudget deleteBudget;
+
+    /** Whether a large delete may use {@link DeferredDeletes}. */
     private final boolean mayDefer;
+
     private long deletedBytes;
+
+    /** How much more of the deleted keys themselves may be returned. */
+    private long previousKeyBytesLeft;
 
     /** The comparison results of the transaction and its nested ones, in execution order. */
     private final Deque<Boolean> comparisonResults = new ArrayDeque<>();
 
-    Execution(boolean mayDefer) {
-      this.mayDefer = mayDefer;
+    Execution(int level) {
+      this.mayDefer = level >= Levels.V0_2;
+      // A session stores the result, so an older entry must still get the one that it had.
+      this.previousKeyBytesLeft = level >= Levels.V0_8 ? MAX_PREVIOUS_KEY_BYTES : Long.MAX_VALUE;
       this.deleteBudget =
           new RangeReader.ReadBudget(
               state.settings().maxChanges(), VersionedStore.maxDeletedBytes(mayDefer));
@@ -194,44 +207,89 @@ final class Transactions {
     }
 
     private DeleteRangeResponse delete(DeleteRangeRequest delete) {
-      DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
-      KeyInterval remaining = KeyInterval.of(delete.getKey(), delete.getRangeEnd());
-      while (remaining != null) {
-        remaining = deleteChunk(remaining, delete.getPrevKv(), response);
-      }
-      return response.setHeader(header()).build();
+      return new Deletion(delete.getPrevKv())
+          .run(KeyInterval.of(delete.getKey(), delete.getRangeEnd()))
+          .setHeader(header())
+          .build();
     }
 
-    /** Deletes as many keys as fit in memory. Returns the remaining interval, or null if none. */
-    private @Nullable KeyInterval deleteChunk(
-        KeyInterval interval, boolean returnPrevious, DeleteRangeResponse.Builder response) {
-      record Found(ByteString key, VersionedValue value) {}
-      List<Found> chunk = new ArrayList<>();
-      long[] bytesLeft = {mayDefer ? VersionedStore.DEFER_THRESHOLD_BYTES : Long.MAX_VALUE};
-      keys.scan(
-          interval,
-          state.revision(),
-          (key, value) -> {
-            spend(deleteBudget, value.valueBytes());
-            spend(budget, returnPrevious ? value.valueBytes() : 0);
-            chunk.add(new Found(key, value));
-            bytesLeft[0] -= value.valueBytes();
-            return bytesLeft[0] > 0;
-          });
-      for (Found found : chunk) {
+    /** Deletes the keys of one interval, in steps that fit into memory. */
+    private final class Deletion {
+      private record Found(ByteString key, VersionedValue value) {}
+
+      private final DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
+      private final List<Found> step = new ArrayList<>();
+      private final boolean returnsPrevious;
+      private long stepBytes;
+
+      /**
+       * The value bytes since a full revision was last checked for. The budgets are checked for
+       * every key, and the check that fails first decides the refusal, which a session stores.
+       */
+      private long uncheckedBytes;
+
+      private boolean exceedsRevision;
+
+      Deletion(boolean returnsPrevious) {
+        this.returnsPrevious = returnsPrevious;
+      }
+
+      DeleteRangeResponse.Builder run(KeyInterval interval) {
+        for (KeyInterval remaining = interval; ; ) {
+          keys.scan(remaining, state.revision(), this::collect);
+          boolean isLast = !isStepFull();
+          step.forEach(this::delete);
+          if (isLast || isCheckDue()) {
+            uncheckedBytes = 0;
+            if (exceedsRevision) {
+              throw state.tooManyChanges();
+            }
+          }
+          if (isLast) {
+            return response;
+          }
+          remaining = remaining.startingAt(KeyInterval.after(step.getLast().key()));
+          step.clear();
+          stepBytes = 0;
+        }
+      }
+
+      private boolean collect(ByteString key, VersionedValue value) {
+        spend(deleteBudget, value.valueBytes());
+        spend(budget, returnsPrevious ? value.valueBytes() : 0);
+        previousKeyBytesLeft -= returnsPrevious ? key.size() : 0;
+        if (previousKeyBytesLeft < 0) {
+          throw tooLarge();
+        }
+        step.add(new Found(key, value));
+        stepBytes += ReplicatedState.RECORD_OVERHEAD_BYTES + key.size() + value.valueBytes();
+        uncheckedBytes += value.valueBytes();
+        return !isStepFull();
+      }
+
+      private boolean isStepFull() {
+        return stepBytes >= ReplicatedState.STEP_BYTES || isCheckDue();
+      }
+
+      private boolean isCheckDue() {
+        return mayDefer && uncheckedBytes >= VersionedStore.DEFER_THRESHOLD_BYTES;
+      }
+
+      private void delete(Found found) {
+        exceedsRevision = state.isRevisionFull();
+        if (exceedsRevision) {
+          return;
+        }
         deletedBytes += found.value().valueBytes();
         store.delete(
             found.key(),
             found.value(),
             mayDefer && deletedBytes > VersionedStore.DEFER_THRESHOLD_BYTES);
-        if (returnPrevious) {
+        if (returnsPrevious) {
           response.addPrevKvs(found.value().toProto(found.key(), /* withValue= */ true));
         }
+        response.setDeleted(response.getDeleted() + 1);
       }
-      response.setDeleted(response.getDeleted() + chunk.size());
-      return bytesLeft[0] > 0
-          ? null
-          : interval.startingAt(KeyInterval.after(chunk.getLast().key()));
     }
 
     private static void spend(RangeReader.ReadBudget from, int bytes) {

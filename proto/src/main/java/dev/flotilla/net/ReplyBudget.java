@@ -86,6 +86,11 @@ public final class ReplyBudget {
       this.disconnect = disconnect;
     }
 
+    /** Returns the limit of all accounts together. */
+    public long budgetBytes() {
+      return maxBytes;
+    }
+
     /** Reserves memory for a reply that may be refused; false if too little is free. */
     public boolean tryReserve(int replyBytes) {
       long others = heldBytes.getAndAdd(replyBytes) - bytes.get();

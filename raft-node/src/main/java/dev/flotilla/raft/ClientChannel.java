@@ -1,5 +1,6 @@
 package dev.flotilla.raft;
 
+import dev.flotilla.net.Network;
 import dev.flotilla.proto.client.v1.Reply;
 
 /**
@@ -18,6 +19,11 @@ public interface ClientChannel {
   default boolean offer(Reply reply) {
     reply(reply);
     return true;
+  }
+
+  /** Returns the memory that the node has for the unread replies of all clients. */
+  default long maxUnreadBytes() {
+    return Network.MAX_CLIENT_INBOUND_BYTES;
   }
 
   /** Returns whether the client has left, so that its queries can be dropped. */

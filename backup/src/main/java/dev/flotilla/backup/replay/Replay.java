@@ -105,7 +105,7 @@ public final class Replay implements AutoCloseable {
 
   private void applyPage(List<CommittedEntry> page) throws ReplayException {
     try {
-      var _ = machine.apply(page);
+      var _ = machine.apply(page, /* maxResultBytes= */ 0);
     } catch (IllegalStateException | IllegalArgumentException e) {
       throw new ReplayException(
           "entries %d to %d of %s cannot be replayed: %s"

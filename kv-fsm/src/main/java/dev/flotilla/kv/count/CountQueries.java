@@ -93,12 +93,27 @@ public final class CountQueries {
 
   /** Subtracts the expired keys that are still stored. Returns false if it cannot find them all. */
   private boolean subtractExpired(DatabaseTotals totals, long nowMillis) {
-    List<ExpiryIndex.DueEntry> entries = records.expiry().due(nowMillis, MAX_DUE_RECORDS + 1);
     // Keys in a moving slot must not expire, so their due entries are taken out of the index, and
     // reinserted after the move.
-    if (entries.size() > MAX_DUE_RECORDS || state.deferredExpiry().hasEntriesToReinsert()) {
+    if (state.deferredExpiry().hasEntriesToReinsert()) {
       return false;
     }
+    int[] found = {0};
+    records
+        .expiry()
+        .forEachDue(
+            nowMillis,
+            MAX_DUE_RECORDS + 1,
+            entries -> {
+              found[0] += entries.size();
+              if (found[0] <= MAX_DUE_RECORDS) {
+                subtract(totals, entries);
+              }
+            });
+    return found[0] <= MAX_DUE_RECORDS;
+  }
+
+  private void subtract(DatabaseTotals totals, List<ExpiryIndex.DueEntry> entries) {
     for (ExpiryIndex.DueEntry due : entries) {
       byte[] key = due.recordKey();
       int database = DueKeyCounter.databaseOf(key);
@@ -109,7 +124,6 @@ public final class CountQueries {
         totals.add(-1, database, due.atMillis());
       }
     }
-    return true;
   }
 
   /**

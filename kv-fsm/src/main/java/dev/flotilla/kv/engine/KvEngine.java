@@ -147,6 +147,24 @@ public interface KvEngine extends AutoCloseable {
   /** Applies all operations atomically. */
   void write(KvWrites writes);
 
+  /** Like {@link #write}, for a batch of any size. Its keys are distinct, and in order. */
+  default void ingest(KvWrites sorted) {
+    write(sorted);
+  }
+
+  /**
+   * Returns how much heap the caller's next batch may take. The rest of a larger one belongs in a
+   * {@linkplain #openScratch scratch store}. An engine that keeps its data in the heap has none.
+   */
+  default long maxBatchBytes() {
+    return Long.MAX_VALUE;
+  }
+
+  /** Opens an empty store on the same disk, which is deleted when it is closed or after a crash. */
+  default KvEngine openScratch() {
+    throw new UnsupportedOperationException("this engine holds a batch of any size in the heap");
+  }
+
   /** Returns whether a write to the disk was put off until the next {@link #write}. */
   default boolean hasDeferredWrite() {
     return false;

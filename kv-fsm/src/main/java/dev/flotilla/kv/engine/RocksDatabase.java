@@ -86,6 +86,7 @@ final class RocksDatabase implements AutoCloseable {
   private static final byte[] NO_BUFFER = {};
 
   private final Deque<AutoCloseable> handles = new ArrayDeque<>();
+  final Options options;
   final RocksDB db;
   final ReadOptions readOptions;
   private final WriteOptions unlogged;
@@ -110,7 +111,7 @@ final class RocksDatabase implements AutoCloseable {
     log.deleteUntrustedFiles();
     boolean opened = false;
     try {
-      Options options =
+      options =
           options(resources, staggerIndex).setCreateIfMissing(create).setErrorIfExists(create);
       SstFileManager files =
           register(

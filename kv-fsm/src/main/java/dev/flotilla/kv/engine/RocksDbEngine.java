@@ -48,6 +48,10 @@ public final class RocksDbEngine implements KvEngine {
   /** Pause between two attempts of a write that waits for a flush or compaction. */
   private static final long STALL_NANOS = 1_000_000L;
 
+  /** Several groups may apply a batch at once, and each also holds its entries and results. */
+  private static final long MAX_BATCH_BYTES =
+      Math.clamp(Runtime.getRuntime().maxMemory() / 16, 8 << 20, 128 << 20);
+
   private final Path root;
   private final String directory;
   private final RocksDbResources resources;
@@ -57,6 +61,8 @@ public final class RocksDbEngine implements KvEngine {
   private volatile RocksDatabase database;
   private long skippedTombstones;
   private boolean closed;
+  private boolean isScratch;
+  private long scratchStores;
 
   /** The number of completed writes. */
   private final AtomicLong writeCount = new AtomicLong();
@@ -252,6 +258,64 @@ public final class RocksDbEngine implements KvEngine {
     }
   }
 
+  @Override
+  public void ingest(KvWrites sorted) {
+    String tables = directory + "/ingest";
+    try {
+      flush(); // RocksDB would do that too, but wait for ever on a full disk
+      ingest(sorted, root.resolve(tables));
+    } catch (EngineException e) {
+      throw noSpaceOr(e);
+    } finally {
+      deleteScratch(tables);
+    }
+  }
+
+  private void ingest(KvWrites sorted, Path tables) {
+    try (RocksDbIngestion ingestion = new RocksDbIngestion(database.options, tables)) {
+      Files.createDirectories(tables);
+      long bytes = ingestion.run(database.db, sorted);
+      writeCount.incrementAndGet();
+      database.reclaimer.recordWrite(bytes, /* newBytes= */ 0);
+    } catch (IOException | RocksDBException e) {
+      throw failed("cannot ingest", e);
+    }
+  }
+
+  @Override
+  public long maxBatchBytes() {
+    return MAX_BATCH_BYTES;
+  }
+
+  /** The next start deletes what a crash leaves, as it does all but the active generation. */
+  @Override
+  public KvEngine openScratch() {
+    String name = directory + "/spill-" + ++scratchStores;
+    try {
+      RocksDbEngine scratch = new RocksDbEngine(root, name, resources, 0, () -> false);
+      scratch.isScratch = true;
+      return scratch;
+    } catch (EngineException e) {
+      deleteScratch(name);
+      throw noSpaceOr(e);
+    }
+  }
+
+  private void deleteScratch(String name) {
+    try {
+      FileTree.delete(root.resolve(name));
+    } catch (IOException e) {
+      LOG.warn("cannot delete {} before the next start: {}", name, e.toString());
+    }
+  }
+
+  /** For a failure that has changed nothing, so that the caller can try again on a full disk. */
+  private RuntimeException noSpaceOr(EngineException failure) {
+    return DiskFullException.isCauseOf(failure)
+        ? new NoSpaceException("no room for a large batch (store " + directory + ")", failure)
+        : failure;
+  }
+
   /** Returns whether one of RocksDB's own compactions is due or running. */
   boolean isCompacting() throws RocksDBException {
     return database.db.getLongProperty("rocksdb.compaction-pending") > 0
@@ -376,6 +440,9 @@ public final class RocksDbEngine implements KvEngine {
     if (!closed) {
       closed = true;
       database.close();
+      if (isScratch) {
+        deleteScratch(directory);
+      }
     }
   }
 

@@ -140,6 +140,7 @@ final class SparseRanges {
     private byte[] start;
     private long tombstonesAtStart = source.skippedTombstoneCount();
     private boolean stopped;
+    private long keyBytes;
 
     RangeRecorder(byte[] start, KvEngine.Visitor visitor) {
       this.start = start;
@@ -149,8 +150,9 @@ final class SparseRanges {
     @Override
     public boolean visit(byte[] key, byte[] value) {
       keys.add(key);
+      keyBytes += key.length;
       stopped = !visitor.visit(key, value);
-      if (stopped || keys.size() == CHUNK_KEYS) {
+      if (stopped || keys.size() == CHUNK_KEYS || keyBytes >= maxBytes) {
         endChunk(Arrays.copyOf(key, key.length + 1));
       }
       return !stopped;
@@ -164,6 +166,7 @@ final class SparseRanges {
       start = end;
       tombstonesAtStart = tombstones;
       keys.clear();
+      keyBytes = 0;
     }
   }
 

@@ -373,6 +373,25 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   @Override
+  public void ingest(KvWrites sorted) {
+    checkOpen();
+    writeAll();
+    engine.ingest(sorted);
+    cache.clear();
+    sparseRanges.clear();
+  }
+
+  @Override
+  public long maxBatchBytes() {
+    return engine.maxBatchBytes();
+  }
+
+  @Override
+  public KvEngine openScratch() {
+    return engine.openScratch();
+  }
+
+  @Override
   public void flush() {
     checkOpen();
     writeAll();

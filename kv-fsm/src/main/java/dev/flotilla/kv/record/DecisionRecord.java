@@ -10,8 +10,7 @@ import java.util.List;
  * The commit record of a two-phase commit. The record states that a transaction attempt has
  * committed, and lists the locks whose writes must be applied, by slot and lock number.
  */
-public record DecisionRecord(long decidedAtMillis, List<SlotLock> locks, byte[] bytes)
-    implements RecordValue {
+public record DecisionRecord(long decidedAtMillis, byte[] bytes) implements RecordValue {
 
   public static DecisionRecord of(long decidedAtMillis, List<SlotLock> locks) {
     RecordWriter writer = new RecordWriter(32).writeByte(RecordFormat.VERSION);
@@ -21,13 +20,18 @@ public record DecisionRecord(long decidedAtMillis, List<SlotLock> locks, byte[] 
   }
 
   public static DecisionRecord parse(byte[] bytes) {
+    return new DecisionRecord(new RecordReader(bytes, RecordFormat.VERSION).readNumber(), bytes);
+  }
+
+  /** Decodes the locks, which would take ten times the record's size if they were kept. */
+  public List<SlotLock> locks() {
     RecordReader reader = new RecordReader(bytes, RecordFormat.VERSION);
-    long decidedAtMillis = reader.readNumber();
+    reader.readNumber();
     List<SlotLock> locks = new ArrayList<>();
     while (!reader.atEnd()) {
       locks.add(
           SlotLock.newBuilder().setSlot(reader.readInt()).setNumber(reader.readNumber()).build());
     }
-    return new DecisionRecord(decidedAtMillis, locks, bytes);
+    return locks;
   }
 }

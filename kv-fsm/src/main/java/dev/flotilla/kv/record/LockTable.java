@@ -146,7 +146,9 @@ public final class LockTable {
       SlotLock lock = list(recordKey, after.number(), after.preparedAtMillis());
       Attempt attempt = KeyCodec.attemptOf(recordKey);
       for (LockRecord.Entry entry : after.entries()) {
-        add(new KeyLock(entry.key(), attempt, lock, entry.writes(), entry.expiresAtMillis()));
+        // The key of a command would keep all of it in memory, with its values.
+        ByteString key = ByteString.copyFrom(entry.key().asReadOnlyByteBuffer());
+        add(new KeyLock(key, attempt, lock, entry.writes(), entry.expiresAtMillis()));
         keyBytes += entry.key().size();
       }
     }

@@ -30,6 +30,9 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   /** The minimum interval between expiry ticks in an idle group. Expired records await a tick. */
   private static final long MIN_TICK_INTERVAL_MILLIS = 100;
 
+  /** A result up to this size is always kept, because it takes less than its request did. */
+  private static final int SMALL_RESULT_BYTES = 256;
+
   private final KvEngine engine;
   private final S state;
   private final ExpiryIndex expiry;
@@ -40,13 +43,14 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   private boolean failed;
 
   private boolean reclaimRequested;
+  private long resultBytesLeft;
 
   /** Loads the state from the engine. Closing the state machine closes the engine. */
   protected EngineStateMachine(KvEngine engine, Function<KvEngine, S> load) {
     this.engine = engine;
     try {
       state = load.apply(engine);
-      expiry = new ExpiryIndex(state.stagedWrites());
+      expiry = new ExpiryIndex(state);
     } catch (RuntimeException e) {
       // No other object closes the engine, and its directory must be unlocked for the next attempt.
       engine.close();
@@ -116,6 +120,11 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
 
   @Override
   public final List<List<byte[]>> apply(List<CommittedEntry> entries) {
+    return apply(entries, Long.MAX_VALUE);
+  }
+
+  @Override
+  public final List<List<byte[]>> apply(List<CommittedEntry> entries, long maxResultBytes) {
     checkUsable();
     if (entries.isEmpty()) {
       return List.of();
@@ -124,16 +133,17 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     // changes in memory, and checkUsable() must then reject all later calls.
     failed = true;
     List<List<byte[]>> results = new ArrayList<>(entries.size());
-    AppliedPosition position = state.applied();
-    for (CommittedEntry entry : entries) {
-      if (entry.index() != position.index() + 1 || entry.term() < position.term()) {
-        throw new IllegalArgumentException(
-            "entry " + entry.index() + "/" + entry.term() + " does not follow " + position);
-      }
-      results.add(applyEntry(entry));
-      position = new AppliedPosition(entry.index(), entry.term());
-    }
+    resultBytesLeft = maxResultBytes;
     try {
+      AppliedPosition position = state.applied();
+      for (CommittedEntry entry : entries) {
+        if (entry.index() != position.index() + 1 || entry.term() < position.term()) {
+          throw new IllegalArgumentException(
+              "entry " + entry.index() + "/" + entry.term() + " does not follow " + position);
+        }
+        results.add(applyEntry(entry));
+        position = new AppliedPosition(entry.index(), entry.term());
+      }
       state.commit(position);
     } catch (NoSpaceException e) {
       // The batch's writes are only staged, so drop them. The node applies these entries again.
@@ -159,7 +169,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     long additionsBefore = expiry.additions();
     List<byte[]> results = new ArrayList<>(entry.commands().size());
     for (byte[] command : entry.commands()) {
-      results.add(execute(command, entry.fromClients()));
+      results.add(keepIfRoom(execute(command, entry.fromClients())));
     }
     endEntry();
     int added = (int) (expiry.additions() - additionsBefore) + newParts();
@@ -170,11 +180,24 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     return results;
   }
 
-  private void sweepUpTo(int records) {
-    if (records == 0) {
-      return;
+  private byte[] keepIfRoom(byte[] result) {
+    if (result.length <= SMALL_RESULT_BYTES) {
+      return result;
     }
-    List<ExpiryIndex.DueEntry> due = expiry.due(state.clockMillis(), records);
+    if (resultBytesLeft <= 0) {
+      return DROPPED_RESULT;
+    }
+    resultBytesLeft -= result.length;
+    return result;
+  }
+
+  private void sweepUpTo(int records) {
+    if (records > 0) {
+      expiry.forEachDue(state.clockMillis(), records, this::sweepAll);
+    }
+  }
+
+  private void sweepAll(List<ExpiryIndex.DueEntry> due) {
     if (due.size() > 1) {
       prefetchRecords(() -> due.stream().map(ExpiryIndex.DueEntry::recordKey).toList());
     }
@@ -297,7 +320,11 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   @Override
   public final void close() {
     onClosed();
-    engine.close();
+    try {
+      state.stagedWrites().discard(); // a failed batch may have left scratch stores open
+    } finally {
+      engine.close();
+    }
   }
 
   /** Throws if an earlier apply or install failed and left the state inconsistent (H30). */

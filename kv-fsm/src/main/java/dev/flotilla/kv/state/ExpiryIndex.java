@@ -1,11 +1,16 @@
 package dev.flotilla.kv.state;
 
+import dev.flotilla.kv.engine.HashedKey;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An index of records by expiry time. The index is derived from the records, so it is not part of
@@ -14,6 +19,7 @@ import java.util.TreeSet;
  */
 public final class ExpiryIndex {
   private static final byte[] EMPTY = new byte[0];
+  private static final Due NONE_DUE = new Due(List.of(), /* isCut= */ false);
 
   /** The size of the keys that a scan reads beyond those that were asked for. */
   private static final int BACKLOG_BYTES = 24 << 10;
@@ -21,11 +27,19 @@ public final class ExpiryIndex {
   /** An index entry whose expiry time has been reached. */
   public record DueEntry(long atMillis, byte[] recordKey) {}
 
+  /**
+   * The first entries that have expired, earliest first.
+   *
+   * @param isCut whether the size of the keys has ended the list, so that more may have expired
+   */
+  public record Due(List<DueEntry> entries, boolean isCut) {}
+
   /** A listener that is called before an entry is added ({@code present} is true) or removed. */
   public interface Listener {
     void beforeChange(byte[] indexKey, boolean present);
   }
 
+  private final ReplicatedState state;
   private final WriteBatch staged;
 
   private Listener listener = (_, _) -> {};
@@ -46,8 +60,12 @@ public final class ExpiryIndex {
 
   private long backlogRollbacks;
 
-  public ExpiryIndex(WriteBatch staged) {
-    this.staged = staged;
+  /** The entries that were added during a {@link #forEachDue} of several steps, or else null. */
+  private @Nullable Set<HashedKey> addedMeanwhile;
+
+  public ExpiryIndex(ReplicatedState state) {
+    this.state = state;
+    this.staged = state.stagedWrites();
   }
 
   public void setListener(Listener listener) {
@@ -71,6 +89,9 @@ public final class ExpiryIndex {
     byte[] key = RecordKeys.expiry(atMillis, recordKey);
     listener.beforeChange(key, /* present= */ true);
     staged.putNew(key, EMPTY);
+    if (addedMeanwhile != null) {
+      addedMeanwhile.add(new HashedKey(key));
+    }
     if (!backlog.isEmpty() && Arrays.compareUnsigned(key, backlog.last()) < 0) {
       backlog.tailSet(key).clear();
     }
@@ -92,10 +113,52 @@ public final class ExpiryIndex {
     }
   }
 
-  /** Returns up to {@code limit} entries that have expired at the given time, earliest first. */
-  public List<DueEntry> due(long clockMillis, int limit) {
+  /**
+   * Passes up to {@code limit} entries that have expired at the given time, earliest first, in
+   * steps of a limited size. The consumer may remove them, and add others, which are not passed. So
+   * the size of the steps affects no result.
+   */
+  public void forEachDue(long clockMillis, int limit, Consumer<List<DueEntry>> step) {
+    Due first = due(clockMillis, limit);
+    if (!first.isCut()) {
+      step.accept(first.entries());
+      return;
+    }
+    Set<HashedKey> added = new HashSet<>();
+    addedMeanwhile = added;
+    try {
+      step.accept(first.entries());
+      DueEntry last = first.entries().getLast();
+      int[] left = {limit - first.entries().size()};
+      state.scanInSteps(
+          RecordKeys.after(RecordKeys.expiry(last.atMillis(), last.recordKey())),
+          RecordKeys.expiry(clockMillis + 1, EMPTY),
+          Integer.MAX_VALUE,
+          records -> {
+            List<DueEntry> entries =
+                records.stream()
+                    .map(ReplicatedState.Stored::key)
+                    .filter(key -> !added.contains(new HashedKey(key)))
+                    .limit(left[0])
+                    .map(ExpiryIndex::entryOf)
+                    .toList();
+            step.accept(entries);
+            left[0] -= entries.size();
+            return left[0] > 0;
+          });
+    } finally {
+      addedMeanwhile = null;
+    }
+  }
+
+  private static DueEntry entryOf(byte[] indexKey) {
+    return new DueEntry(RecordKeys.expiryMillis(indexKey), RecordKeys.expiringRecord(indexKey));
+  }
+
+  /** Returns up to {@code limit} entries that have expired at the given time. */
+  public Due due(long clockMillis, int limit) {
     if (clockMillis < floorMillis) {
-      return List.of();
+      return NONE_DUE;
     }
     if (backlogRollbacks != staged.rollbacks()) {
       backlogRollbacks = staged.rollbacks();
@@ -108,14 +171,15 @@ public final class ExpiryIndex {
     }
     floorExact = true;
     List<DueEntry> due = new ArrayList<>();
+    long bytes = 0;
     for (byte[] key : backlog) {
-      long atMillis = RecordKeys.expiryMillis(key);
-      if (atMillis > clockMillis || due.size() == limit) {
+      if (RecordKeys.expiryMillis(key) > clockMillis || due.size() == limit) {
         break;
       }
-      due.add(new DueEntry(atMillis, RecordKeys.expiringRecord(key)));
+      due.add(entryOf(key));
+      bytes += key.length;
     }
-    return due;
+    return new Due(due, due.size() < limit && bytes >= ReplicatedState.STEP_BYTES);
   }
 
   private void readBacklog(long clockMillis, int limit) {
@@ -123,6 +187,7 @@ public final class ExpiryIndex {
     long from = floorMillis;
     floorMillis = Long.MAX_VALUE;
     int[] extraBytes = {0};
+    int[] bytes = {0};
     // The scan stays within the index's area (its key prefix).
     staged.scanArea(
         RecordKeys.expiry(from, EMPTY),
@@ -131,7 +196,11 @@ public final class ExpiryIndex {
           long atMillis = RecordKeys.expiryMillis(key);
           floorMillis = Math.min(floorMillis, atMillis);
           extraBytes[0] += backlog.size() < limit ? 0 : key.length;
-          return atMillis <= clockMillis && extraBytes[0] <= BACKLOG_BYTES && backlog.add(key);
+          bytes[0] += key.length;
+          return atMillis <= clockMillis
+              && extraBytes[0] <= BACKLOG_BYTES
+              && backlog.add(key)
+              && bytes[0] < ReplicatedState.STEP_BYTES;
         });
   }
 

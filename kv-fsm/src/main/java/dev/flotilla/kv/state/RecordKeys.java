@@ -53,6 +53,11 @@ public final class RecordKeys {
     return Arrays.copyOfRange(indexKey, EXPIRY_PREFIX_BYTES, indexKey.length);
   }
 
+  /** Returns the least key that is greater than the given one. */
+  public static byte[] after(byte[] key) {
+    return Arrays.copyOf(key, key.length + 1);
+  }
+
   public static int area(byte[] key) {
     return (key[0] & 0xFF) << 8 | (key[1] & 0xFF);
   }

@@ -4,6 +4,7 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +14,12 @@ import org.jspecify.annotations.Nullable;
  * used to detect diverged replicas.
  */
 public abstract class ReplicatedState {
+  /** The size after which a list of keys or records ends, and is worked off before the next. */
+  public static final int STEP_BYTES = 1 << 20;
+
+  /** The heap that an element of such a list takes besides its bytes. */
+  public static final int RECORD_OVERHEAD_BYTES = 96;
+
   private static final int VERSION = 1;
 
   /** Upper limit of the replicated clock (the year 144,683), whatever timestamp a leader sets. */
@@ -20,6 +27,7 @@ public abstract class ReplicatedState {
 
   private final WriteBatch staged;
   private final List<Runnable> beforeCommit = new ArrayList<>();
+  private final List<Runnable> onDiscard = new ArrayList<>();
   private AppliedPosition applied = AppliedPosition.NONE;
   private long clockMillis;
   private long digest;
@@ -63,8 +71,14 @@ public abstract class ReplicatedState {
 
   /** Discards staged changes and reloads the engine's state. */
   public void discardStaged() {
+    onDiscard.forEach(Runnable::run);
     staged.discard();
     load();
+  }
+
+  /** Registers a hook that drops what a {@link #beforeCommit} hook would have staged. */
+  final void onDiscard(Runnable action) {
+    onDiscard.add(action);
   }
 
   /** Sets a savepoint for {@link #rollback}, which is valid until the next savepoint or commit. */
@@ -108,6 +122,40 @@ public abstract class ReplicatedState {
   public final void scanWithinPrefix(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
     staged.scanArea(from, to, visitor);
   }
+
+  /**
+   * Visits up to {@code limit} records like {@link #scanWithinPrefix}, but reads them in steps of
+   * about {@link #STEP_BYTES}, so that the visitor may write. It must not change a record of the
+   * range that it has not been given yet.
+   *
+   * @param step receives each step's records, and returns whether to continue
+   */
+  public final void scanInSteps(
+      byte[] from, byte @Nullable [] to, int limit, Predicate<List<Stored>> step) {
+    int left = limit;
+    for (byte[] next = from; left > 0; ) {
+      List<Stored> records = new ArrayList<>();
+      int wanted = left;
+      long[] bytes = {0};
+      staged.scanArea(
+          next,
+          to,
+          (key, value) -> {
+            records.add(new Stored(key, value));
+            bytes[0] += RECORD_OVERHEAD_BYTES + key.length + value.length;
+            return records.size() < wanted && bytes[0] < STEP_BYTES;
+          });
+      if (records.isEmpty() || !step.test(records) || bytes[0] < STEP_BYTES) {
+        return;
+      }
+      left -= records.size();
+      next = RecordKeys.after(records.getLast().key());
+    }
+  }
+
+  /** A record under its storage key. */
+  @SuppressWarnings("ArrayRecordComponent")
+  public record Stored(byte[] key, byte[] value) {}
 
   /** Replaces a replicated record, and returns the digest's change. Null stands for absent. */
   public final long replace(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {

@@ -32,6 +32,11 @@ import org.jspecify.annotations.Nullable;
  * <p>The expiry sweep only reclaims space, and changes no response.
  */
 public final class SessionTable {
+  /**
+   * The cache is staged when it has taken in this much, so that it holds about one session more.
+   */
+  private static final int MAX_CACHED_BYTES = 4 << 20;
+
   private static final Answer OUT_OF_RANGE = new Invalid("the sequence number is out of range");
 
   private final ReplicatedState state;
@@ -45,6 +50,9 @@ public final class SessionTable {
    */
   private final SequencedMap<ByteBuffer, CachedSession> cache = new LinkedHashMap<>();
 
+  /** An upper bound of the cached records and responses. */
+  private long cachedBytes;
+
   /** {@code limits} supplies the current limits for each command. */
   public SessionTable(
       ReplicatedState state, ExpiryIndex expiry, Supplier<? extends SessionLimits> limits) {
@@ -52,6 +60,7 @@ public final class SessionTable {
     this.expiry = expiry;
     this.limits = limits;
     state.beforeCommit(this::flush);
+    state.onDiscard(cache::clear);
   }
 
   /**
@@ -138,7 +147,11 @@ public final class SessionTable {
       }
       stage(key, found);
     }
+    if (cachedBytes > MAX_CACHED_BYTES) {
+      flush();
+    }
     found = read(key);
+    cachedBytes += found.record == null ? 0 : 2L * found.record.length; // stored and decoded
     cache.put(id, found);
     return found;
   }
@@ -161,6 +174,7 @@ public final class SessionTable {
 
   private void storeResponse(CachedSession found, NumberedCommand command, byte[] response) {
     Session session = found.session;
+    cachedBytes += response.length;
     session.addResponse(
         command.seq(),
         response,
@@ -185,6 +199,7 @@ public final class SessionTable {
       Map.Entry<ByteBuffer, CachedSession> first = cache.pollFirstEntry();
       stage(first.getKey().array(), first.getValue());
     }
+    cachedBytes = 0;
   }
 
   /**

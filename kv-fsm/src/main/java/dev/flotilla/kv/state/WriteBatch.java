@@ -6,6 +6,7 @@ import dev.flotilla.kv.engine.MergingIterator;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,14 +22,15 @@ import org.jspecify.annotations.Nullable;
  * Stages the changes of a batch of log entries on top of the storage engine. Each command reads the
  * batch's earlier writes, so two compare-and-sets on one key cannot both succeed (H37).
  *
- * <p>One command may change hundreds of thousands of records, whose maps would not fit a small
- * node's heap. So a large batch moves its changes into {@linkplain SortedRun sorted runs}.
+ * <p>A small command may change any amount of data. So the changes {@linkplain SpilledWrites spill}
+ * to the disk whenever they reach {@link KvEngine#maxBatchBytes}, which affects no result.
  */
 public final class WriteBatch implements KvEngine.KvWrites {
-  private static final int RUN_RECORDS = 32_768;
+  /** The heap that a change takes in the maps, besides its key and value. */
+  private static final int CHANGE_BYTES = 160;
 
   private final KvEngine engine;
-  private final int runRecords;
+  private final long maxHeapBytes;
 
   private static final class Change {
     final byte[] key;
@@ -43,11 +45,16 @@ public final class WriteBatch implements KvEngine.KvWrites {
     }
   }
 
-  /** The changes that are newer than the runs, in the order in which they first came. */
+  /** The changes that are newer than the spilled ones, in the order in which they first came. */
   private SequencedMap<HashedKey, Change> staged = new LinkedHashMap<>();
 
-  /** The changes that have left {@link #staged}, oldest first. */
-  private final List<SortedRun> runs = new ArrayList<>();
+  private final SpilledWrites spilled;
+
+  /** An estimate of the heap that {@link #staged} and the undo log take. */
+  private long heapBytes;
+
+  /** The scans in progress, under which nothing may spill. */
+  private int openScans;
 
   /**
    * The staged records in key order, grouped by the first two bytes of their keys. Most batches are
@@ -59,7 +66,9 @@ public final class WriteBatch implements KvEngine.KvWrites {
   private final List<Map.Entry<Change, byte[]>> replaced = new ArrayList<>();
 
   private int stagedAtSavepoint;
-  private int runsAtSavepoint;
+
+  /** Whether the newest layer of {@link #spilled} has just the changes since the savepoint. */
+  private boolean hasSpilledSinceSavepoint;
 
   /** The change that {@link #replay} is visiting, which saves {@link #isShortLived} a lookup. */
   private @Nullable Change replayed;
@@ -70,29 +79,18 @@ public final class WriteBatch implements KvEngine.KvWrites {
   private long newBytes;
 
   WriteBatch(KvEngine engine) {
-    this(engine, RUN_RECORDS);
-  }
-
-  WriteBatch(KvEngine engine, int runRecords) {
     this.engine = engine;
-    this.runRecords = runRecords;
+    this.maxHeapBytes = engine.maxBatchBytes();
+    this.spilled = new SpilledWrites(engine::openScratch);
   }
 
   public byte @Nullable [] get(byte[] key) {
     Change change = staged.isEmpty() ? null : staged.get(new HashedKey(key));
-    byte[] value = change == null ? getFromRuns(key) : change.value;
+    byte[] value = change == null ? spilled.get(key) : change.value;
     if (value == null) {
       return engine.get(key);
     }
     return KvEngine.isAbsent(value) ? null : value;
-  }
-
-  private byte @Nullable [] getFromRuns(byte[] key) {
-    byte[] value = null;
-    for (int i = runs.size() - 1; i >= 0 && value == null; i--) {
-      value = runs.get(i).get(key);
-    }
-    return value;
   }
 
   public void put(byte[] key, byte[] value) {
@@ -104,28 +102,47 @@ public final class WriteBatch implements KvEngine.KvWrites {
   }
 
   private void put(Change change, byte[] value) {
-    if (hasSavepoint && change.value != null) {
+    if (change.value == null) {
+      heapBytes += CHANGE_BYTES + change.key.length;
+    } else if (hasSavepoint) {
       replaced.add(Map.entry(change, change.value));
+    } else {
+      heapBytes -= change.value.length;
     }
+    heapBytes += value.length;
     change.value = value;
     if (sorted != null) {
       areaOf(change.key).put(change.key, value);
     }
-    moveToRunIfMany();
+    if (heapBytes > maxHeapBytes && openScans == 0) {
+      spill();
+    }
   }
 
-  /** Moves only the keys that are new since the savepoint, so that a rollback can drop the run. */
-  private void moveToRunIfMany() {
-    if (staged.size() - stagedAtSavepoint < runRecords) {
+  /** Moves all changes out of the heap. */
+  private void spill() {
+    if (hasSavepoint && !hasSpilledSinceSavepoint) {
+      spillStateAtSavepoint();
+      spilled.beginLayer();
+      hasSpilledSinceSavepoint = true;
+    }
+    spilled.add(this::replay);
+    clearHeap();
+  }
+
+  private void spillStateAtSavepoint() {
+    if (stagedAtSavepoint == 0) {
       return;
     }
-    List<Map.Entry<byte[], byte[]>> changes = new ArrayList<>();
-    while (staged.size() > stagedAtSavepoint) {
-      Change change = staged.pollLastEntry().getValue();
-      changes.add(Map.entry(change.key, Objects.requireNonNull(change.value)));
-    }
-    runs.add(new SortedRun(changes));
-    sorted = null;
+    Map<Change, byte[]> earliest = new IdentityHashMap<>();
+    replaced.forEach(undo -> earliest.putIfAbsent(undo.getKey(), undo.getValue()));
+    spilled.add(sink ->
+        staged.values().stream()
+            .limit(stagedAtSavepoint)
+            .forEach(change ->
+                sink.accept(
+                    change.key,
+                    earliest.getOrDefault(change, Objects.requireNonNull(change.value)))));
   }
 
   /** Stages a record whose key is known to be absent, and counts it in {@link #newBytes}. */
@@ -141,7 +158,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
    */
   public void putShortLived(byte[] key, byte[] value) {
     Change change = changeOf(key);
-    change.isShortLived |= change.value == null && runs.isEmpty();
+    change.isShortLived |= change.value == null && spilled.isEmpty();
     put(change, value);
   }
 
@@ -160,12 +177,18 @@ public final class WriteBatch implements KvEngine.KvWrites {
 
   /** Sets a savepoint for {@link #rollback}. */
   void setSavepoint() {
-    hasSavepoint = true;
+    if (heapBytes > maxHeapBytes / 2) {
+      // Between commands a spill needs no new layer.
+      hasSavepoint = false;
+      spill();
+    }
+    for (int i = 0; i < replaced.size(); i++) {
+      heapBytes -= replaced.get(i).getValue().length;
+    }
     replaced.clear();
-    stagedAtSavepoint = 0;
-    moveToRunIfMany();
+    hasSavepoint = true;
+    hasSpilledSinceSavepoint = false;
     stagedAtSavepoint = staged.size();
-    runsAtSavepoint = runs.size();
   }
 
   /** Returns the number of rollbacks so far, each of which invalidates what readers have cached. */
@@ -175,20 +198,22 @@ public final class WriteBatch implements KvEngine.KvWrites {
 
   void rollback() {
     rollbacks++;
-    if (runs.size() > runsAtSavepoint) {
-      runs.subList(runsAtSavepoint, runs.size()).clear();
-      sorted = null;
+    if (hasSpilledSinceSavepoint) {
+      spilled.dropLayer();
     }
     for (Map.Entry<Change, byte[]> undo : replaced.reversed()) {
+      heapBytes -= Objects.requireNonNull(undo.getKey().value).length;
       undo.getKey().value = undo.getValue();
       if (sorted != null) {
         areaOf(undo.getKey().key).put(undo.getKey().key, undo.getValue());
       }
     }
+    replaced.clear();
     while (staged.size() > stagedAtSavepoint) {
-      byte[] key = staged.pollLastEntry().getValue().key;
+      Change change = staged.pollLastEntry().getValue();
+      heapBytes -= CHANGE_BYTES + change.key.length + Objects.requireNonNull(change.value).length;
       if (sorted != null) {
-        areaOf(key).remove(key);
+        areaOf(change.key).remove(change.key);
       }
     }
     setSavepoint();
@@ -204,21 +229,14 @@ public final class WriteBatch implements KvEngine.KvWrites {
       engine.scan(from, end, visitor); // a query must not make the next batch sort its records
       return;
     }
-    MergingIterator.scan(
-        MergingIterator.range(areaOf(from), from, end).entrySet().iterator(),
-        lower -> scanRuns(runs.size(), from, end, lower),
-        visitor);
-  }
-
-  /** Visits the engine's entries as so many of the oldest runs have changed them. */
-  private void scanRuns(int count, byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
-    if (count == 0) {
-      engine.scan(from, to, visitor);
-    } else {
+    openScans++;
+    try {
       MergingIterator.scan(
-          runs.get(count - 1).range(from, to),
-          lower -> scanRuns(count - 1, from, to, lower),
+          MergingIterator.range(areaOf(from), from, end).entrySet().iterator(),
+          lower -> spilled.scan(from, end, stored -> engine.scan(from, end, stored), lower),
           visitor);
+    } finally {
+      openScans--;
     }
   }
 
@@ -250,12 +268,12 @@ public final class WriteBatch implements KvEngine.KvWrites {
 
   @Override
   public boolean isEmpty() {
-    return staged.isEmpty() && runs.isEmpty();
+    return staged.isEmpty() && spilled.isEmpty();
   }
 
+  /** Passes the changes that are in the heap. */
   @Override
   public void replay(BiConsumer<byte[], byte[]> sink) {
-    runs.forEach(run -> run.replay(sink));
     for (Change change : staged.values()) {
       replayed = change;
       sink.accept(change.key, Objects.requireNonNull(change.value));
@@ -269,7 +287,13 @@ public final class WriteBatch implements KvEngine.KvWrites {
   }
 
   void commit() {
-    engine.write(this);
+    if (spilled.isEmpty()) {
+      engine.write(this);
+    } else {
+      spilled.add(this::replay);
+      clearHeap();
+      engine.ingest(spilled);
+    }
     engine.recordFreedBytes(freedBytes);
     discard();
   }
@@ -277,13 +301,18 @@ public final class WriteBatch implements KvEngine.KvWrites {
   void discard() {
     freedBytes = 0;
     newBytes = 0;
+    hasSavepoint = false;
+    hasSpilledSinceSavepoint = false;
+    clearHeap();
+    spilled.close();
+  }
+
+  private void clearHeap() {
     sorted = null;
     replayed = null;
-    hasSavepoint = false;
     replaced.clear();
-    runs.clear();
     stagedAtSavepoint = 0;
-    runsAtSavepoint = 0;
+    heapBytes = 0;
     // A new map is cheaper, because the cost of clear() depends on the largest batch so far.
     staged = LinkedHashMap.newLinkedHashMap(staged.size());
   }

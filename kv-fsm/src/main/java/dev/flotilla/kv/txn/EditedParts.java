@@ -23,7 +23,11 @@ final class EditedParts {
   private final int maxPartBytes;
   private final List<PartEdit> edits = new ArrayList<>();
 
-  /** A part's last edit. Few transactions read the result, so it is computed on demand. */
+  /**
+   * A part's last edit. Few transactions read the result, so it is computed on demand.
+   *
+   * @param before the result of an earlier edit, or null if this one applies to the stored part
+   */
   private record Change(PartEdit edit, @Nullable ByteString before) {}
 
   private final Map<Long, Change> changed = new HashMap<>();
@@ -44,7 +48,8 @@ final class EditedParts {
     PartEdit edit = change.edit;
     if (edit.getSplicesCount() > 0) {
       // The result is kept, because many reads of many splices would take quadratic time.
-      edit = PartEdit.newBuilder().setContent(PartEdits.contentAfter(edit, change.before)).build();
+      ByteString before = change.before != null ? change.before : store.get(slot, id, number);
+      edit = PartEdit.newBuilder().setContent(PartEdits.contentAfter(edit, before)).build();
       changed.put(number, new Change(edit, null));
     }
     return edit.getDelete() ? null : edit.getContent();
@@ -66,7 +71,8 @@ final class EditedParts {
     if (PartEdits.sizeAfter(edit, before) > maxPartBytes) {
       return "a part has up to " + maxPartBytes + " bytes";
     }
-    changed.put(edit.getNumber(), new Change(edit, before));
+    boolean isFirstEdit = !changed.containsKey(edit.getNumber());
+    changed.put(edit.getNumber(), new Change(edit, isFirstEdit ? null : before));
     edits.add(edit);
     return null;
   }

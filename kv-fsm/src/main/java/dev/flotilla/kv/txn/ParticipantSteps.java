@@ -5,6 +5,7 @@ import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.LockRecord;
 import dev.flotilla.kv.record.LockTable;
 import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Prepare;
@@ -95,7 +96,7 @@ public final class ParticipantSteps {
       }
     }
     List<HeldLocks> held = new ArrayList<>();
-    List<byte[]> recordKeys = new ArrayList<>();
+    long heldBytes = 0;
     BitSet slots = new BitSet();
     for (SlotLock listed : resolve.getLocksList()) {
       int slot = listed.getSlot();
@@ -106,15 +107,29 @@ public final class ParticipantSteps {
         // A lock taken by a delayed duplicate of the Prepare has another number, and is dropped.
         boolean commits = listed.getNumber() == locks.number();
         held.add(new HeldLocks(key, locks, commits));
-        locks.entries().forEach(entry -> recordKeys.add(KeyCodec.dataKey(slot, entry.key())));
+        heldBytes += locks.bytes().length;
       }
+      if (heldBytes >= ReplicatedState.STEP_BYTES) {
+        resolveAll(held);
+        held.clear();
+        heldBytes = 0;
+      }
+    }
+    resolveAll(held);
+    return CommandResult.newBuilder().setStatus(Status.STATUS_OK).build();
+  }
+
+  private void resolveAll(List<HeldLocks> held) {
+    List<byte[]> recordKeys = new ArrayList<>();
+    for (HeldLocks each : held) {
+      int slot = KeyCodec.slotOf(each.key);
+      each.locks.entries().forEach(entry -> recordKeys.add(KeyCodec.dataKey(slot, entry.key())));
     }
     records.preload(recordKeys);
     for (HeldLocks each : held) {
       resolveLocks(each.key, each.locks, each.commits);
       group.raiseRevision(KeyCodec.slotOf(each.key));
     }
-    return CommandResult.newBuilder().setStatus(Status.STATUS_OK).build();
   }
 
   /**

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.engine.MeasuredEngine;
 import dev.flotilla.kv.engine.RocksDbEngine;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.raft.env.SimulatedDisk;
@@ -160,7 +161,9 @@ public final class ReplayedLog<M extends StateMachine> {
 
     @Override
     M open() {
-      return open.apply(new InMemoryEngine(disk, "g1/state"));
+      // Most batches spill, at places that differ after each restart.
+      return open.apply(
+          new MeasuredEngine(new InMemoryEngine(disk, "g1/state"), 500 << random.nextInt(8)));
     }
 
     @Override

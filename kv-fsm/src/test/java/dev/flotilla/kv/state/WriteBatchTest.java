@@ -4,13 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.engine.MeasuredEngine;
+import dev.flotilla.kv.engine.RocksDbEngine;
+import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.kv.engine.WriteBackEngine;
 import dev.flotilla.raft.env.SimulatedDisk;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class WriteBatchTest {
   private final byte[] key = {0, 1, 2};
@@ -58,13 +63,59 @@ class WriteBatchTest {
   }
 
   @Test
-  void aBatchWithRunsAgreesWithAMap() {
-    WriteBatch small = new WriteBatch(engine, /* runRecords= */ 5);
+  void aBatchThatSpillsAgreesWithAMap() {
+    MeasuredEngine measured = new MeasuredEngine(engine, /* maxBatchBytes= */ 1_000);
+
+    compareWithAMap(new WriteBatch(measured), 50_000);
+
+    assertThat(measured.openedScratchStores()).isGreaterThan(1_000);
+    assertThat(measured.openScratchStores()).isZero();
+  }
+
+  @Test
+  void aBatchThatSpillsIntoRocksDbAgreesWithAMap(@TempDir Path root) {
+    try (RocksDbResources resources = new RocksDbResources();
+        KvEngine rocks =
+            new WriteBackEngine(
+                new RocksDbEngine(root, "state", resources),
+                Runnable::run,
+                8 << 10,
+                RecordKeys.EXPIRY)) {
+      compareWithAMap(new WriteBatch(MeasuredEngine.withOwnScratch(rocks, 1_000)), 200);
+    }
+    assertThat(root.resolve("state").toFile().list()).containsOnly("ACTIVE", "db-1");
+  }
+
+  @Test
+  void aCrashKeepsAllOfASpilledBatchOrNothing(@TempDir Path root) {
+    try (RocksDbResources resources = new RocksDbResources()) {
+      for (boolean commits : new boolean[] {false, true}) {
+        try (KvEngine rocks = new RocksDbEngine(root, "state", resources)) {
+          WriteBatch large = new WriteBatch(MeasuredEngine.withOwnScratch(rocks, 1_000));
+          for (int i = 0; i < 100; i++) {
+            large.put(new byte[] {0, 1, (byte) i}, new byte[0]);
+          }
+          if (commits) {
+            large.commit();
+          } else {
+            large.discard();
+          }
+        }
+        try (KvEngine reopened = new RocksDbEngine(root, "state", resources)) {
+          List<byte[]> found = new ArrayList<>();
+          reopened.scan(new byte[0], (each, _) -> found.add(each));
+          assertThat(found).hasSize(commits ? 100 : 0);
+        }
+      }
+    }
+  }
+
+  private static void compareWithAMap(WriteBatch small, int steps) {
     SplittableRandom random = new SplittableRandom(1);
     TreeMap<Integer, Integer> model = new TreeMap<>();
     TreeMap<Integer, Integer> saved = new TreeMap<>();
     small.setSavepoint();
-    for (int step = 0; step < 50_000; step++) {
+    for (int step = 0; step < steps; step++) {
       int number = random.nextInt(30);
       byte[] each = {0, 1, (byte) number};
       byte[] value = {(byte) random.nextInt(100)};
@@ -96,6 +147,7 @@ class WriteBatchTest {
       byte[] found = small.get(each);
       assertThat(found == null ? null : Integer.valueOf(found[0])).isEqualTo(model.get(number));
     }
+    small.commit();
   }
 
   @Test

@@ -11,6 +11,7 @@ import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.NoSpaceException;
+import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.fsm.StateMachine.PendingCheckpoint;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.raft.fsm.Wake;
@@ -304,7 +305,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     try {
       long startedNanos = clock.nanoTime();
       List<CommittedEntry> committed = EntryPages.toCommittedEntries(entries);
-      List<List<byte[]>> results = handle.machine.apply(committed);
+      List<List<byte[]>> results = handle.machine.apply(committed, maxResultBytes(proposals));
       handle.appliedNanos = clock.nanoTime();
       handle.metrics.apply.record(handle.appliedNanos - startedNanos);
       EntryPages.checkApplied(handle, entries, results);
@@ -327,6 +328,11 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     queries.answerWaiting(handle);
   }
 
+  /** More results could not be sent, and a follower or a replay sends none. */
+  private static long maxResultBytes(List<Proposal> proposals) {
+    return proposals.isEmpty() ? 0 : proposals.getFirst().calls().getFirst().maxUnreadBytes();
+  }
+
   private void answer(
       StateMachineHandle handle,
       List<Entry> entries,
@@ -342,7 +348,13 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
             answers.size() + " answers for " + calls.size() + " commands at " + proposal.index());
       }
       for (int i = 0; i < calls.size(); i++) {
-        if (replies.answer(
+        if (StateMachine.isDropped(answers.get(i))) {
+          // The client's retry is deduplicated, as after any lost reply.
+          if (replies.failInDoubt(
+              calls.get(i), ErrorCode.ERROR_CODE_OVERLOADED, "no memory for the result")) {
+            handle.metrics.proposalsUnknown.incrementAndGet();
+          }
+        } else if (replies.answer(
             calls.get(i), QueryRunner.result(answers.get(i), proposal.term(), proposal.index()))) {
           applied++;
         }

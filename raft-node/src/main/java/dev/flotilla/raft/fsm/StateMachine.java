@@ -23,6 +23,14 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 public interface StateMachine extends AutoCloseable {
+  /** Stands for a result for which {@link #apply(List, long)} had no room. */
+  byte[] DROPPED_RESULT = new byte[0];
+
+  /** Compares with {@link #DROPPED_RESULT} by identity, because a real result may be empty. */
+  @SuppressWarnings("ReferenceEquality")
+  static boolean isDropped(byte[] result) {
+    return result == DROPPED_RESULT;
+  }
 
   /** Returns the last applied position. After a restart, this is that of the durable state. */
   AppliedPosition applied();
@@ -35,6 +43,15 @@ public interface StateMachine extends AutoCloseable {
    * @throws NoSpaceException no entry was applied
    */
   List<List<byte[]>> apply(List<CommittedEntry> entries);
+
+  /**
+   * Like {@link #apply(List)}, but may return {@link #DROPPED_RESULT} in place of large results
+   * once {@code maxResultBytes} are used up. A page of small commands can return far more than the
+   * heap holds.
+   */
+  default List<List<byte[]>> apply(List<CommittedEntry> entries, long maxResultBytes) {
+    return apply(entries);
+  }
 
   /**
    * Answers a query from the current state. A malformed query gets an error result.

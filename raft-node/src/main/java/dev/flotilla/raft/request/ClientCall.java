@@ -75,6 +75,11 @@ public final class ClientCall {
     return channel;
   }
 
+  /** See {@link ClientChannel#maxUnreadBytes}. */
+  public long maxUnreadBytes() {
+    return channel.maxUnreadBytes();
+  }
+
   public int group() {
     return group;
   }

@@ -47,6 +47,11 @@ final class ClientStream implements ClientChannel {
   }
 
   @Override
+  public long maxUnreadBytes() {
+    return account.budgetBytes();
+  }
+
+  @Override
   public void reply(Reply reply) {
     if (!ended) {
       account.forceReserve(cost(reply));

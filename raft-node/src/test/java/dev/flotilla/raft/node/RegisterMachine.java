@@ -46,6 +46,9 @@ public final class RegisterMachine implements StateMachine {
   /** Whether apply, flush and install fail as if the disk were full. */
   boolean noRoom;
 
+  boolean dropsResults;
+  long lastMaxResultBytes = -1;
+
   /** Whether the leader rejects {@code set screened 1} without appending it to the log. */
   boolean screens;
 
@@ -72,6 +75,14 @@ public final class RegisterMachine implements StateMachine {
       DiskFullException full = new DiskFullException("no space left on device");
       throw new NoSpaceException("no room in " + directory, full);
     }
+  }
+
+  @Override
+  public List<List<byte[]>> apply(List<CommittedEntry> entries, long maxResultBytes) {
+    lastMaxResultBytes = maxResultBytes;
+    return apply(entries).stream()
+        .map(all -> all.stream().map(result -> dropsResults ? DROPPED_RESULT : result).toList())
+        .toList();
   }
 
   @Override

@@ -334,6 +334,11 @@ final class RouteCall<A extends GroupAnswer> {
       expire();
       return;
     }
+    if (reply.getError() == ErrorCode.ERROR_CODE_OVERLOADED) {
+      // The leader had no memory for the result.
+      retry(sent, true, RetryReason.OVERLOADED, reply.getMessage());
+      return;
+    }
     router.leaders.forget(group.id, from);
     retry(sent, true, RetryReason.NODE_LOST, reply.getMessage());
   }
