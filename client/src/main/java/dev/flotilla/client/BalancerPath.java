@@ -74,7 +74,8 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
           failed.code().retryable()
               ? "no cluster was found within %d ms. %s"
                   .formatted(settings.timeout().toMillis(), failed.message())
-              : failed.message());
+              : failed.message(),
+          Outcome.Code.of(failed.code()));
     }
     String actualClusterId = service.layout().clusterId();
     if (settings.clusterId() != null && !settings.clusterId().equals(actualClusterId)) {
@@ -114,10 +115,7 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
   public CompletableFuture<Outcome<WatchPosition>> currentWatchPosition(
       KeyInterval range, CallOptions options) {
     return service.currentWatchPosition(
-        range,
-        options,
-        Outcome.Applied::new,
-        failed -> new Outcome.NotApplied<>(Outcome.Reason.of(failed.code()), failed.message()));
+        range, options, Outcome.Applied::new, KeyResults::notApplied);
   }
 
   @Override

@@ -4,7 +4,9 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.Refusals;
 import dev.flotilla.client.routing.scan.ScanCursor;
+import dev.flotilla.proto.operation.UntypedMessages;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.Function;
 
 /** Converts the cluster's responses to the result types of the public API. */
@@ -18,15 +20,24 @@ final class KeyResults {
       case UNKNOWN -> new Outcome.Unknown<>(Refusals.reason(answer));
       case NOT_APPLIED ->
           answer instanceof KvAnswer.OpFailed failed && request instanceof KvRequest.Txn txn
-              ? new Outcome.NotApplied<>(reason(failed.cause()), Refusals.reason(txn, failed))
-              : new Outcome.NotApplied<>(reason(answer), Refusals.reason(answer));
+              ? notApplied(
+                  failed.cause(), Refusals.reason(txn, failed), OptionalInt.of(failed.op()))
+              : notApplied(answer);
     };
   }
 
-  private static Outcome.Reason reason(KvAnswer refusal) {
+  static <T> Outcome.NotApplied<T> notApplied(KvAnswer refusal) {
+    String message = Refusals.reason(refusal);
+    return notApplied(refusal, message, UntypedMessages.malformedOperation(message));
+  }
+
+  private static <T> Outcome.NotApplied<T> notApplied(
+      KvAnswer refusal, String message, OptionalInt operation) {
     return refusal instanceof KvAnswer.Failed failed
-        ? Outcome.Reason.of(failed.code())
-        : Outcome.Reason.CONDITION;
+        ? new Outcome.NotApplied<>(
+            Outcome.Reason.of(failed.code()), message, Outcome.Code.of(failed.code()), operation)
+        : new Outcome.NotApplied<>(
+            Outcome.Reason.CONDITION, message, Outcome.Code.OTHER, operation);
   }
 
   static Optional<StoredValue> toValue(KvAnswer answer) {

@@ -33,8 +33,6 @@ final class KeyspaceCalls {
   /** The delay before a failed request is retried. */
   private static final long RETRY_NANOS = 50_000_000L;
 
-  private static final String LEASE_ENDED = "the lease has ended";
-
   private final ClientRuntime runtime;
 
   private final CallOptions options;
@@ -56,7 +54,8 @@ final class KeyspaceCalls {
   }
 
   static boolean isLeaseEnded(FlotillaException failure) {
-    return LEASE_ENDED.equals(failure.getMessage());
+    return failure instanceof NotAppliedException refusal
+        && refusal.code() == Outcome.Code.LEASE_ENDED;
   }
 
   /** Completes the future when the client closes, unless the future is already done. */
@@ -188,7 +187,9 @@ final class KeyspaceCalls {
     String reason =
         switch (status) {
           case STATUS_OK -> "";
-          case STATUS_LEASE_NOT_FOUND -> LEASE_ENDED;
+          case STATUS_LEASE_NOT_FOUND ->
+              throw new NotAppliedException(
+                  Outcome.Reason.INVALID, "the lease has ended", Outcome.Code.LEASE_ENDED);
           case STATUS_COMPACTED -> compactedMessage(compactRevision);
           default -> message.isEmpty() ? status.name() : message;
         };
@@ -203,6 +204,6 @@ final class KeyspaceCalls {
     }
     return failed.outcome().isUnknown()
         ? new UnknownOutcomeException(failed.message())
-        : new NotAppliedException(Outcome.Reason.of(failed.code()), failed.message());
+        : new NotAppliedException(KeyResults.notApplied(failed));
   }
 }

@@ -1,7 +1,6 @@
 package dev.flotilla.client;
 
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.request.Refusals;
 import java.util.OptionalInt;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -26,25 +25,27 @@ public sealed interface Outcome<T extends @Nullable Object> {
   /**
    * The request had no effect and never will. It is safe to send again.
    *
-   * @param message a one-sentence explanation
+   * <p>The failed operation tells which part of a {@linkplain Request#txn(Request...) transaction}
+   * was refused:
+   *
+   * {@snippet :
+   * Request<TxnResult> signUp =
+   *     Request.txn(
+   *         Request.put("name:ann", "7").ifAbsent(), Request.put("mail:a@b.c", "7").ifAbsent());
+   * if (client.submit(signUp).join() instanceof Outcome.NotApplied<TxnResult> refused) {
+   *   boolean mailIsTaken = refused.failedOperation().orElse(-1) == 1;
+   * }
+   * }
+   *
+   * @param message a one-sentence explanation, whose wording may change
+   * @param failedOperation the zero-based index of the operation that made a transaction fail, or
+   *     empty if the cause was not one operation
    */
-  record NotApplied<T extends @Nullable Object>(Reason reason, String message)
-      implements Outcome<T> {
-    /**
-     * Returns the zero-based index of the operation that made a {@linkplain Request#txn(Request...)
-     * transaction} fail, or empty if the cause was not one operation.
-     *
-     * {@snippet :
-     * Request<TxnResult> signUp =
-     *     Request.txn(
-     *         Request.put("name:ann", "7").ifAbsent(), Request.put("mail:a@b.c", "7").ifAbsent());
-     * if (client.submit(signUp).join() instanceof Outcome.NotApplied<TxnResult> refused) {
-     *   boolean mailIsTaken = refused.failedOperation().orElse(-1) == 1;
-     * }
-     * }
-     */
-    public OptionalInt failedOperation() {
-      return Refusals.operationOf(message);
+  record NotApplied<T extends @Nullable Object>(
+      Reason reason, String message, Code code, OptionalInt failedOperation) implements Outcome<T> {
+    /** Creates an outcome that has no particular code, and names no operation. */
+    public NotApplied(Reason reason, String message) {
+      this(reason, message, Code.OTHER, OptionalInt.empty());
     }
   }
 
@@ -76,6 +77,31 @@ public sealed interface Outcome<T extends @Nullable Object> {
   }
 
   /**
+   * Tells apart the failures whose reason is {@link Reason#INVALID}. Later releases may add codes.
+   */
+  enum Code {
+    /** The login failed, or the user lacks a permission. */
+    PERMISSION_DENIED,
+    /** A value, a request or its answer exceeds a limit on its size. */
+    TOO_LARGE,
+    /** The write would add bytes under a prefix whose quota is full. */
+    QUOTA_EXCEEDED,
+    /** The lease has expired or was revoked. */
+    LEASE_ENDED,
+    /** Any other failure. */
+    OTHER;
+
+    static Code of(FailureCode code) {
+      return switch (code) {
+        case FORBIDDEN -> PERMISSION_DENIED;
+        case TOO_LARGE -> TOO_LARGE;
+        case QUOTA_EXCEEDED -> QUOTA_EXCEEDED;
+        default -> OTHER;
+      };
+    }
+  }
+
+  /**
    * Returns the value, or throws when the request was not applied or its outcome is unknown.
    *
    * {@snippet :
@@ -88,8 +114,7 @@ public sealed interface Outcome<T extends @Nullable Object> {
   default T orElseThrow() {
     return switch (this) {
       case Applied<T> applied -> applied.value();
-      case NotApplied<T> notApplied ->
-          throw new NotAppliedException(notApplied.reason(), notApplied.message());
+      case NotApplied<T> notApplied -> throw new NotAppliedException(notApplied);
       case Unknown<T> unknown -> throw new UnknownOutcomeException(unknown.message());
     };
   }
@@ -104,7 +129,12 @@ public sealed interface Outcome<T extends @Nullable Object> {
   default <R> Outcome<R> map(Function<? super T, ? extends R> change) {
     return switch (this) {
       case Applied<T> applied -> new Applied<>(change.apply(applied.value()));
-      case NotApplied<T> notApplied -> new NotApplied<>(notApplied.reason(), notApplied.message());
+      case NotApplied<T> notApplied ->
+          new NotApplied<>(
+              notApplied.reason(),
+              notApplied.message(),
+              notApplied.code(),
+              notApplied.failedOperation());
       case Unknown<T> unknown -> new Unknown<>(unknown.message());
     };
   }

@@ -104,7 +104,7 @@ record TransactionLoop(
             return new Outcome.Applied<>(
                 run(function, request -> future.send(request, cluster), future::isStopped));
           } catch (NotAppliedException e) {
-            return new Outcome.NotApplied<>(e.reason(), String.valueOf(e.getMessage()));
+            return e.toOutcome();
           } catch (UnknownOutcomeException e) {
             return new Outcome.Unknown<>(String.valueOf(e.getMessage()));
           }
@@ -149,8 +149,7 @@ record TransactionLoop(
     try {
       return run.finish(/* commits= */ false);
     } catch (NotAppliedException e) {
-      NotAppliedException notValidated =
-          new NotAppliedException(e.reason(), String.valueOf(e.getMessage()));
+      NotAppliedException notValidated = new NotAppliedException(e.toOutcome());
       notValidated.addSuppressed(thrown);
       throw notValidated;
     }

@@ -286,9 +286,10 @@ final class CommandExecutor {
     if (!state.serves(slot)) {
       return new Refused(keyValues.notServedResult(slot));
     }
-    problem = OperationChecks.validateLimits(operation, command, key, state.slotTable().settings());
-    if (problem != null) {
-      return new Refused(problem);
+    CommandResult refusal =
+        OperationChecks.validateLimits(operation, command, key, state.slotTable().settings());
+    if (refusal != null) {
+      return new Refused(refusal);
     }
     KeyLock lock = state.locks().findLock(slot, key);
     return lock == null ? new Accepted(slot, key) : new Locked(lock);

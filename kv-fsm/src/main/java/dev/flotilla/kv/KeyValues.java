@@ -12,6 +12,7 @@ import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.txn.ReservationTable;
+import dev.flotilla.kv.txn.StepChecks;
 import dev.flotilla.kv.txn.TxnGroup;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -151,12 +152,12 @@ final class KeyValues implements TxnGroup {
   }
 
   @Override
-  public @Nullable String validate(Command command) {
+  public @Nullable CommandResult validate(Command command) {
     KeyOperation write = KeyOperations.of(command);
     ByteString key = CommandOperation.of(command).key(command);
     String problem = OperationChecks.validateFields(write, command, key);
     return problem != null
-        ? problem
+        ? StepChecks.invalid(problem)
         : OperationChecks.validateLimits(write, command, key, state.slotTable().settings());
   }
 }

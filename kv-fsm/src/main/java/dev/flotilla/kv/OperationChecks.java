@@ -3,7 +3,9 @@ package dev.flotilla.kv;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.operation.KeyOperation;
 import dev.flotilla.kv.record.RecordFormat;
+import dev.flotilla.kv.txn.StepChecks;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
@@ -41,16 +43,16 @@ final class OperationChecks {
   }
 
   /** Runs the remaining checks, with the settings of the group that serves the key. */
-  static @Nullable String validateLimits(
+  static @Nullable CommandResult validateLimits(
       @Nullable KeyOperation write, Command command, ByteString key, KvSettings settings) {
     if (key.size() > settings.maxKeyBytes()) {
-      return "the key is too long";
+      return StepChecks.invalid("the key is too long");
     }
     if (write != null && write.maxValueBytes(command) > settings.maxValueBytes()) {
-      return ValueLimits.TOO_LONG_MESSAGE;
+      return ValueLimits.TOO_LONG;
     }
     return isSetToFalse(CommandOperation.of(command).condition(command))
-        ? "the condition is set to false"
+        ? StepChecks.invalid("the condition is set to false")
         : null;
   }
 

@@ -11,9 +11,11 @@ import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Deletes;
+import dev.flotilla.proto.kv.v1.InvalidCause;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.operation.QuotaLimits;
+import dev.flotilla.proto.operation.UntypedMessages;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -80,7 +82,7 @@ class QuotaRefusalTest {
     Command batch = Commands.batch(0, delete("q/a"), put("q/new", "x"), put("r/new", "x"));
 
     assertThat(replica.apply(from(1, 1, batch)).getResultsList())
-        .extracting(QuotaLimits::isRefusal)
+        .extracting(result -> result.getCause() == InvalidCause.INVALID_CAUSE_QUOTA_FULL)
         .containsExactly(false, true, false);
   }
 
@@ -99,8 +101,10 @@ class QuotaRefusalTest {
     Attempt attempt = TxnSteps.attempt(1, "r/anchor");
     CommandResult prepared = replica.apply(TxnSteps.prepare(attempt, put("q/new", "x")));
 
-    assertThat(QuotaLimits.isRefusal(replica.apply(TxnSteps.commit(1, attempt, prepared))))
-        .isTrue();
+    // A Commit holds the failure as release 0.7 wrote it, and so does the session of the retry.
+    Command commit = TxnSteps.commit(1, attempt, UntypedMessages.toStored(prepared));
+    assertThat(List.of(replica.apply(commit), replica.apply(commit)))
+        .containsOnly(REFUSAL.toBuilder().setFailedOp(prepared.getFailedOp()).build());
     assertThat(replica.machine.stats().lockedKeys()).isZero();
     assertThat(use(replica).getRefusedWrites()).isEqualTo(1);
   }
@@ -179,7 +183,7 @@ class QuotaRefusalTest {
                 with(Deletes.DELETES_ELSEWHERE, put("q/c", "x")),
                 judged))
         .map(replica::apply)
-        .allMatch(QuotaLimits::isRefusal);
+        .allMatch(result -> result.getCause() == InvalidCause.INVALID_CAUSE_QUOTA_FULL);
     assertThat(status(with(Deletes.DELETES_HERE, delete("q/a"), put("q/taken/a", "12345"))))
         .isEqualTo(Status.STATUS_OK);
   }
@@ -194,7 +198,7 @@ class QuotaRefusalTest {
 
     CommandResult answer = replica.apply(commit);
 
-    assertThat(QuotaLimits.isRefusal(answer)).isEqualTo(isRefused);
+    assertThat(answer.getCause() == InvalidCause.INVALID_CAUSE_QUOTA_FULL).isEqualTo(isRefused);
     assertThat(replica.value("q/b")).isEqualTo(isRefused ? "12345" : "1");
     assertThat(replica.apply(commit)).isEqualTo(answer);
   }

@@ -36,7 +36,7 @@ class ValueLimitTest {
     assertThat(raise(replica, ValueLimits.MAX_BYTES, true)).isEqualTo(STATUS_INVALID);
     assertThat(raise(replica, ValueLimits.MAX_BYTES + 1, false)).isEqualTo(STATUS_INVALID);
     assertThat(raise(replica, -1, false)).isEqualTo(STATUS_INVALID);
-    assertThat(replica.apply(LARGEST).getMessage()).isEqualTo(ValueLimits.TOO_LONG_MESSAGE);
+    assertThat(replica.apply(LARGEST)).isEqualTo(ValueLimits.TOO_LONG);
 
     assertThat(raise(replica, ValueLimits.MAX_BYTES, false)).isEqualTo(STATUS_OK);
     assertThat(raise(replica, 1, false)).isEqualTo(STATUS_OK);

@@ -38,10 +38,6 @@ public enum ConnectFailure {
     return text;
   }
 
-  public static Optional<ConnectFailure> withText(String text) {
-    return Stream.of(values()).filter(failure -> failure.text.equals(text)).findFirst();
-  }
-
   /** Classifies an exception. Returns empty for a refused, broken or timed-out connection. */
   public static Optional<ConnectFailure> of(Throwable failure) {
     return Failures.causes(failure)
@@ -68,7 +64,7 @@ public enum ConnectFailure {
       return Optional.of(
           message.contains("is revoked")
               ? REVOKED
-              : message.matches("no (subject alternative|name matching).*")
+              : message.matches("(no (subject alternative|name matching)|illegal given domain).*")
                   ? WRONG_ADDRESS
                   : UNTRUSTED);
     }

@@ -10,8 +10,9 @@ public final class ForeignFormats {
   /** The number of leading bytes that suffices to match every signature. */
   public static final int HEAD_BYTES = 265;
 
-  /** Describes the only listed format that Flotilla writes: a snapshot from the etcd API. */
-  public static final String SNAPSHOT = "a snapshot of a keyspace, which flotilla restore reads";
+  /** The only listed format that Flotilla writes: a snapshot from the etcd API. */
+  private static final Format SNAPSHOT =
+      format("FlotillaSnapshot\\x00", "a snapshot of a keyspace, which flotilla restore reads");
 
   /**
    * How to get the keys of an append-only file. Sending its commands to a server would omit the
@@ -60,7 +61,7 @@ public final class ForeignFormats {
               ".{16}\\xed\\xda\\x0c\\xed",
               "a snapshot or database of etcd. Start an etcd on it, and copy that with flotilla"
                   + " import --etcd"),
-          format("FlotillaSnapshot\\x00", SNAPSHOT),
+          SNAPSHOT,
           format("SQLite format 3\\x00", "a database of SQLite, not text"),
           format("PAR1\\x15", "a Parquet file, not text"),
           format("\\xd0\\xcf\\x11\\xe0", "a document of Microsoft Office, not text"),
@@ -88,6 +89,10 @@ public final class ForeignFormats {
         .filter(format -> format.signature().matcher(bytes).lookingAt())
         .map(Format::description)
         .findFirst();
+  }
+
+  public static boolean isSnapshot(byte[] head) {
+    return SNAPSHOT.signature().matcher(new String(head, StandardCharsets.ISO_8859_1)).lookingAt();
   }
 
   /** Returns whether the bytes begin an append-only file of Redis, or the manifest of several. */

@@ -45,6 +45,11 @@ public interface NodeHandler {
   /** Records an administrative command, its caller's address and its outcome. */
   default void audit(String caller, String command, String result) {}
 
+  /** Audits a request whose event has the further fields that are set in {@code event}. */
+  default void audit(String caller, String command, String result, NodeEvent.Builder event) {
+    audit(caller, command, result);
+  }
+
   /**
    * Records in the node's events that a client deletes a whole Redis database, key prefix or key
    * range.

@@ -80,7 +80,7 @@ final class RestorePointSelector {
     if (matching.isEmpty()) {
       for (Generation generation : generations) {
         for (ArchiveException problem : generation.problems()) {
-          if (String.valueOf(problem.getMessage()).contains("/backups/" + id)) {
+          if (problem.isCausedBy(ObjectNames.backups(generation.name()) + id)) {
             throw problem;
           }
         }

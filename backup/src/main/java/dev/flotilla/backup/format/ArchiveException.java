@@ -27,21 +27,29 @@ public final class ArchiveException extends IOException {
 
   private final Reason reason;
 
+  /** The name of the object that cannot be read, or an empty string. */
+  private final String object;
+
   public ArchiveException(Reason reason, String message) {
     this(reason, message, null);
   }
 
   public ArchiveException(Reason reason, String message, @Nullable Throwable cause) {
+    this(reason, cause instanceof ArchiveException known ? known.object : "", message, cause);
+  }
+
+  ArchiveException(Reason reason, String object, String message, @Nullable Throwable cause) {
     super(message, cause);
     this.reason = reason;
+    this.object = object;
   }
 
   public static ArchiveException missing(String object) {
-    return new ArchiveException(Reason.MISSING, object + " is missing");
+    return new ArchiveException(Reason.MISSING, object, object + " is missing", null);
   }
 
   public static ArchiveException damaged(String object, String detail) {
-    return new ArchiveException(Reason.DAMAGED, object + " is damaged: " + detail);
+    return new ArchiveException(Reason.DAMAGED, object, object + " is damaged: " + detail, null);
   }
 
   public static ArchiveException refused(String message) {
@@ -59,7 +67,7 @@ public final class ArchiveException extends IOException {
   }
 
   public boolean isCausedBy(String object) {
-    return isUnreadableObject() && String.valueOf(getMessage()).contains(object + " ");
+    return isUnreadableObject() && this.object.equals(object);
   }
 
   /** Returns whether the failure is limited to one object, so that others may still be readable. */

@@ -116,9 +116,12 @@ public final class ObjectStore {
   }
 
   public byte[] get(String name) throws ArchiveException {
-    byte[] object =
-        call("read " + name + " from", () -> target.get(name))
-            .orElseThrow(() -> ArchiveException.missing(name));
+    byte[] object;
+    try {
+      object = target.get(name).orElseThrow(() -> ArchiveException.missing(name));
+    } catch (IOException e) {
+      throw failure("read " + name + " from", name, e);
+    }
     return Envelope.unwrap(name, object, encryption);
   }
 
@@ -208,11 +211,11 @@ public final class ObjectStore {
           ? attempt.run()
           : retries.run(action + " " + target.location(), attempt);
     } catch (IOException e) {
-      throw failure(action, e);
+      throw failure(action, "", e);
     }
   }
 
-  private ArchiveException failure(String action, IOException e) {
+  private ArchiveException failure(String action, String object, IOException e) {
     if (e instanceof ArchiveException known) {
       return known;
     }
@@ -227,7 +230,7 @@ public final class ObjectStore {
           default -> Reason.UNAVAILABLE;
         };
     return new ArchiveException(
-        reason, "cannot " + action + " " + target.location() + ": " + detail, e);
+        reason, object, "cannot " + action + " " + target.location() + ": " + detail, e);
   }
 
   private static ByteString sha256(byte[] content) {

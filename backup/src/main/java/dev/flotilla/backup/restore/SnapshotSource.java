@@ -40,9 +40,12 @@ public final class SnapshotSource implements RestoreSource {
   }
 
   private IOException withFileName(IOException problem) {
-    String text = String.valueOf(problem.getMessage());
+
     return new IOException(
-        file + (text.matches("(is|has) .*") ? " " + text : " cannot be unpacked: " + problem),
+        file
+            + (problem instanceof EtcdSnapshotFile.InvalidSnapshot
+                ? " " + problem.getMessage()
+                : " cannot be unpacked: " + problem),
         problem);
   }
 

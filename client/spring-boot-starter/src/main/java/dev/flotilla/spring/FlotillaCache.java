@@ -177,7 +177,7 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
    */
   private void rethrowUnlessTooLarge(NotAppliedException rejection) {
     if (rejection.reason() != Outcome.Reason.INVALID
-        || String.valueOf(rejection.getMessage()).startsWith("permission denied")) {
+        || rejection.code() == Outcome.Code.PERMISSION_DENIED) {
       throw rejection;
     }
     warnOnce("a value is not stored", rejection);

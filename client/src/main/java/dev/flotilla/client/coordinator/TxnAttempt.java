@@ -17,6 +17,7 @@ import dev.flotilla.proto.kv.v1.Deletes;
 import dev.flotilla.proto.kv.v1.Prepare;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.UntypedMessages;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -260,7 +261,7 @@ final class TxnAttempt {
   private Commit.Builder commitMessage() {
     Commit.Builder commit = Commit.newBuilder().setAttempt(id).setKeep(plan.resultRetention());
     if (failure != null) {
-      return commit.setFailure(failure);
+      return commit.setFailure(UntypedMessages.toStored(failure));
     }
     commit.setPart(plan.message(primaryPart, router.featureLevel())).addAllLocks(locks);
     // A group whose storage quota is full rejects writes, unless the transaction also deletes an

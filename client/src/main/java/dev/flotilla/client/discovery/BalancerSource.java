@@ -3,6 +3,7 @@ package dev.flotilla.client.discovery;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.client.connection.BalancerUrls;
 import dev.flotilla.client.connection.TlsFailures;
+import dev.flotilla.client.exchange.ProblemJson;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -34,7 +35,7 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
                 : CompletableFuture.completedFuture(response))
         .handle((response, failure) -> {
           if (failure != null) {
-            throw discoveryFailure(reason(failure));
+            throw new CompletionException(explain(failure));
           }
           String type = response.headers().firstValue("Content-Type").orElse("");
           if (response.statusCode() != 200 || !type.equals(CONTENT_TYPE)) {
@@ -53,16 +54,17 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
     return http.sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
   }
 
-  private static String reason(Throwable failure) {
+  private static DiscoveryException explain(Throwable failure) {
     // Timeouts are checked first, because the JDK gives a handshake that times out a
     // ConnectException as its cause.
     if (failure instanceof HttpTimeoutException
         || failure.getCause() instanceof HttpTimeoutException) {
-      return DiscoveryException.NO_ANSWER;
+      return DiscoveryException.timedOut();
     }
-    return DiscoveryException.isRefusedConnection(failure)
-        ? "nothing listens there"
-        : TlsFailures.describe(failure).orElse("this is not a Flotilla balancer");
+    return new DiscoveryException(
+        DiscoveryException.isRefusedConnection(failure)
+            ? "nothing listens there"
+            : TlsFailures.describe(failure).orElse("this is not a Flotilla balancer"));
   }
 
   private static String reason(HttpResponse<byte[]> response) {
@@ -70,7 +72,9 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
     String reason =
         switch (status) {
           case 400 ->
-              new String(response.body(), StandardCharsets.UTF_8).contains("speaks https")
+              ProblemJson.member(new String(response.body(), StandardCharsets.UTF_8), "code")
+                      .orElse("")
+                      .equals("TLS_REQUIRED")
                   ? "it requires TLS; use https:// and a client certificate"
                   : "this is not a Flotilla balancer";
           case 401 -> "it requires a login; connect with a token, or with TLS and a certificate";

@@ -110,7 +110,8 @@ public final class Discovery {
           // A timeout does not replace an earlier failure of this source. The overall deadline may
           // have cut this query short, so the earlier failure is more informative.
           boolean timedOut =
-              DiscoveryException.NO_ANSWER.equals(cause.getMessage())
+              (cause instanceof DiscoveryException known
+                      && known.kind == DiscoveryException.Kind.TIMEOUT)
                   || environment.ticker().nanoTime() - deadlineNanos >= 0;
           if (!timedOut) {
             allTimedOut = false;
@@ -128,7 +129,7 @@ public final class Discovery {
           new DiscoveryException(
               "%s belongs to cluster '%s', not to '%s'"
                   .formatted(source, layout.getClusterId(), clusterId),
-              /* otherCluster= */ true));
+              DiscoveryException.Kind.OTHER_CLUSTER));
     } else {
       found.complete(Layout.of(layout));
     }

@@ -8,23 +8,31 @@ import org.jspecify.annotations.Nullable;
 public final class DiscoveryException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** The reason for a timeout. Any other failure of the same address takes precedence. */
-  static final String NO_ANSWER = "no answer in time";
+  enum Kind {
+    /** The address gave no answer in time. Any other failure of the same address says more. */
+    TIMEOUT,
+    /** The address belongs to a different cluster than the expected one. */
+    OTHER_CLUSTER,
+    OTHER
+  }
 
-  private final boolean otherCluster;
+  final Kind kind;
 
   DiscoveryException(String message) {
-    this(message, /* otherCluster= */ false);
+    this(message, Kind.OTHER);
   }
 
-  DiscoveryException(String message, boolean otherCluster) {
+  DiscoveryException(String message, Kind kind) {
     super(message);
-    this.otherCluster = otherCluster;
+    this.kind = kind;
   }
 
-  /** Returns whether an address belongs to a different cluster than the expected one. */
+  static DiscoveryException timedOut() {
+    return new DiscoveryException("no answer in time", Kind.TIMEOUT);
+  }
+
   boolean isOtherCluster() {
-    return otherCluster;
+    return kind == Kind.OTHER_CLUSTER;
   }
 
   /** Returns whether the connection was refused or the host name is unknown. */

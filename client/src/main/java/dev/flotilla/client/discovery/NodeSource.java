@@ -25,8 +25,8 @@ record NodeSource(NodeAddress address, Network network, boolean tls) implements 
   public CompletableFuture<ClusterLayout> fetch(Duration timeout) {
     return call(channel(), timeout)
         .exceptionallyCompose(failure ->
-            reason(Status.fromThrowable(failure), timeout)
-                .thenCompose(text -> CompletableFuture.failedFuture(new DiscoveryException(text))));
+            explain(Status.fromThrowable(failure), timeout)
+                .thenCompose(CompletableFuture::failedFuture));
   }
 
   /** A new channel per query avoids gRPC's back-off after a failed connection. */
@@ -44,9 +44,15 @@ record NodeSource(NodeAddress address, Network network, boolean tls) implements 
     return answer;
   }
 
+  private CompletableFuture<DiscoveryException> explain(Status status, Duration timeout) {
+    return status.getCode() == Status.Code.DEADLINE_EXCEEDED
+        ? completedFuture(DiscoveryException.timedOut())
+        : reason(status, timeout).thenApply(DiscoveryException::new);
+  }
+
   private CompletableFuture<String> reason(Status status, Duration timeout) {
     return switch (status.getCode()) {
-      case DEADLINE_EXCEEDED -> completedFuture(DiscoveryException.NO_ANSWER);
+
       // INTERNAL means that the response was not HTTP/2.
       case UNAVAILABLE, INTERNAL, UNKNOWN -> diagnoseConnection(status, timeout);
       case UNIMPLEMENTED -> completedFuture("this is not a Flotilla node of this version");

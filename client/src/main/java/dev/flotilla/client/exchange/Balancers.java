@@ -27,7 +27,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
@@ -51,7 +50,7 @@ public final class Balancers implements AutoCloseable {
   private static final long NANOS_PER_BYTE = 4_000;
 
   private static final int MAX_ERROR_BODY_BYTES = 2_048;
-  private static final Pattern DETAIL = Pattern.compile("\"detail\":\"([^\"]*)\"");
+
   private static final Pattern TOKEN = Pattern.compile("\\p{Graph}+");
 
   private final List<URI> addresses;
@@ -188,14 +187,14 @@ public final class Balancers implements AutoCloseable {
   }
 
   private static ExchangeException httpFailure(URI address, int status, String errorBody) {
-    Matcher found = DETAIL.matcher(errorBody);
-    String detail = found.find() ? found.group(1) : "this is not a Flotilla balancer";
+    Optional<String> given = ProblemJson.member(errorBody, "detail");
+    String detail = given.orElse("this is not a Flotilla balancer");
     return switch (status) {
       case 401, 403 ->
           new ExchangeException(
               FailureCode.FORBIDDEN,
               /* outcomeUnknown= */ false,
-              detail.startsWith("permission denied") ? detail : "permission denied: " + detail);
+              status == 403 && given.isPresent() ? detail : "permission denied: " + detail);
       case 413 ->
           new ExchangeException(
               FailureCode.TOO_LARGE,
@@ -213,7 +212,8 @@ public final class Balancers implements AutoCloseable {
             };
         // A proxy may have passed the request on before it gave up.
         boolean outcomeUnknown =
-            status / 100 != 4 && !errorBody.contains("\"outcome\":\"not_applied\"");
+            status / 100 != 4
+                && !ProblemJson.member(errorBody, "outcome").orElse("").equals("not_applied");
         yield new ExchangeException(
             FailureCode.UNAVAILABLE,
             outcomeUnknown,

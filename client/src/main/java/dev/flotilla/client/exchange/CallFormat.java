@@ -6,7 +6,6 @@ import com.google.protobuf.UnknownFieldSet;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.MvccRequest;
-import dev.flotilla.client.routing.request.Refusals;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.exchange.v1.Call;
 import dev.flotilla.proto.exchange.v1.KeyRange;
@@ -147,6 +146,18 @@ public final class CallFormat {
     };
   }
 
+  /** Thrown for a transaction that cannot be decoded because of one operation. */
+  public static final class MalformedOperation extends IllegalArgumentException {
+    private static final long serialVersionUID = 1;
+
+    public final int index;
+
+    MalformedOperation(int index, IllegalArgumentException cause) {
+      super(cause.getMessage(), cause);
+      this.index = index;
+    }
+  }
+
   private static KvRequest.Txn transaction(List<Command> sent) {
     List<Command> ops = new ArrayList<>();
     for (Command op : sent) {
@@ -156,8 +167,7 @@ public final class CallFormat {
         }
         ops.add(sanitize(op));
       } catch (IllegalArgumentException e) {
-        throw new IllegalArgumentException(
-            Refusals.reason(ops.size(), String.valueOf(e.getMessage())), e);
+        throw new MalformedOperation(ops.size(), e);
       }
     }
     return new KvRequest.Txn(ops);

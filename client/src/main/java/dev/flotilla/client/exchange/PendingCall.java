@@ -34,6 +34,9 @@ final class PendingCall {
   private FailureCode code = FailureCode.TIMEOUT;
   private String reason = "the request could not be sent in time";
 
+  /** Whether the reason is a balancer's, for an outcome that it reported as unknown itself. */
+  private boolean isDoubtExplained;
+
   /** The index of the transaction's operation at which the last attempt failed, or -1. */
   private int failedOp = -1;
 
@@ -67,12 +70,14 @@ final class PendingCall {
     maybeApplied |= outcomeUnknown && isWrite;
     code = newCode;
     reason = newReason;
+    isDoubtExplained = false;
     failedOp = -1;
   }
 
   /** Records a failure that the balancer returned for an attempt. */
   void attemptFailed(FailureCode newCode, Answer refusal) {
     attemptFailed(newCode, refusal.getFailure().getUnknown(), refusal.getFailure().getMessage());
+    isDoubtExplained = refusal.getFailure().getUnknown();
     failedOp = refusal.hasFailedOp() ? refusal.getFailedOp() : -1;
   }
 
@@ -99,7 +104,7 @@ final class PendingCall {
           FailureCode.TIMEOUT, /* outcomeUnknown= */ true, "the balancer gave no answer in time");
     }
     String message =
-        maybeApplied && !reason.contains("effect")
+        maybeApplied && !isDoubtExplained
             ? "the command may or may not take effect: " + reason
             : reason;
     Answer.Builder failure = AnswerFormat.failure(code, maybeApplied, message);

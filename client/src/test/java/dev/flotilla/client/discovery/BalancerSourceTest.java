@@ -30,7 +30,7 @@ class BalancerSourceTest {
         HttpClient http = HttpClient.newHttpClient()) {
       URI url = URI.create("https://127.0.0.1:" + silent.getLocalPort());
       assertThatThrownBy(() -> new BalancerSource(url, http).fetch(Duration.ofMillis(200)).join())
-          .hasRootCauseMessage(DiscoveryException.NO_ANSWER);
+          .hasRootCauseMessage("no answer in time");
     }
   }
 

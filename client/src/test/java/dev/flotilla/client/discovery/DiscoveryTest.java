@@ -129,7 +129,7 @@ class DiscoveryTest {
     return timeout -> {
       timeouts.add(timeout);
       return timeout.compareTo(takes) < 0
-          ? CompletableFuture.failedFuture(new DiscoveryException(DiscoveryException.NO_ANSWER))
+          ? CompletableFuture.failedFuture(DiscoveryException.timedOut())
           : CompletableFuture.completedFuture(LAYOUT.toProto());
     };
   }

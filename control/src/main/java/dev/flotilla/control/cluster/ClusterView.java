@@ -4,6 +4,7 @@ import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.balancers.BalancerSummary;
+import dev.flotilla.control.cluster.NodeAnswer.Unreachable;
 import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.health.HealthView;
 import dev.flotilla.control.operations.Overview;
@@ -11,6 +12,7 @@ import dev.flotilla.control.operations.Site;
 import dev.flotilla.control.operations.SiteRoundTrip;
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.proto.admin.v1.BackupStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -258,7 +260,7 @@ public record ClusterView(
    * @param address the {@code host:port} of the node's gRPC server, or empty if unknown
    * @param answers whether the node responded
    * @param sinceMillis the wall-clock time at which the node last became reachable or unreachable
-   * @param problem why the node is unreachable, or empty if it responded
+   * @param unreachable why the node is unreachable, or null if it responded
    * @param status the last response; all fields are 0 or empty before the first
    */
   public record Node(
@@ -267,8 +269,21 @@ public record ClusterView(
       String address,
       boolean answers,
       long sinceMillis,
-      String problem,
-      NodeStatus status) {}
+      @Nullable Unreachable unreachable,
+      NodeStatus status) {
+    /** Returns why the node is unreachable, for people, or an empty string if it responded. */
+    public String problem() {
+      return unreachable == null ? "" : unreachable.reason();
+    }
+
+    boolean is(Unreachable.Kind kind) {
+      return unreachable != null && unreachable.kind() == kind;
+    }
+
+    public Optional<ConnectFailure> connectFailure() {
+      return Optional.ofNullable(unreachable).map(Unreachable::connectFailure);
+    }
+  }
 
   /**
    * A Raft group.

@@ -8,6 +8,7 @@ import dev.flotilla.control.cluster.ClusterView.Group;
 import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.control.cluster.ClusterView.Node;
 import dev.flotilla.control.cluster.ClusterView.State;
+import dev.flotilla.control.cluster.NodeAnswer.Unreachable;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.PeerProgress;
@@ -62,7 +63,7 @@ final class ClusterViewBuilder {
       }
     });
     answers.forEach((address, answer) -> {
-      if (answer instanceof NodeAnswer.Unreachable(String reason)) {
+      if (answer instanceof Unreachable reason) {
         addUnreachable(address, reason);
       }
     });
@@ -90,10 +91,10 @@ final class ClusterViewBuilder {
     long since = last != null && last.answers() ? last.sinceMillis() : atMillis;
     String name =
         status.getName().isEmpty() ? fallbackNames.apply(status.getNode()) : status.getName();
-    return new Node(status.getNode(), name, address, /* answers= */ true, since, "", status);
+    return new Node(status.getNode(), name, address, /* answers= */ true, since, null, status);
   }
 
-  private void addUnreachable(String address, String reason) {
+  private void addUnreachable(String address, Unreachable reason) {
     int id = idsByAddress.getOrDefault(address, 0);
     if (id == 0) {
       nodesWithoutId.add(neverSeenNode(0, address, address, reason));
@@ -102,7 +103,7 @@ final class ClusterViewBuilder {
     }
   }
 
-  private Node unreachableNode(int id, String address, String reason) {
+  private Node unreachableNode(int id, String address, Unreachable reason) {
     Node last =
         previous
             .node(id)
@@ -111,7 +112,7 @@ final class ClusterViewBuilder {
     return new Node(id, last.name(), address, /* answers= */ false, since, reason, last.status());
   }
 
-  private Node neverSeenNode(int id, String name, String address, String reason) {
+  private Node neverSeenNode(int id, String name, String address, Unreachable reason) {
     return new Node(
         id, name, address, /* answers= */ false, atMillis, reason, NodeStatus.getDefaultInstance());
   }
@@ -216,7 +217,9 @@ final class ClusterViewBuilder {
   private HostedReplica missingReplica(MemberStatus member) {
     Node node = nodes.get(member.getNode());
     if (node == null) {
-      node = unreachableNode(member.getNode(), member.getAddress(), "its address is not known");
+      node =
+          unreachableNode(
+              member.getNode(), member.getAddress(), Unreachable.other("its address is not known"));
     }
     return new HostedReplica(node, ReplicaStatus.getDefaultInstance());
   }

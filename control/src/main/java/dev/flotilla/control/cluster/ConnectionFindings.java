@@ -17,7 +17,7 @@ final class ConnectionFindings {
 
   /** Returns why the node cannot be reached, unless starting it is the remedy. */
   Optional<ConnectFailure> failureOf(ClusterView.Node node) {
-    return ConnectFailure.withText(node.problem()).filter(installation::isNoSignOfAStop);
+    return node.connectFailure().filter(installation::isNoSignOfAStop);
   }
 
   Finding of(String process, List<String> groups, ConnectFailure failure) {

@@ -7,6 +7,7 @@ import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.control.cluster.ClusterView.Node;
 import dev.flotilla.control.cluster.ClusterView.State;
 import dev.flotilla.control.cluster.Finding.Runbook;
+import dev.flotilla.control.cluster.NodeAnswer.Unreachable;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.slot.Slots;
@@ -239,7 +240,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
 
     private String caveat() {
       List<String> needingAttention =
-          subjects(findings.stream().filter(each -> !MaintenanceFindings.isCatchUp(each)));
+          subjects(findings.stream().filter(each -> each.runbook() != Runbook.CATCHING_UP));
       if (needingAttention.isEmpty() && !findings.isEmpty()) {
         List<String> nodes = subjects(findings.stream());
         return ", and "
@@ -389,7 +390,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     private Optional<String> restartIfHung(Node node) {
       return installation
           .restartHungNode(node.name(), node.address())
-          .filter(_ -> reachesCluster() && node.problem().equals(NodeAnswer.TIMED_OUT));
+          .filter(_ -> reachesCluster() && node.is(Unreachable.Kind.TIMED_OUT));
     }
 
     /** An observer that reaches no node may itself be cut off, and must advise no restarts. */

@@ -1,6 +1,8 @@
 package dev.flotilla.control.cluster;
 
+import dev.flotilla.proto.admin.v1.BackupAction;
 import dev.flotilla.proto.admin.v1.NodeEvent;
+import dev.flotilla.proto.operation.UntypedMessages;
 import java.time.Instant;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -8,20 +10,13 @@ import java.util.regex.Pattern;
 
 /**
  * Rephrases a node's events as sentences for operators. The original texts are written for the
- * nodes' audit logs, whose consumers depend on the exact wording. Unrecognised texts are returned
- * unchanged.
+ * nodes' audit logs, whose consumers depend on the exact wording. Other events keep their text.
  */
 final class EventFormatter {
-  private static final String CHECKPOINT = "take a checkpoint of ";
+
   private static final Pattern CALLER_ADDRESS = Pattern.compile("/?(\\[[^]]+]|[0-9.]+):[0-9]+$");
   private static final Pattern GROUP_OR_NODE_ID =
       Pattern.compile("\\b(group|node) ([0-9]{1,9})\\b");
-
-  /** Matches the events of a backup target's lease. */
-  private static final Pattern LEASE =
-      Pattern.compile("(take|release) the lease for backups to (.*)");
-
-  private static final Pattern STARTED = Pattern.compile("\\S+ runs (\\S+) for .*");
 
   private final Map<Integer, String> groupNames;
 
@@ -34,21 +29,22 @@ final class EventFormatter {
    * group. The audit log records such a read as a checkpoint, or with the result "began".
    */
   static boolean isBackupStep(NodeEvent event) {
-    return event.getText().startsWith(CHECKPOINT) || event.getResult().equals("began");
+    return UntypedMessages.fromNode(event).getBackupAction()
+            == BackupAction.BACKUP_ACTION_CHECKPOINT
+        || event.getResult().equals("began");
   }
 
-  String format(String node, NodeEvent event) {
+  String format(String node, NodeEvent sent) {
+    NodeEvent event = UntypedMessages.fromNode(sent);
     return switch (event.getKind()) {
       case EVENT_KIND_ADMIN ->
           event.getCaller().equals("planner")
               ? formatPlannerEvent(node, event)
               : formatRequest(node, event);
-      case EVENT_KIND_STARTED -> {
-        Matcher started = STARTED.matcher(event.getText());
-        yield started.matches()
-            ? node + " has started with version " + started.group(1)
-            : event.getText();
-      }
+      case EVENT_KIND_STARTED ->
+          event.getSubject().isEmpty()
+              ? event.getText()
+              : node + " has started with version " + event.getSubject();
       // A restore to just before the deletion needs the exact time, which the dashboard rounds.
       case EVENT_KIND_MASS_DELETION ->
           "At " + Instant.ofEpochMilli(event.getAtMillis()) + " " + event.getText();
@@ -70,17 +66,19 @@ final class EventFormatter {
   private String formatRequest(String node, NodeEvent event) {
     String caller = CALLER_ADDRESS.matcher(event.getCaller()).replaceFirst("$1");
     String result = event.getResult();
-    Matcher lease = LEASE.matcher(event.getText());
-    if (lease.matches() && result.equals("done")) {
-      String verb = lease.group(1).equals("take") ? "has begun to write" : "no longer writes";
-      return "%s %s to the backup target %s".formatted(caller, verb, lease.group(2));
-    }
-    String command = replaceIdsWithNames(event.getText());
-    if (command.startsWith(CHECKPOINT)) {
+    BackupAction action = event.getBackupAction();
+    if (action == BackupAction.BACKUP_ACTION_CHECKPOINT) {
       return "%s took a checkpoint of %s for a backup by %s"
-          .formatted(node, command.substring(CHECKPOINT.length()), caller);
+          .formatted(node, replaceIdsWithNames(event.getSubject()), caller);
     }
-    String sentence = caller + " asked " + node + " to " + command;
+    if (action != BackupAction.BACKUP_ACTION_NONE && result.equals("done")) {
+      String verb =
+          action == BackupAction.BACKUP_ACTION_TAKE_LEASE
+              ? "has begun to write"
+              : "no longer writes";
+      return "%s %s to the backup target %s".formatted(caller, verb, event.getSubject());
+    }
+    String sentence = caller + " asked " + node + " to " + replaceIdsWithNames(event.getText());
     return result.equals("done") || result.equals("began")
         ? sentence
         : sentence + " (" + replaceIdsWithNames(result) + ")";

@@ -89,6 +89,8 @@ public record Finding(
     FOLLOWER_LAGGING("FlotillaFollowerLagging"),
     /** A member does not respond to its leader, or has lost its data. */
     FOLLOWER_SILENT("FlotillaFollowerSilent"),
+    /** A member is catching up by itself, and will then vote. */
+    CATCHING_UP("FlotillaFollowerSilent"),
     DISK_FULL("FlotillaDiskFull"),
     SLOW_FSYNC("FlotillaSlowFsync"),
     /** A slot migration does not finish. */

@@ -1,5 +1,6 @@
 package dev.flotilla.control.cluster;
 
+import dev.flotilla.control.cluster.NodeAnswer.Unreachable;
 import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeChannels;
@@ -78,25 +79,22 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
             deadline,
             new Call<NodeStatus>(),
             (stub, call) -> stub.status(requestWithCaller, call))
-        .thenApply(call ->
-            call.last != null
-                ? new NodeAnswer.Answered(call.last)
-                : new NodeAnswer.Unreachable(problem(call)));
+        .thenApply(call -> call.last != null ? new NodeAnswer.Answered(call.last) : problem(call));
   }
 
   /**
    * In TLS 1.3 a server checks the client's certificate after the client's handshake has ended, so
    * a rejection may arrive as a closed connection.
    */
-  private String problem(Call<?> call) {
-    String problem = call.problem();
+  private Unreachable problem(Call<?> call) {
+    Unreachable problem = call.problem();
     Throwable cause = call.status.getCause();
     boolean mayBeRejected =
-        problem.equals(ConnectFailure.OWN_REJECTED.text())
-            || (problem.equals(NodeAnswer.DOWN)
+        problem.connectFailure() == ConnectFailure.OWN_REJECTED
+            || (problem.kind() == Unreachable.Kind.DOWN
                 && !(cause instanceof ConnectException || cause instanceof NoRouteToHostException));
     return mayBeRejected && network.hasExpiredCertificate()
-        ? ConnectFailure.OWN_EXPIRED.text()
+        ? new Unreachable(ConnectFailure.OWN_EXPIRED)
         : problem;
   }
 
@@ -222,19 +220,19 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
         return Optional.empty();
       }
       boolean hasDescription = isDenied() || status.getCode() == Status.Code.INTERNAL;
-      return Optional.of(hasDescription ? description() : problem());
+      return Optional.of(hasDescription ? description() : problem().reason());
     }
 
-    /** Returns a short description of why no message was received. */
-    String problem() {
+    /** Returns why no message was received. */
+    Unreachable problem() {
       return switch (status.getCode()) {
         case UNAVAILABLE ->
             Optional.ofNullable(status.getCause())
                 .flatMap(ConnectFailure::of)
-                .map(ConnectFailure::text)
-                .orElse(NodeAnswer.DOWN);
-        case INVALID_ARGUMENT -> description();
-        default -> NodeAnswer.TIMED_OUT;
+                .map(Unreachable::new)
+                .orElse(Unreachable.DOWN);
+        case INVALID_ARGUMENT -> Unreachable.other(description());
+        default -> Unreachable.TIMED_OUT;
       };
     }
 

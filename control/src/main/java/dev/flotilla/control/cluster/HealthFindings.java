@@ -4,6 +4,7 @@ import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.ClusterView.Group;
 import dev.flotilla.control.cluster.ClusterView.Node;
 import dev.flotilla.control.cluster.Finding.Runbook;
+import dev.flotilla.control.cluster.NodeAnswer.Unreachable;
 import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.health.Scores;
 import dev.flotilla.proto.admin.v1.NodeStatus;
@@ -31,24 +32,6 @@ final class HealthFindings {
       Phrase.plain("look for a CPU limit, swapping or other busy programs");
   private static final Phrase DISK_REMEDY = Phrase.of("see what else uses the {disk|disks}");
 
-  /**
-   * The prefixes of the texts that explain a low health score (see {@link Scores}), with their
-   * plural forms. The texts arrive as plain strings, possibly from other releases.
-   */
-  private static final List<Phrase> REASON_PREFIXES =
-      List.of(
-          Phrase.of("no balancer reaches {it|them}"),
-          Phrase.of("garbage collection pauses {it|them}"),
-          Phrase.of("{its process is paused or gets|their processes are paused or get}"),
-          Phrase.of("{its network loses|their networks lose}"),
-          Phrase.of("{its disk is|their disks are}"),
-          Phrase.of("{it answers|they answer}"),
-          Phrase.of("{it does|they do}"),
-          Phrase.of("{it has|they have}"),
-          Phrase.of("{its loop is|their loops are}"));
-
-  private static final Phrase RECOVERING = Phrase.of("{it is|they are} recovering; earlier ");
-
   private final ClusterView view;
   private final Map<Integer, HealthSummary> health;
 
@@ -69,28 +52,13 @@ final class HealthFindings {
       return Optional.of(
           finding(
               node,
-              Phrase.plain(state).then(reason(summary.reason())),
+              Phrase.plain(state)
+                  .then(new Phrase(summary.reason(), "for each, " + summary.reason())),
               remedy(node, summary),
               Runbook.NODE_DEGRADED,
               summary.sinceMillis()));
     }
     return node.answers() ? checkAbsoluteThresholds(node, isWarm) : Optional.empty();
-  }
-
-  private static Phrase reason(String text) {
-    return text.startsWith(RECOVERING.singular())
-        ? RECOVERING.then(symptom(text.substring(RECOVERING.singular().length())))
-        : symptom(text);
-  }
-
-  private static Phrase symptom(String text) {
-    String plural =
-        REASON_PREFIXES.stream()
-            .filter(prefix -> text.startsWith(prefix.singular()))
-            .findFirst()
-            .map(prefix -> prefix.plural() + text.substring(prefix.singular().length()))
-            .orElse(text);
-    return new Phrase(text, plural.replace(" of its heartbeats", " of their heartbeats"));
   }
 
   /**
@@ -142,7 +110,7 @@ final class HealthFindings {
                 .filter(leader -> leader.id() != 0 && !leader.answers())
                 .filter(leader ->
                     isIsolatedFromBalancers(leader)
-                        || (!leader.problem().equals(NodeAnswer.DOWN)
+                        || (!leader.is(Unreachable.Kind.DOWN)
                             && replica.hasSinceLeaderContactMillis()
                             && replica.getSinceLeaderContactMillis() < LEADER_CONTACT_MILLIS)))
         .findFirst();

@@ -59,11 +59,6 @@ final class MaintenanceFindings {
     return all.findings;
   }
 
-  /** Returns whether the finding only reports nodes that are catching up by themselves. */
-  static boolean isCatchUp(Finding finding) {
-    return finding.cause().equals(CATCHING_UP.singular());
-  }
-
   /**
    * Reports groups that would not survive the loss of one node, machine or zone. If no group would
    * survive it, the setup is assumed to be intentional, as on a laptop.
@@ -109,7 +104,7 @@ final class MaintenanceFindings {
                   CATCHING_UP,
                   Phrase.plain("nothing needs doing"),
                   List.of(),
-                  Runbook.FOLLOWER_SILENT,
+                  Runbook.CATCHING_UP,
                   0));
         }
       }

@@ -1,16 +1,39 @@
 package dev.flotilla.control.cluster;
 
+import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.proto.admin.v1.NodeStatus;
+import org.jspecify.annotations.Nullable;
 
 /** The result of a status request to a node. */
 public sealed interface NodeAnswer {
-  /** The reason for a connection that was refused or broke. */
-  String DOWN = "down";
-
-  String TIMED_OUT = "does not answer";
 
   record Answered(NodeStatus status) implements NodeAnswer {}
 
-  /** The node did not respond in time. The reason is a text such as {@code does not answer}. */
-  record Unreachable(String reason) implements NodeAnswer {}
+  /**
+   * The node gave no status.
+   *
+   * @param reason a text for people, such as {@code does not answer}
+   * @param connectFailure why no connection was made although the node may be running, if known
+   */
+  record Unreachable(Kind kind, String reason, @Nullable ConnectFailure connectFailure)
+      implements NodeAnswer {
+    public static final Unreachable DOWN = new Unreachable(Kind.DOWN, "down", null);
+    public static final Unreachable TIMED_OUT =
+        new Unreachable(Kind.TIMED_OUT, "does not answer", null);
+
+    public enum Kind {
+      /** The connection was refused or broke. */
+      DOWN,
+      TIMED_OUT,
+      OTHER
+    }
+
+    public Unreachable(ConnectFailure failure) {
+      this(Kind.OTHER, failure.text(), failure);
+    }
+
+    public static Unreachable other(String reason) {
+      return new Unreachable(Kind.OTHER, reason, null);
+    }
+  }
 }

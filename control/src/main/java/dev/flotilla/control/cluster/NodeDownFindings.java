@@ -5,6 +5,7 @@ import dev.flotilla.control.cluster.ClusterView.Group;
 import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.control.cluster.ClusterView.Node;
 import dev.flotilla.control.cluster.Finding.Runbook;
+import dev.flotilla.control.cluster.NodeAnswer.Unreachable;
 import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.operations.Overview;
 import java.util.List;
@@ -70,7 +71,7 @@ record NodeDownFindings(ClusterView view, Installation installation) {
 
   private Finding down(String name, Node node, List<String> groups, String detail, long since) {
     Installation.Remedy remedy =
-        installation.nodeDown(name, node.address(), node.problem().equals(NodeAnswer.TIMED_OUT));
+        installation.nodeDown(name, node.address(), node.is(Unreachable.Kind.TIMED_OUT));
     return new Finding(
         Severity.WARN,
         groups,

@@ -58,6 +58,19 @@ public final class EtcdSnapshotFile {
     OutputStream create(String name) throws IOException;
   }
 
+  /** Says what is wrong with a file's content. The message is to follow the file's name. */
+  public static final class InvalidSnapshot extends IOException {
+    private static final long serialVersionUID = 1;
+
+    InvalidSnapshot(String predicate) {
+      super(predicate);
+    }
+
+    InvalidSnapshot(String predicate, IOException cause) {
+      super(predicate, cause);
+    }
+  }
+
   private EtcdSnapshotFile() {}
 
   public static long sizeBytes(EtcdSnapshotHeader header) {
@@ -122,11 +135,11 @@ public final class EtcdSnapshotFile {
       byte[] stored = new byte[DIGEST_BYTES];
       in.readFully(stored);
       if (!MessageDigest.isEqual(expected, stored) || in.read() >= 0) {
-        throw new IOException("is damaged: it fails its checksum");
+        throw new InvalidSnapshot("is damaged: it fails its checksum");
       }
       return header;
     } catch (EOFException e) {
-      throw new IOException("is cut short", e);
+      throw new InvalidSnapshot("is cut short", e);
     }
   }
 
@@ -134,34 +147,34 @@ public final class EtcdSnapshotFile {
   public static EtcdSnapshotHeader readHeader(InputStream from) throws IOException {
     DataInputStream in = new DataInputStream(from);
     if (!startsWithMagic(in)) {
-      throw new IOException(
+      throw new InvalidSnapshot(
           "is no snapshot of Flotilla. To bring in the keys of an etcd, see flotilla import");
     }
     try {
       int version = in.readInt();
       if (version != VERSION) {
-        throw new IOException(
+        throw new InvalidSnapshot(
             "has the format %s, and this release reads only %d"
                 .formatted(Integer.toUnsignedString(version), VERSION));
       }
       int length = in.readInt();
       if (length < 0 || length > MAX_HEADER_BYTES) {
-        throw new IOException("is damaged: its header has no valid length");
+        throw new InvalidSnapshot("is damaged: its header has no valid length");
       }
       byte[] header = new byte[length];
       in.readFully(header);
       return validate(EtcdSnapshotHeader.parseFrom(header));
     } catch (InvalidProtocolBufferException e) {
-      throw new IOException("is damaged: its header cannot be read", e);
+      throw new InvalidSnapshot("is damaged: its header cannot be read", e);
     } catch (EOFException e) {
-      throw new IOException("is cut short", e);
+      throw new InvalidSnapshot("is cut short", e);
     }
   }
 
   /** Rejects a header with invalid files, or with a feature level from a later release. */
   private static EtcdSnapshotHeader validate(EtcdSnapshotHeader header) throws IOException {
     if (header.getLevel() > Levels.NEWEST) {
-      throw new IOException(
+      throw new InvalidSnapshot(
           "is of level %d, and this release knows the levels up to %d"
               .formatted(header.getLevel(), Levels.NEWEST));
     }
@@ -170,7 +183,7 @@ public final class EtcdSnapshotFile {
       if (!FILE_NAME.matcher(file.getName()).matches()
           || !names.add(file.getName())
           || file.getSizeBytes() < 0) {
-        throw new IOException("is damaged: its header names an invalid file");
+        throw new InvalidSnapshot("is damaged: its header names an invalid file");
       }
     }
     return header;

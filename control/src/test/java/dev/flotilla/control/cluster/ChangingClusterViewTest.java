@@ -39,7 +39,7 @@ final class ChangingClusterViewTest {
               .status(node, address)
               .join()
               .<NodeAnswer>map(status -> new NodeAnswer.Answered(status))
-              .orElse(new NodeAnswer.Unreachable("does not answer")));
+              .orElse(NodeAnswer.Unreachable.TIMED_OUT));
     }
     List<GroupView> known = cluster.state.groups().values().stream().map(Layout::view).toList();
     before = ClusterView.of(before, atMillis, known, answers);

@@ -90,7 +90,7 @@ final class ClusterMonitorTest {
       asked.add(address);
       NodeStatus status = hosted.get(address);
       if (status == null) {
-        return CompletableFuture.completedFuture(new NodeAnswer.Unreachable("down"));
+        return CompletableFuture.completedFuture(NodeAnswer.Unreachable.DOWN);
       }
       NodeStatus.Builder answer = status.toBuilder();
       if (request.getEventsAfter() < 5) {

@@ -73,7 +73,7 @@ final class ClusterViewTest {
   }
 
   private void silent(int node) {
-    answers.put("a:" + node, new NodeAnswer.Unreachable("does not answer"));
+    answers.put("a:" + node, NodeAnswer.Unreachable.TIMED_OUT);
   }
 
   private ClusterView view() {

@@ -97,9 +97,7 @@ final class DiagnosisTest {
           NodeStatus.Builder node = nodes.get(member.node());
           answers.put(
               member.address(),
-              node == null
-                  ? new NodeAnswer.Unreachable("down")
-                  : new NodeAnswer.Answered(node.build()));
+              node == null ? NodeAnswer.Unreachable.DOWN : new NodeAnswer.Answered(node.build()));
         });
     before = ClusterView.of(before, atMillis, groups, answers);
     return before.diagnosis();
@@ -399,7 +397,8 @@ final class DiagnosisTest {
     assertThat(texts())
         .singleElement()
         .asString()
-        .startsWith("n4 and n5: their processes are paused or get no CPU 60 % of the time; look");
+        .startsWith(
+            "n4 and n5: for each, its process is paused or gets no CPU 60 % of the time; look");
   }
 
   @Test

@@ -68,7 +68,7 @@ final class RestartScene {
         answers.put(
             "h:" + id,
             down.contains(id)
-                ? new NodeAnswer.Unreachable("down")
+                ? NodeAnswer.Unreachable.DOWN
                 : new NodeAnswer.Answered(status.build())));
     List<GroupView.Member> members =
         IntStream.rangeClosed(1, nodes.size())

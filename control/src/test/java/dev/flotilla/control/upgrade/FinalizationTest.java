@@ -130,9 +130,7 @@ final class FinalizationTest implements StateStore {
       NodeStatus.Builder status = nodes.get(member.node());
       answers.put(
           member.address(),
-          status == null
-              ? new NodeAnswer.Unreachable("down")
-              : new NodeAnswer.Answered(status.build()));
+          status == null ? NodeAnswer.Unreachable.DOWN : new NodeAnswer.Answered(status.build()));
     }
     return new UpgradeReport(ClusterView.of(ClusterView.EMPTY, 1, LAYOUT.groups(), answers));
   }

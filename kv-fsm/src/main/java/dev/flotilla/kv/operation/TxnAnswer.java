@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.operation.UntypedMessages;
 
 /**
  * Encodes a transaction's response for the client's session, which stores it to deduplicate
@@ -75,7 +76,7 @@ public final class TxnAnswer {
     while (!reader.atEnd()) {
       response.addResults(read(reader));
     }
-    return response.build();
+    return response.hasFailedOp() ? UntypedMessages.fromStored(response.build()) : response.build();
   }
 
   private static void write(CommandResult result, RecordWriter writer) {

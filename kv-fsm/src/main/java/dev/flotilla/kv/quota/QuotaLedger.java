@@ -10,6 +10,7 @@ import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.InvalidCause;
 import dev.flotilla.proto.kv.v1.QuotaMeasure;
 import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.kv.v1.SetQuotas;
@@ -352,8 +353,8 @@ public final class QuotaLedger implements KeyListener {
 
   /** Counts the final response to a write if it is a quota rejection. */
   public void countIfRefusal(CommandResult response) {
-    if (QuotaLimits.isRefusal(response)) {
-      countRefusals(QuotaLimits.prefixIn(response.getMessage()), 1);
+    if (response.getCause() == InvalidCause.INVALID_CAUSE_QUOTA_FULL) {
+      countRefusals(response.getQuotaPrefix(), 1);
     }
   }
 

@@ -13,6 +13,7 @@ import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.proto.operation.UntypedMessages;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -93,7 +94,7 @@ public final class PrimarySteps {
   private CommandResult execute(Commit commit) {
     // An operation has failed in another group's Prepare, and that failure becomes the response.
     if (commit.hasFailure()) {
-      return commit.getFailure();
+      return UntypedMessages.fromStored(commit.getFailure());
     }
     SubTransaction subTxn =
         new SubTransaction(group, records, commit.getPart(), commit.getKeep(), group.clockMillis());

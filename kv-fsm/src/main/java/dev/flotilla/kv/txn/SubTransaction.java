@@ -195,9 +195,10 @@ public final class SubTransaction {
     for (int i = 0; i < part.getOpsCount(); i++) {
       Command command = part.getOps(i);
       String problem = StepChecks.validate(command, keep);
-      problem = problem != null ? problem : group.validate(command);
-      if (problem != null) {
-        return failure(i, StepChecks.invalid(problem));
+      CommandResult refusal =
+          problem != null ? StepChecks.invalid(problem) : group.validate(command);
+      if (refusal != null) {
+        return failure(i, refusal);
       }
       operationKeys.add(keys.computeIfAbsent(CommandOperation.of(command).key(command), Key::new));
     }

@@ -31,8 +31,11 @@ public interface TxnGroup {
   /** Returns the storage quotas on key prefixes, and their usage. */
   QuotaLedger quotas();
 
-  /** Returns why a single-key operation is invalid in this group, or null if it is valid. */
-  @Nullable String validate(Command operation);
+  /**
+   * Returns the refusal of a single-key operation that is invalid in this group, or null if it is
+   * valid.
+   */
+  @Nullable CommandResult validate(Command operation);
 
   /**
    * Stores a write and notifies watchers, without changing the slot's revision.

@@ -9,7 +9,6 @@ import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.proto.admin.v1.AddMember;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
@@ -28,6 +27,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -130,13 +130,13 @@ final class Reconfiguration implements AutoCloseable {
     NodeAnswer first = cluster.status(address);
     return switch (first instanceof NodeAnswer.Answered ? first : cluster.status(address)) {
       case NodeAnswer.Answered(NodeStatus status) -> status;
-      case NodeAnswer.Unreachable(String reason) ->
+      case NodeAnswer.Unreachable unreachable ->
           throw CommandFailure.failed(
-              name + " does not answer at " + address + ".", advice(name, reason));
+              name + " does not answer at " + address + ".", advice(name, unreachable));
     };
   }
 
-  private String advice(String name, String reason) {
+  private String advice(String name, NodeAnswer.Unreachable unreachable) {
     String known = config.node(name).map(ClusterConfig.Node::grpcAddress).orElse(null);
     if (known != null && !known.equals(address)) {
       return "The cluster knows " + name + " at " + known + ". Check --address.";
@@ -146,9 +146,9 @@ final class Reconfiguration implements AutoCloseable {
         known == null
             ? "Check --address, and the node's log."
             : "See: flotilla status" + options.cluster().commandSuffix();
-    return ConnectFailure.withText(reason)
+    return Optional.ofNullable(unreachable.connectFailure())
         .filter(cluster.installation()::isNoSignOfAStop)
-        .map(_ -> "It " + reason + ". " + next)
+        .map(_ -> "It " + unreachable.reason() + ". " + next)
         .orElseGet(() -> startAdvice(name));
   }
 

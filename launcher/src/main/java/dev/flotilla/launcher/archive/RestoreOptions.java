@@ -119,10 +119,8 @@ public final class RestoreOptions {
     try (InputStream in = Files.newInputStream(file)) {
       head = in.readNBytes(ForeignFormats.HEAD_BYTES);
     }
-    Optional<String> kind =
-        ForeignFormats.describe(head)
-            .filter(description -> !description.equals(ForeignFormats.SNAPSHOT));
-    if (kind.isPresent()) {
+    Optional<String> kind = ForeignFormats.describe(head);
+    if (kind.isPresent() && !ForeignFormats.isSnapshot(head)) {
       throw CommandFailure.failed(
           file + " is no snapshot of Flotilla. It is " + kind.get() + ".", "");
     }

@@ -39,8 +39,6 @@ import org.slf4j.LoggerFactory;
  * the cluster reacts.
  */
 public final class Supervisor implements AutoCloseable {
-  /** The stop reason that is reported when all supervised processes have exited. */
-  public static final String ALL_EXITED = "every process ended";
 
   /** The balancer's name, in the same namespace as node names. */
   public static final String BALANCER = "balancer";
@@ -186,7 +184,7 @@ public final class Supervisor implements AutoCloseable {
     }
     fileIsOutdated = !fileWriteTask.run(this::writeFile);
     if (jvmCluster == null && processes.isEmpty()) {
-      signals.stop(ALL_EXITED);
+      signals.fail("every process ended");
     }
   }
 

@@ -8,7 +8,6 @@ import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Group;
 import dev.flotilla.server.layout.FileLayout;
@@ -64,7 +63,7 @@ public record BootstrapChecks(
     Installation installation = cluster.installation();
     List<String> causes =
         view.nodes().stream()
-            .filter(node -> ConnectFailure.withText(node.problem()).isPresent())
+            .filter(node -> node.connectFailure().isPresent())
             .map(node -> node.name() + " " + node.problem() + ".")
             .toList();
     if (!causes.isEmpty()) {

@@ -25,11 +25,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -210,27 +213,27 @@ public final class StartCommand implements Callable<Integer> {
     long startMillis = System.currentTimeMillis();
     Process process = dependencies.starter().start(command, log);
     ProcessFile file = awaitReady(process, startMillis, directory.path(), log);
-    repeatWarnings(log);
+    Set<String> warnings = warningsIn(log);
+    if (file.certificates() == null && up.isExposed()) {
+      warnings.add(UpCommand.INSECURE_WARNING);
+    }
+    warnings.forEach(terminal::printErr);
     if (file.certificates() != null) {
       RootToken.await(
               ClusterYaml.read(directory.configFile(), up.overrides()), dependencies.poller())
           .ifPresent(terminal::printErr);
-    } else if (up.isExposed()) {
-      // flotilla up prints this warning only to its output file.
-      terminal.printErr(UpCommand.INSECURE_WARNING);
     }
     return file;
   }
 
-  /** Repeats the warnings from the output file of {@code flotilla up} on the terminal. */
-  private void repeatWarnings(Path log) throws IOException {
-    if (Files.exists(log)) {
-      new String(Files.readAllBytes(log), StandardCharsets.UTF_8)
-          .lines()
-          .filter(line -> line.startsWith("warning: ") && !line.equals(UpCommand.INSECURE_WARNING))
-          .distinct()
-          .forEach(terminal::printErr);
-    }
+  /** Returns the warnings in the output file of {@code flotilla up}. */
+  private static Set<String> warningsIn(Path log) throws IOException {
+    String output =
+        Files.exists(log) ? new String(Files.readAllBytes(log), StandardCharsets.UTF_8) : "";
+    return output
+        .lines()
+        .filter(line -> line.startsWith("warning: "))
+        .collect(Collectors.toCollection(LinkedHashSet::new));
   }
 
   private ProcessFile awaitReady(Process process, long startMillis, Path directory, Path log)

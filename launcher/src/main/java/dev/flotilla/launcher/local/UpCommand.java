@@ -360,7 +360,7 @@ public final class UpCommand implements Callable<Integer> {
     }
     String reason = signals.await();
     LOG.info("event=stopping why=\"{}\"", reason);
-    if (reason.equals(Supervisor.ALL_EXITED)) {
+    if (signals.hasFailed()) {
       terminal.printErr(
           "error: no process of the cluster is left. The same command starts it again;"
               + " every write that was answered is on the disks.");

@@ -7,6 +7,8 @@ import dev.flotilla.transfer.resp.MasterLocator;
 import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisAddress;
 import dev.flotilla.transfer.resp.RedisEndpoint;
+import dev.flotilla.transfer.resp.RedisServerException;
+import dev.flotilla.transfer.resp.RedisServerException.Cause;
 import dev.flotilla.transfer.resp.RedisTls;
 import dev.flotilla.transfer.resp.SentinelLocator;
 import dev.flotilla.transfer.resp.SentinelUrl;
@@ -17,7 +19,8 @@ import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
-import java.util.function.UnaryOperator;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -181,63 +184,65 @@ final class RedisConnectionOptions {
   /**
    * Converts the failure of a copy, adding advice on connection, login and Sentinel problems.
    *
-   * @param advice maps an error message to command-specific advice, which may be empty
+   * @param advice maps the failure's causes to command-specific advice, which may be empty
    */
-  CommandFailure toCommandFailure(Exception e, UnaryOperator<String> advice) {
+  CommandFailure toCommandFailure(RedisServerException e, Function<Set<Cause>, String> advice) {
     String message = String.valueOf(e.getMessage()).replaceFirst("\\.$", "");
+    Set<Cause> causes = e.causes();
     String generalAdvice =
-        e instanceof OutageException && advice.apply(message).isEmpty()
-            ? connectionAdvice(message)
-            : orLoginAdvice(message, advice.apply(message));
+        e instanceof OutageException && advice.apply(causes).isEmpty()
+            ? connectionAdvice(causes)
+            : orLoginAdvice(causes, advice.apply(causes));
     return CommandFailure.failed(
-        "The copy failed: " + message + ".", sentinelAdvice(message, generalAdvice), e);
+        "The copy failed: " + message + ".", sentinelAdvice(causes, generalAdvice), e);
   }
 
-  private static String sentinelAdvice(String failure, String fallback) {
-    if (failure.matches("a failover of .*|.* is no longer a master")) {
+  private static String sentinelAdvice(Set<Cause> causes, String fallback) {
+    if (causes.contains(Cause.FAILOVER)) {
       return "Copy again when the failover has ended.";
     }
-    if (!failure.startsWith("no Sentinel")) {
+    if (!causes.contains(Cause.NO_SENTINEL)) {
       return fallback;
     }
-    if (failure.matches(".*(NOAUTH|NOPERM|login).*")) {
+    if (causes.contains(Cause.LOGIN)) {
       return "Sentinels get only the login of --redis-sentinel-password-file and --redis-sentinel-user. It needs +sentinel|master and +sentinel|ckquorum.";
     }
-    if (failure.contains("No such master")) {
+    if (causes.contains(Cause.UNKNOWN_MASTER)) {
       return "SENTINEL MASTERS lists the masters' names.";
     }
-    if (failure.contains("unknown command")) {
+    if (causes.contains(Cause.UNKNOWN_COMMAND)) {
       return "Give the Sentinels' port, which is usually 26379.";
     }
-    return failure.contains("no quorum")
+    return causes.contains(Cause.NO_QUORUM)
         ? "Repair the Sentinels, or name the master itself with redis://."
-        : fallback.replace("rediss://", "rediss+sentinel://");
+        : fallback;
   }
 
-  private String connectionAdvice(String failure) {
-    if (failure.matches("(?i).*(subject alternative|no name matching|illegal given domain).*")) {
+  private String connectionAdvice(Set<Cause> causes) {
+    if (causes.contains(Cause.WRONG_NAME)) {
       return "The certificate does not name this host. Give its name with --redis-tls-name, or accept any from your authority with --redis-any-name.";
     }
-    if (failure.contains("PKIX")) {
+    if (causes.contains(Cause.UNTRUSTED)) {
       return (authorities == null
               ? "Redis's authority goes into --redis-ca."
               : "The certificate has expired, or is not from the authority in --redis-ca.")
           + " If the service publishes none, --redis-insecure skips the check.";
     }
-    if (failure.contains("unknown host")) {
+    if (causes.contains(Cause.UNKNOWN_HOST)) {
       return "Check that the host name resolves on this machine.";
     }
-    if (failure.contains("rediss://")) {
+    if (causes.contains(Cause.TLS)) {
       return "Check that this port has TLS"
           + (certificate == null
               ? ", and whether it demands --redis-cert and --redis-key."
               : ", and accepts your certificate.");
     }
-    return "Check the address. For a server with TLS use rediss://.";
+    return "Check the address. For a server with TLS use "
+        + (causes.contains(Cause.NO_SENTINEL) ? "rediss+sentinel://." : "rediss://.");
   }
 
-  private static String orLoginAdvice(String failure, String specificAdvice) {
-    return specificAdvice.isEmpty() && failure.matches(".*(NOAUTH|NOPERM|login).*")
+  private static String orLoginAdvice(Set<Cause> causes, String specificAdvice) {
+    return specificAdvice.isEmpty() && causes.contains(Cause.LOGIN)
         ? "Redis takes a password in its URL, and this cluster a token or a certificate."
         : specificAdvice;
   }

@@ -14,10 +14,11 @@ import dev.flotilla.transfer.live.RedisScope;
 import dev.flotilla.transfer.live.RedisShard;
 import dev.flotilla.transfer.live.ShardCopy;
 import dev.flotilla.transfer.live.SourceState;
-import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisEndpoint;
-import dev.flotilla.transfer.resp.RefusalException;
+import dev.flotilla.transfer.resp.RedisServerException;
+import dev.flotilla.transfer.resp.RedisServerException.Cause;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -143,16 +144,16 @@ public final class RedisExport {
             changes.apply(scope));
       }
       return host.run(migration);
-    } catch (OutageException | RefusalException e) {
+    } catch (RedisServerException e) {
       throw redisOptions.toCommandFailure(e, RedisExport::advice);
     }
   }
 
-  private static String advice(String failure) {
-    if (failure.contains("answered OOM")) {
+  private static String advice(Set<Cause> causes) {
+    if (causes.contains(Cause.OUT_OF_MEMORY)) {
       return "Give the Redis more memory, and copy again with --overwrite.";
     }
-    return failure.contains("cannot be watched") ? "Name the cluster with --cluster." : "";
+    return causes.contains(Cause.NO_WATCH) ? "Name the cluster with --cluster." : "";
   }
 
   private static CopyTarget checkDestination(RedisEndpoint server) {

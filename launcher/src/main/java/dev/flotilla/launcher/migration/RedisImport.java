@@ -16,14 +16,15 @@ import dev.flotilla.transfer.live.RedisShard;
 import dev.flotilla.transfer.live.RedisSource;
 import dev.flotilla.transfer.live.ShardCopy;
 import dev.flotilla.transfer.live.SourceState;
-import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisEndpoint;
 import dev.flotilla.transfer.resp.RedisReplies;
-import dev.flotilla.transfer.resp.RefusalException;
+import dev.flotilla.transfer.resp.RedisServerException;
+import dev.flotilla.transfer.resp.RedisServerException.Cause;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -146,22 +147,22 @@ public final class RedisImport {
         }
       }
       return host.run(migration);
-    } catch (OutageException | RefusalException e) {
+    } catch (RedisServerException e) {
       throw redisOptions.toCommandFailure(e, RedisImport::advice);
     }
   }
 
-  private static String advice(String failure) {
-    if (failure.contains("answered OOM")) {
+  private static String advice(Set<Cause> causes) {
+    if (causes.contains(Cause.OUT_OF_MEMORY)) {
       return "Some keys are copied. Raise the quota or free disk space, and copy again with --overwrite.";
     }
-    if (failure.matches(".*answered (MOVED|ASK) .*")) {
+    if (causes.contains(Cause.SLOTS_MOVED)) {
       return "Slots have moved. When the resharding has ended, copy again with --overwrite.";
     }
-    if (failure.contains("refused CLUSTER")) {
+    if (causes.contains(Cause.CLUSTER_REFUSED)) {
       return "A copy of a Redis Cluster also needs +cluster|nodes.";
     }
-    return failure.matches(".*refused (INFO|SELECT|SCAN).*")
+    return causes.contains(Cause.LISTING_REFUSED)
         ? "A copy needs +@read +info +select at the source, and no proxy that withholds them."
         : "";
   }

@@ -23,7 +23,9 @@ import sun.misc.SignalHandler;
 public final class StopSignals {
   private static final Map<Signal, SignalHandler> REPLACED_HANDLERS = new HashMap<>();
 
-  private final CompletableFuture<String> reason = new CompletableFuture<>();
+  private record Request(String reason, boolean isFailure) {}
+
+  private final CompletableFuture<Request> request = new CompletableFuture<>();
   private final AtomicInteger interrupts = new AtomicInteger();
   private volatile int exitCode = ExitCode.INTERRUPTED;
   private volatile Runnable beforeHalt = () -> {};
@@ -77,7 +79,17 @@ public final class StopSignals {
 
   /** Requests a stop. Later reasons are ignored. */
   public void stop(String cause) {
-    reason.complete(cause);
+    request.complete(new Request(cause, /* isFailure= */ false));
+  }
+
+  /** Like {@link #stop(String)}, for a stop that nobody has asked for. */
+  public void fail(String cause) {
+    request.complete(new Request(cause, /* isFailure= */ true));
+  }
+
+  /** Returns whether the first request to stop came from {@link #fail}. */
+  public boolean hasFailed() {
+    return request.isDone() && request.join().isFailure();
   }
 
   /**
@@ -100,13 +112,13 @@ public final class StopSignals {
   }
 
   public boolean isRequested() {
-    return reason.isDone();
+    return request.isDone();
   }
 
   /** Waits for the first request to stop and returns its reason. */
   public String await() throws InterruptedException {
     try {
-      return reason.get();
+      return request.get().reason();
     } catch (ExecutionException e) {
       throw new IllegalStateException(e); // The future never fails.
     }
@@ -115,7 +127,7 @@ public final class StopSignals {
   /** Waits for a stop request or the future, and returns whether a stop was requested. */
   public boolean awaitOr(CompletableFuture<?> other) throws InterruptedException {
     try {
-      CompletableFuture.anyOf(reason, other).get();
+      CompletableFuture.anyOf(request, other).get();
     } catch (ExecutionException e) {
       throw new IllegalStateException(e.getCause());
     }

@@ -48,7 +48,8 @@ class SupervisorTest {
             kills::get)) {
       kills.addAndGet(kernelKills);
       supervisor.start(new Supervisor.ChildCommands(child.toString(), List.of(), List.of()));
-      assertThat(signals.await()).isEqualTo(Supervisor.ALL_EXITED);
+      assertThat(signals.await()).isEqualTo("every process ended");
+      assertThat(signals.hasFailed()).isTrue();
     }
 
     assertThat(run.err()).contains(message);
@@ -76,7 +77,8 @@ class SupervisorTest {
             ProcessFile.PortProblems.NONE,
             () -> 0)) {
       supervisor.start(new Supervisor.ChildCommands("false", List.of(), List.of()));
-      assertThat(signals.await()).isEqualTo(Supervisor.ALL_EXITED);
+      assertThat(signals.await()).isEqualTo("every process ended");
+      assertThat(signals.hasFailed()).isTrue();
       assertThat(supervisor.hasChildExited()).isTrue();
       assertThat(run.err())
           .contains("ended with exit code 1", "with: false node --cluster", "with: false balancer");

@@ -39,7 +39,7 @@ final class ClusterUpgradeTest {
           .setNewestLevel(Levels.MINIMUM);
     }
     NodeAnswer answer =
-        answers ? new NodeAnswer.Answered(node.build()) : new NodeAnswer.Unreachable("is silent");
+        answers ? new NodeAnswer.Answered(node.build()) : NodeAnswer.Unreachable.other("is silent");
     return ClusterView.of(ClusterView.EMPTY, millis, GROUPS, Map.of("a:1", answer));
   }
 

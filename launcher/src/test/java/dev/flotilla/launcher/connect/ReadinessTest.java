@@ -26,7 +26,7 @@ final class ReadinessTest {
 
   @Test
   void nodesThatWereJustStartedAreNeitherToBeStartedNorRecovered() {
-    Readiness found = after(new NodeAnswer.Unreachable("does not answer"));
+    Readiness found = after(NodeAnswer.Unreachable.TIMED_OUT);
 
     assertThat(found.notReadyReason()).isEqualTo("no answer from n1");
     assertThat(found.mayBeSlow()).isTrue();

@@ -177,7 +177,7 @@ final class RollingRestartTest implements RestartSteps.Cluster, StateStore {
       answers.put(
           address(id),
           nowMillis < backAtMillis[id]
-              ? new NodeAnswer.Unreachable("down")
+              ? NodeAnswer.Unreachable.DOWN
               : new NodeAnswer.Answered(status(id)));
     }
     return ClusterView.of(ClusterView.EMPTY, nowMillis, List.of(), answers);

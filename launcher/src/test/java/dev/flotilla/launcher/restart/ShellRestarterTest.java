@@ -22,7 +22,7 @@ final class ShellRestarterTest {
   @TempDir Path temp;
 
   private static Node node(String name, String address) {
-    return new Node(1, name, address, true, 0, "", NodeStatus.getDefaultInstance());
+    return new Node(1, name, address, true, 0, null, NodeStatus.getDefaultInstance());
   }
 
   private static void run(String command, Duration timeout) throws InterruptedException {

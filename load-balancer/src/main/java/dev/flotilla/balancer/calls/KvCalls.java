@@ -89,7 +89,8 @@ public final class KvCalls {
           failed.code(),
           failed.outcome(),
           failed.message()
-              + "; an earlier attempt with this number may still take effect, so keep the number");
+              + "; an earlier attempt with this number may still take effect, so keep the number",
+          failed.cause());
     }
     return answer;
   }
@@ -215,7 +216,7 @@ public final class KvCalls {
   /** Maps an unsuccessful answer to an HTTP error. */
   public HttpProblem problem(KvAnswer answer) {
     return switch (answer) {
-      case KvAnswer.Failed(_, _, FailureCode code, OutcomeCode outcome, String message) ->
+      case KvAnswer.Failed(_, _, FailureCode code, OutcomeCode outcome, String message, _) ->
           new HttpProblem(
               status(code), code.name(), outcome, code.retryable(), responseMeta(answer), message);
       case KvAnswer.ConditionFailed _ ->

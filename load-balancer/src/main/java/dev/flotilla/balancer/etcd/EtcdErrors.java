@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
 import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.text.Failures;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.concurrent.CompletionException;
@@ -11,12 +12,20 @@ final class EtcdErrors {
 
   private EtcdErrors() {}
 
+  private static final class NoLeader extends StatusRuntimeException {
+    private static final long serialVersionUID = 1;
+
+    NoLeader() {
+      super(Status.UNAVAILABLE.withDescription(PREFIX + "no leader"));
+    }
+  }
+
   static StatusRuntimeException noLeader() {
-    return error(Status.UNAVAILABLE, "no leader");
+    return new NoLeader();
   }
 
   static boolean isNoLeader(Throwable error) {
-    return (PREFIX + "no leader").equals(statusOf(error).getDescription());
+    return Failures.causes(error).anyMatch(NoLeader.class::isInstance);
   }
 
   /**

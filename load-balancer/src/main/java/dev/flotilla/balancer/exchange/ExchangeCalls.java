@@ -95,6 +95,9 @@ record ExchangeCalls(
               request.isWrite() ? withIdentity(options, call, permit) : options);
         }
       };
+    } catch (CallFormat.MalformedOperation e) {
+      return refuse(FailureCode.BAD_REQUEST, String.valueOf(e.getMessage()))
+          .thenApply(answer -> answer.setFailedOp(e.index));
     } catch (IllegalArgumentException e) {
       return refuse(FailureCode.BAD_REQUEST, String.valueOf(e.getMessage()));
     }

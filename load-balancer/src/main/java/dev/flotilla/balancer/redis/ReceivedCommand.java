@@ -30,9 +30,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReceivedCommand extends PendingCommand implements OperationRecord {
   /** The prefix of the error for a command whose outcome is unknown. */
-  private static final ByteString TIMEOUT = ByteString.copyFromUtf8("TIMEOUT ");
-
-  private static final int MAX_CODE_LENGTH = 32;
   private static final Pattern SCRIPT_NAME = Pattern.compile("\\w{1,64}");
 
   /** The command's table entry, or null if it is unknown or was rejected before decoding. */
@@ -245,8 +242,7 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     if (!(reply instanceof Reply.Failure failure)) {
       return OperationOutcome.OK;
     }
-    boolean isServerFault =
-        commandOutcome().isTransientFailure() || failure.text().startsWith(TIMEOUT);
+    boolean isServerFault = commandOutcome().isTransientFailure() || failure.isError("TIMEOUT");
     return isServerFault && !admissionRefused ? OperationOutcome.FAILED : OperationOutcome.REJECTED;
   }
 
@@ -259,14 +255,10 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     if (!(reply instanceof Reply.Failure failure)) {
       return "";
     }
-    ByteString text = failure.text();
-    int end = 0;
-    while (end < Math.min(text.size(), MAX_CODE_LENGTH) && text.byteAt(end) != ' ') {
-      end++;
-    }
+
     boolean isScriptDefined =
         command != null && command.runsScript && outcome() != OperationOutcome.FAILED;
-    return isScriptDefined ? "ERR" : text.substring(0, end).toStringUtf8();
+    return isScriptDefined ? "ERR" : failure.code();
   }
 
   @Override

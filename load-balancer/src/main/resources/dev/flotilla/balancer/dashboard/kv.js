@@ -138,18 +138,10 @@ export async function putKeepingExpiry(key, value, condition, ttl) {
   });
   // Revisions are written and read as text, because they may exceed a safe integer.
   const guard = condition.etag ? `"if_revision":${revisionIn(condition.etag)},` : '';
-  let answer;
-  try {
-    answer = await send('POST', '/v1/kv:txn', {
-      headers: { 'Content-Type': 'application/json' },
-      body: `{"ops":[{${guard}${op.slice(1)}]}`,
-    });
-  } catch (error) {
-    if (error instanceof Failure && error.outcome === 'not_applied' && error.detail.includes('needs level')) {
-      return put(key, value, condition, await currentTtl(key, ttl));
-    }
-    throw error;
-  }
+  const answer = await send('POST', '/v1/kv:txn', {
+    headers: { 'Content-Type': 'application/json' },
+    body: `{"ops":[{${guard}${op.slice(1)}]}`,
+  });
   const readAt = Date.now();
   const text = textOf(answer.body);
   return {
@@ -159,15 +151,6 @@ export async function putKeepingExpiry(key, value, condition, ttl) {
     group: answer.headers.get('X-Flotilla-Group'),
     readAt,
   };
-}
-
-/** The nearest thing to keeping the expiry, until an upgrade has brought transactions. */
-async function currentTtl(key, ifAbsent) {
-  const now = await get(key);
-  if (!now.found) {
-    return ifAbsent;
-  }
-  return now.expiresAt === null ? '' : `${Math.max(1, now.expiresAt - now.readAt)}ms`;
 }
 
 /**

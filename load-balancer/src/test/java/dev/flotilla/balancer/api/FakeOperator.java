@@ -149,7 +149,7 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
   public CompletableFuture<NodeAnswer> status(
       String address, StatusRequest request, Deadline deadline) {
     if (silent) {
-      return CompletableFuture.completedFuture(new NodeAnswer.Unreachable("does not answer"));
+      return CompletableFuture.completedFuture(NodeAnswer.Unreachable.TIMED_OUT);
     }
     int node = node(address);
     int group = (node + 2) / 3;

@@ -38,7 +38,7 @@ final class MaintenanceJsonTest {
 
     assertThat(nodeMemory(large, small))
         .isEqualTo("[{limit:memory_apply,node:n2,used:90,max:100}]");
-    assertThat(nodeMemory(large, new NodeAnswer.Unreachable("down")))
+    assertThat(nodeMemory(large, NodeAnswer.Unreachable.DOWN))
         .isEqualTo("[{limit:memory_apply,node:n1,used:500,max:1000}]");
   }
 }

@@ -45,7 +45,7 @@ final class NodeReachabilityTest {
     String cluster = clusterAt.get(address);
     return CompletableFuture.completedFuture(
         cluster == null
-            ? new NodeAnswer.Unreachable("refuses connections")
+            ? NodeAnswer.Unreachable.other("refuses connections")
             : new NodeAnswer.Answered(NodeStatus.newBuilder().setCluster(cluster).build()));
   }
 

@@ -260,7 +260,7 @@ final class ClusterWatchTest {
       int node = Integer.parseInt(address.substring("a:".length()));
       asked++;
       if (silent.getOrDefault(node, false)) {
-        return CompletableFuture.completedFuture(new NodeAnswer.Unreachable("does not answer"));
+        return CompletableFuture.completedFuture(NodeAnswer.Unreachable.TIMED_OUT);
       }
       NodeStatus.Builder status =
           NodeStatus.newBuilder()

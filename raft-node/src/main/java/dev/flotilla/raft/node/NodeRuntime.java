@@ -152,9 +152,14 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
 
   @Override
   public void audit(String caller, String command, String result) {
+    audit(caller, command, result, NodeEvent.newBuilder());
+  }
+
+  @Override
+  public void audit(String caller, String command, String result, NodeEvent.Builder event) {
     log.info("{}: admin request from {}: {}: {}", options.name(), caller, command, result);
     events.add(
-        NodeEvent.newBuilder()
+        event
             .setKind(EventKind.EVENT_KIND_ADMIN)
             .setText(command)
             .setCaller(caller)

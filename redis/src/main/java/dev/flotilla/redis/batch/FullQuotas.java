@@ -2,8 +2,6 @@ package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
-import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
-import dev.flotilla.proto.operation.QuotaLimits;
 import dev.flotilla.redis.quota.QueueFlows;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -51,8 +49,9 @@ final class FullQuotas {
   /** Returns the prefix of the quota that rejected a commit, or null if none did. */
   static @Nullable ByteString rejectingQuota(KvAnswer answer) {
     KvAnswer cause = answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer;
-    return cause instanceof KvAnswer.Failed failed && failed.code() == FailureCode.QUOTA_EXCEEDED
-        ? QuotaLimits.prefixIn(failed.message())
+    return cause instanceof KvAnswer.Failed failed
+            && failed.cause() instanceof KvAnswer.Cause.QuotaFull(ByteString prefix)
+        ? prefix
         : null;
   }
 

@@ -97,7 +97,7 @@ final class QuotaChecker {
     ByteString rejectingQuota = growth.rejectingQuota(workspace.context.fullQuotas.flows);
     if (rejectingQuota != null) {
       rejectedJobs.merge(rejectingQuota, 1, Integer::sum);
-      throw new LimitExceeded(EngineErrors.outOfMemory(QuotaLimits.reason(rejectingQuota)));
+      throw LimitExceeded.ofQuota(EngineErrors.outOfMemory(QuotaLimits.reason(rejectingQuota)));
     }
   }
 

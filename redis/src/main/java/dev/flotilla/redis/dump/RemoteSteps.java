@@ -7,6 +7,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.operation.Conditions;
+import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyView;
@@ -65,7 +66,7 @@ public final class RemoteSteps {
     } catch (NotReadYet missingPage) {
       return Optional.empty();
     } catch (CommandError | LimitExceeded e) {
-      throw new DumpException(String.valueOf(e.getMessage()).replaceFirst("^ERR ", ""));
+      throw new DumpException(Reply.error(String.valueOf(e.getMessage())).explanation());
     }
   }
 }

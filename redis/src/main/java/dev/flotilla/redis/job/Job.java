@@ -310,12 +310,12 @@ public final class Job {
 
   /**
    * Reports the limit that aborted the whole final run, or else one that failed only a single
-   * command. Storage quota rejections (OOM errors) are counted separately.
+   * command. Rejections by a storage quota are counted separately.
    */
   public void reportLimit(EngineEvents events) {
     LimitExceeded exceeded =
         result.exceededLimit != null ? result.exceededLimit : result.exceededByCommand;
-    if (exceeded != null && !exceeded.text().startsWith("OOM ")) {
+    if (exceeded != null && !exceeded.isQuota()) {
       String command = watched == null ? commands.getFirst().spec().name() : "exec";
       events.limitExceeded(
           exceeded.limit(),

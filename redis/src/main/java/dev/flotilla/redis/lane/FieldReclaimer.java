@@ -234,7 +234,7 @@ public final class FieldReclaimer {
         return;
       }
       context.schedule(TICK_NANOS, () -> busyKeys.remove(key));
-      if (failure.text().toStringUtf8().startsWith("ERR") && warnings.isDue()) {
+      if (failure.isError("ERR") && warnings.isDue()) {
         LOG.warn(
             "the expired fields of {} cannot be removed: {}",
             OneLine.ofBytes(key.toByteArray()),

@@ -16,6 +16,7 @@ final class ElementSink {
   private final Consumer<Element> receiver;
   private long count;
   private @Nullable String rejectionReason;
+  private boolean isTooLarge;
   private boolean hasExpiredFields;
 
   ElementSink(RdbLimits limits, Consumer<Element> receiver) {
@@ -33,7 +34,7 @@ final class ElementSink {
 
   private ByteString checkSize(ByteString text) {
     if (text.size() > limits.maxElementBytes()) {
-      reject(limits.tooLargeMessage());
+      rejectAsTooLarge();
     }
     return text;
   }
@@ -53,12 +54,17 @@ final class ElementSink {
     rejectionReason = rejectionReason == null ? reason : rejectionReason;
   }
 
+  void rejectAsTooLarge() {
+    isTooLarge |= !isRejected();
+    reject(limits.tooLargeMessage());
+  }
+
   boolean isRejected() {
     return rejectionReason != null;
   }
 
   /** Returns a summary of the value. */
   RdbValue finish(@Nullable CollectionHeader header) {
-    return new RdbValue(count, header, rejectionReason, hasExpiredFields);
+    return new RdbValue(count, header, rejectionReason, isTooLarge, hasExpiredFields);
   }
 }

@@ -129,7 +129,7 @@ final class RdbStreamReader {
     first = length++ == 0 ? id : first;
     last = id;
     if (fields.size() < count) {
-      out.reject(out.limits.tooLargeMessage());
+      out.rejectAsTooLarge();
     }
     out.add(new Element.Entry(id, fields));
   }

@@ -9,12 +9,14 @@ import org.jspecify.annotations.Nullable;
  * @param header a stream's metadata, or null for other types
  * @param rejectionReason why the value cannot be stored, in which case the consumer received only
  *     some elements; otherwise null
+ * @param isTooLarge whether that reason is the limit on the size of an element
  * @param hasExpiredFields whether expired hash fields were skipped
  */
 public record RdbValue(
     long elements,
     @Nullable CollectionHeader header,
     @Nullable String rejectionReason,
+    boolean isTooLarge,
     boolean hasExpiredFields) {
   /** Returns whether the value has no content, in which case Redis does not create its key. */
   public boolean isEmpty() {

@@ -285,7 +285,7 @@ final class RdbValueReader {
       throw in.formatError("a hash names a template that is missing");
     }
     if (names.stream().anyMatch(name -> name.size() > limits.maxElementBytes())) {
-      out.reject(limits.tooLargeMessage());
+      out.rejectAsTooLarge();
     }
     return names;
   }

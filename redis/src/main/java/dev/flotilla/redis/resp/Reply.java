@@ -24,7 +24,28 @@ public sealed interface Reply {
   record Status(ByteString text) implements Reply {}
 
   /** An error, such as {@code ERR syntax error}: the code comes first, without RESP's dash. */
-  record Failure(ByteString text) implements Reply {}
+  record Failure(ByteString text) implements Reply {
+    private static final int MAX_CODE_BYTES = 32;
+
+    /** Returns the first word, which in RESP is the type of the error. */
+    public String code() {
+      return text.substring(0, codeBytes()).toStringUtf8();
+    }
+
+    /** Returns the text, without the code {@code ERR}, which says nothing. */
+    public String explanation() {
+      return text.substring(code().equals("ERR") ? Math.min(codeBytes() + 1, text.size()) : 0)
+          .toStringUtf8();
+    }
+
+    private int codeBytes() {
+      int end = 0;
+      while (end < Math.min(text.size(), MAX_CODE_BYTES) && text.byteAt(end) != ' ') {
+        end++;
+      }
+      return end;
+    }
+  }
 
   record Int(long value) implements Reply {}
 
@@ -103,6 +124,11 @@ public sealed interface Reply {
 
   static Status status(String text) {
     return new Status(ByteString.copyFromUtf8(text));
+  }
+
+  /** Returns whether this is an error with the given {@linkplain Failure#code code}. */
+  default boolean isError(String code) {
+    return this instanceof Failure failure && failure.code().equals(code);
   }
 
   /** Returns an error. The text must start with the error code, as in {@code ERR syntax error}. */

@@ -1,10 +1,8 @@
 package dev.flotilla.redis.runtime;
 
-import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.redis.resp.Reply;
-import java.util.List;
 
 /** The Redis errors that come from no handler, as for permissions, limits and failures. */
 public final class EngineErrors {
@@ -19,14 +17,10 @@ public final class EngineErrors {
   public static final Reply PIPELINE_REFUSED =
       tryAgain("it, or an earlier command of its pipeline, was refused");
 
-  private static final List<ByteString> TRANSIENT_PREFIXES =
-      List.of(ByteString.copyFromUtf8("TRYAGAIN "), ByteString.copyFromUtf8("LOADING "));
-
   private EngineErrors() {}
 
   public static boolean isPermissionDenied(Reply reply) {
-    return reply instanceof Reply.Failure failure
-        && failure.text().toStringUtf8().startsWith("NOPERM ");
+    return reply.isError("NOPERM");
   }
 
   public static String massDeletionDenied(String command) {
@@ -37,8 +31,7 @@ public final class EngineErrors {
 
   /** Returns whether the reply is TRYAGAIN or LOADING, after which client libraries retry. */
   public static boolean isTransient(Reply reply) {
-    return reply instanceof Reply.Failure failure
-        && TRANSIENT_PREFIXES.stream().anyMatch(failure.text()::startsWith);
+    return reply.isError("TRYAGAIN") || reply.isError("LOADING");
   }
 
   /** Formats a size, rounded down to half a MiB. */

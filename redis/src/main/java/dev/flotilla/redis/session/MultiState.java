@@ -167,9 +167,7 @@ final class MultiState {
   }
 
   private static Reply execAbortError(Reply.Failure failure) {
-    String reason = failure.text().toStringUtf8();
-    return Reply.error(
-        "EXECABORT Transaction discarded because of: "
-            + (reason.startsWith("ERR ") ? reason.substring("ERR ".length()) : reason));
+
+    return Reply.error("EXECABORT Transaction discarded because of: " + failure.explanation());
   }
 }

@@ -11,10 +11,16 @@ public final class LimitExceeded extends RunAborted {
 
   private final RedisLimit limit;
   private final String text;
+  private final boolean isQuota;
 
   /** Creates an error whose text starts with a code such as {@code ERR}, and names the limit. */
   public LimitExceeded(RedisLimit limit, String text) {
+    this(limit, text, /* isQuota= */ false);
+  }
+
+  private LimitExceeded(RedisLimit limit, String text, boolean isQuota) {
     super(text);
+    this.isQuota = isQuota;
     this.limit = limit;
     this.text = text;
   }
@@ -27,6 +33,15 @@ public final class LimitExceeded extends RunAborted {
   public static LimitExceeded needsLargeJob() {
     return new LimitExceeded(
         RedisLimit.TRANSACTION_SIZE, "ERR the command needs a large transaction");
+  }
+
+  /** Returns the error for a storage quota that is full. */
+  public static LimitExceeded ofQuota(String text) {
+    return new LimitExceeded(RedisLimit.OTHER, text, /* isQuota= */ true);
+  }
+
+  public boolean isQuota() {
+    return isQuota;
   }
 
   public RedisLimit limit() {

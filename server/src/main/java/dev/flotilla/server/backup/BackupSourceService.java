@@ -3,6 +3,8 @@ package dev.flotilla.server.backup;
 import static dev.flotilla.server.backup.GrpcResponses.respond;
 
 import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.admin.v1.BackupAction;
+import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.source.v1.BackupSourceGrpc;
 import dev.flotilla.proto.source.v1.CheckpointId;
@@ -122,7 +124,10 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
                   node.audit(
                       caller,
                       "take a checkpoint of group " + opened.getGroup(),
-                      "taken at index " + opened.getIndex());
+                      "taken at index " + opened.getIndex(),
+                      NodeEvent.newBuilder()
+                          .setBackupAction(BackupAction.BACKUP_ACTION_CHECKPOINT)
+                          .setSubject("group " + opened.getGroup()));
                   return opened;
                 }));
   }
@@ -188,7 +193,10 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
                     node.audit(
                         caller,
                         describeLeaseStep(request),
-                        status.isOk() ? "done" : String.valueOf(status.getDescription()));
+                        status.isOk() ? "done" : String.valueOf(status.getDescription()),
+                        NodeEvent.newBuilder()
+                            .setBackupAction(leaseAction(request))
+                            .setSubject(request.getTarget()));
                   }
                 }));
   }
@@ -197,6 +205,14 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   private static boolean isDefinitive(Status status) {
     return status.getCode() != Status.Code.UNAVAILABLE
         && status.getCode() != Status.Code.INVALID_ARGUMENT;
+  }
+
+  private static BackupAction leaseAction(UpdateRecordRequest request) {
+    return switch (request.getStep()) {
+      case STEP_ACQUIRE -> BackupAction.BACKUP_ACTION_TAKE_LEASE;
+      case STEP_RELEASE -> BackupAction.BACKUP_ACTION_RELEASE_LEASE;
+      default -> BackupAction.BACKUP_ACTION_NONE;
+    };
   }
 
   /** Describes an update for the audit log. Retiring removes an unused target from the record. */

@@ -14,11 +14,11 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Get;
+import dev.flotilla.proto.kv.v1.InvalidCause;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.NodeHandler;
 import dev.flotilla.server.config.ClusterConfig;
@@ -242,7 +242,10 @@ final class LineProtocol {
   private static Map<String, ?> writeResponse(CommandResult result) {
     return switch (result.getStatus()) {
       case STATUS_OK, STATUS_NOT_FOUND -> OK;
-      default -> statusError(result.getStatus(), result.getMessage());
+      default ->
+          result.getCause() == InvalidCause.INVALID_CAUSE_VALUE_TOO_LONG
+              ? error("TOO_LARGE", result.getMessage())
+              : statusError(result.getStatus(), result.getMessage());
     };
   }
 
@@ -260,11 +263,7 @@ final class LineProtocol {
   }
 
   private static Map<String, ?> statusError(Status status, String message) {
-    String code =
-        message.equals(ValueLimits.TOO_LONG_MESSAGE)
-            ? "TOO_LARGE"
-            : status.name().replace("STATUS_", "");
-    return error(code, message);
+    return error(status.name().replace("STATUS_", ""), message);
   }
 
   /** Returns a {@code NOT_LEADER} response, without a hint if {@code leader} is null. */

@@ -4,6 +4,7 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.admin.v1.EventKind;
+import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.raft.FatalHandler;
 import dev.flotilla.raft.NodeEnvironment;
@@ -227,7 +228,11 @@ public final class NodeInstance {
       controlStarted.complete(control);
       node.events().follow(new AuditLog(self.name()).andThen(control));
       node.events()
-          .publish(EventKind.EVENT_KIND_STARTED, describeConfiguration(config, self, replicas));
+          .add(
+              NodeEvent.newBuilder()
+                  .setKind(EventKind.EVENT_KIND_STARTED)
+                  .setSubject(Version.text())
+                  .setText(describeConfiguration(config, self, replicas)));
       cleanup.clear();
       LOG.info(
           "event=node-started node={} grpc={} http={} directory={}",

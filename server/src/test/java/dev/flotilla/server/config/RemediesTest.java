@@ -54,10 +54,11 @@ final class RemediesTest {
       balancer: {http: "shop-balancer.db.svc.cluster.local:8080"}
       """;
 
-  private static final String UNKNOWN_HOST =
-      ConnectFailure.of(new IOException(new UnknownHostException("db2"))).orElseThrow().text();
+  private static final NodeAnswer UNKNOWN_HOST =
+      new NodeAnswer.Unreachable(
+          ConnectFailure.of(new IOException(new UnknownHostException("db2"))).orElseThrow());
 
-  private final Map<Integer, String> unreachable = new LinkedHashMap<>();
+  private final Map<Integer, NodeAnswer> unreachable = new LinkedHashMap<>();
   private final List<BalancerSummary> balancers = new ArrayList<>();
   private Consumer<NodeStatus.Builder> second = _ -> {};
 
@@ -83,7 +84,7 @@ final class RemediesTest {
       answers.put(
           node.grpcAddress(),
           unreachable.containsKey(node.id())
-              ? new NodeAnswer.Unreachable(unreachable.get(node.id()))
+              ? unreachable.get(node.id())
               : new NodeAnswer.Answered(status.build()));
     }
     List<String> lines = new ArrayList<>();
@@ -108,7 +109,7 @@ final class RemediesTest {
 
   @Test
   void aDeadMachineOfSetupIsNamedWithItsServicesAndItsReplacement() {
-    unreachable.put(3, NodeAnswer.DOWN);
+    unreachable.put(3, NodeAnswer.Unreachable.DOWN);
     balancer("b1", BalancerSummary.UP, "10.0.0.1:8080");
     balancer("b3", BalancerSummary.DOWN, "[fd00::3]:8080");
     String replace =
@@ -128,13 +129,13 @@ final class RemediesTest {
 
   @Test
   void aNodeThatHangsIsRestarted() {
-    unreachable.put(2, NodeAnswer.TIMED_OUT);
+    unreachable.put(2, NodeAnswer.Unreachable.TIMED_OUT);
     assertThat(status(SETUP)).contains("ssh root@db2 systemctl restart flotilla-node@n2");
   }
 
   @Test
   void aLostQuorumHasACommandForEachMachine() {
-    unreachable.putAll(Map.of(1, NodeAnswer.DOWN, 2, NodeAnswer.DOWN));
+    unreachable.putAll(Map.of(1, NodeAnswer.Unreachable.DOWN, 2, NodeAnswer.Unreachable.DOWN));
     assertThat(status(SETUP))
         .startsWith(
             "g1: 1 of 3 voters answers; start n1 on 10.0.0.1 or n2 on db2",
@@ -144,7 +145,7 @@ final class RemediesTest {
 
   @Test
   void aLostQuorumRestartsNodesThatHangAndShowsWhyOthersHaveExited() {
-    unreachable.putAll(Map.of(1, NodeAnswer.DOWN, 2, NodeAnswer.TIMED_OUT));
+    unreachable.putAll(Map.of(1, NodeAnswer.Unreachable.DOWN, 2, NodeAnswer.Unreachable.TIMED_OUT));
     assertThat(status(SETUP))
         .startsWith(
             "g1: 1 of 3 voters answers; start n1 on 10.0.0.1 or restart n2 on db2",
@@ -155,14 +156,14 @@ final class RemediesTest {
 
   @Test
   void anObserverThatReachesNoNodeRestartsNone() {
-    List.of(1, 2, 3).forEach(node -> unreachable.put(node, NodeAnswer.TIMED_OUT));
+    List.of(1, 2, 3).forEach(node -> unreachable.put(node, NodeAnswer.Unreachable.TIMED_OUT));
     balancer("b1", BalancerSummary.DOWN, "10.0.0.1:8080");
     assertThat(status(SETUP)).noneMatch(line -> line.contains("restart"));
   }
 
   @Test
   void expiredCertificatesAreRenewedAndInstalledEverywhere() throws IOException {
-    unreachable.put(2, ConnectFailure.EXPIRED.text());
+    unreachable.put(2, new NodeAnswer.Unreachable(ConnectFailure.EXPIRED));
     assertThat(status(SETUP))
         .hasSize(6)
         .containsSubsequence(
@@ -200,7 +201,7 @@ final class RemediesTest {
 
   @Test
   void theShippedFilesAreRecognized() throws IOException {
-    unreachable.put(2, NodeAnswer.DOWN);
+    unreachable.put(2, NodeAnswer.Unreachable.DOWN);
     assertThat(status(shipped("packages/cluster.yaml")))
         .contains(
             "ssh root@10.0.0.2 systemctl start flotilla-node@n2",
@@ -213,7 +214,7 @@ final class RemediesTest {
 
   @Test
   void anotherDataDirectoryMeansThatTheOperatorStartsTheNodes() {
-    unreachable.put(2, NodeAnswer.DOWN);
+    unreachable.put(2, NodeAnswer.Unreachable.DOWN);
     assertThat(status(SETUP.replace("/var/lib/flotilla", "/srv/data")))
         .anyMatch(line -> line.contains("start n2 on db2"))
         .contains("flotilla node n2");

@@ -20,16 +20,6 @@ import org.openqa.selenium.support.ui.WebDriverWait;
 final class DashboardExpiryIT {
   private static final Duration HOUR = Duration.ofHours(1);
 
-  /** Refuses transactions as a cluster does whose upgrade from 0.3 is not finalized. */
-  private static final String BEFORE_TRANSACTIONS =
-      """
-      const real = fetch;
-      const problem = JSON.stringify({ detail: 'a transaction needs level 5', outcome: 'not_applied' });
-      const answer = { status: 503, headers: { 'Content-Type': 'application/problem+json' } };
-      window.fetch = async (path, options) =>
-        path === '/v1/kv:txn' ? new Response(problem, answer) : real(path, options);
-      """;
-
   @Test
   void anEditKeepsTheExpiryUnlessItsFieldIsEmptied(@TempDir Path directory) throws Exception {
     ChromeDriver browser = Browser.open();
@@ -77,13 +67,6 @@ final class DashboardExpiryIT {
       send(browser, "DELETE", "");
       overwrite(browser);
       softly.assertThat(timeLeft(browser)).as("created again").isGreaterThan(HOUR);
-
-      send(browser, "PUT", "?ttl=600s");
-      open(browser, cluster);
-      browser.executeScript(BEFORE_TRANSACTIONS);
-      send(browser, "POST", "?touch=1d");
-      expiryAfterAnEdit(browser);
-      softly.assertThat(timeLeft(browser)).as("below level 5").isGreaterThan(HOUR);
       softly.assertAll();
     } finally {
       browser.quit();

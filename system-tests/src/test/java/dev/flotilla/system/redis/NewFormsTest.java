@@ -121,7 +121,7 @@ final class NewFormsTest {
         assertThat(call(socket, "HSET", "hash", "f", LARGEST)).contains("limit of 1048576 bytes");
         byte[] value = new byte[ValueLimits.MAX_BYTES];
         assertThatThrownBy(() -> direct.execute(Request.put("direct", value)))
-            .hasMessage(ValueLimits.TOO_LONG_MESSAGE);
+            .hasMessage(ValueLimits.TOO_LONG.getMessage());
 
         assertThat(flotilla(restored, "limits", "raise").outLines())
             .containsExactly("A value may have 4MiB.");

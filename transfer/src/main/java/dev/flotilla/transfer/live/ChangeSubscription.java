@@ -5,7 +5,7 @@ import static dev.flotilla.transfer.resp.RedisLink.command;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisLink;
-import dev.flotilla.transfer.resp.RefusalException;
+import dev.flotilla.transfer.resp.RedisServerException;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -42,7 +42,7 @@ final class ChangeSubscription implements AutoCloseable {
       while (true) {
         handle(link.receive());
       }
-    } catch (OutageException | RefusalException e) {
+    } catch (RedisServerException e) {
       // The connection has failed. The next catchUp() reports the lost subscription.
     } finally {
       hasEnded = true;

@@ -8,8 +8,7 @@ import dev.flotilla.transfer.KeySource;
 import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;
 import dev.flotilla.transfer.TransferException;
-import dev.flotilla.transfer.resp.OutageException;
-import dev.flotilla.transfer.resp.RefusalException;
+import dev.flotilla.transfer.resp.RedisServerException;
 import dev.flotilla.transfer.resp.RespKey;
 import dev.flotilla.transfer.resp.RespSource;
 import java.util.List;
@@ -70,7 +69,7 @@ public final class DirectWrites {
   private static void copy(KeySource source, KeyTarget target) throws InterruptedException {
     try {
       Copier.copy(source, target, CopyProgress.silent());
-    } catch (OutageException | RefusalException e) {
+    } catch (RedisServerException e) {
       try {
         target.flush(); // A write in flight must finish before the batch is retried.
       } catch (TransferException flushFailure) {

@@ -1,6 +1,7 @@
 package dev.flotilla.transfer.live;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.transfer.live.Findings.Omission;
 import dev.flotilla.transfer.resp.DeltaSync;
 import java.time.Duration;
 import java.util.Comparator;
@@ -168,12 +169,12 @@ final class DirtyKeys {
       findings.targetOnlyKeys.remove(key);
       String problem = problems.get(name);
       if (problem != null) {
-        findings.recordUncopied(key, problem);
+        findings.recordUncopied(key, new Omission(problem));
       } else if (verifies && differing.contains(name)) {
         if (attempts < MAX_ATTEMPTS) {
           keys.put(key, new RepairState(/* keepsOldEntries= */ true, attempts));
         } else {
-          findings.recordUncopied(key, Findings.KEEPS_DIFFERING);
+          findings.recordUncopied(key, Omission.KEEPS_DIFFERING);
         }
       }
     }

@@ -1,9 +1,8 @@
 package dev.flotilla.transfer.live;
 
-import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisAddress;
 import dev.flotilla.transfer.resp.RedisEndpoint;
-import dev.flotilla.transfer.resp.RefusalException;
+import dev.flotilla.transfer.resp.RedisServerException;
 import java.time.Duration;
 
 /** Detects Redis failovers during a migration, and points the connection at the new master. */
@@ -50,7 +49,7 @@ final class FailoverMonitor {
     long start = host.nanoTime();
     try {
       return check();
-    } catch (OutageException | RefusalException e) {
+    } catch (RedisServerException e) {
       return false;
     } finally {
       long end = host.nanoTime();

@@ -14,7 +14,14 @@ final class Findings {
   /** The most differing keys that are stored for a recheck at cutover. Others are only counted. */
   static final int MAX_TRACKED_KEYS = 10_000;
 
-  static final String KEEPS_DIFFERING = "it differs again after each copy";
+  /** Why a key could not be copied exactly. */
+  record Omission(String reason, boolean keepsDiffering) {
+    static final Omission KEEPS_DIFFERING = new Omission("it differs again after each copy", true);
+
+    Omission(String reason) {
+      this(reason, /* keepsDiffering= */ false);
+    }
+  }
 
   long keys;
   long repaired;
@@ -30,7 +37,7 @@ final class Findings {
   final Set<String> sourceProblems = new LinkedHashSet<>();
 
   /** The keys that could not be copied exactly, each with the reason. */
-  final Map<DatabaseKey, String> omissions = new LinkedHashMap<>();
+  final Map<DatabaseKey, Omission> omissions = new LinkedHashMap<>();
 
   final Set<DatabaseKey> targetOnlyKeys = new LinkedHashSet<>();
 
@@ -42,10 +49,13 @@ final class Findings {
     this.omissionListener = omissionListener;
   }
 
-  void recordUncopied(DatabaseKey key, String reason) {
-    omissionListener.accept(key, reason);
+  /** Tells the listener, unless the key was copied and only keeps changing. */
+  void recordUncopied(DatabaseKey key, Omission omission) {
+    if (!omission.keepsDiffering()) {
+      omissionListener.accept(key, omission.reason());
+    }
     if (omissions.size() < MAX_TRACKED_KEYS) {
-      omissions.put(key, reason);
+      omissions.put(key, omission);
     } else {
       untrackedOmissions++;
     }
@@ -78,6 +88,7 @@ final class Findings {
 
   /** Returns whether copying a key again may have made the target evict a compared one. */
   boolean mayHaveEvictedKeys() {
-    return mayEvict && (repaired > 0 || omissions.containsValue(KEEPS_DIFFERING));
+    return mayEvict
+        && (repaired > 0 || omissions.values().stream().anyMatch(Omission::keepsDiffering));
   }
 }

@@ -8,6 +8,7 @@ import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisLink;
+import dev.flotilla.transfer.resp.RedisServerException.Cause;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -84,7 +85,7 @@ public final class FlotillaChanges implements ChangeFeed {
     try {
       return positions.currentPosition(keys);
     } catch (IOException e) {
-      throw new OutageException(String.valueOf(e.getMessage()), e);
+      throw new OutageException(String.valueOf(e.getMessage()), e).with(Cause.NO_WATCH);
     }
   }
 

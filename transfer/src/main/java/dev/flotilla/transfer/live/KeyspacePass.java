@@ -3,6 +3,7 @@ package dev.flotilla.transfer.live;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.transfer.SourceKey;
+import dev.flotilla.transfer.live.Findings.Omission;
 import dev.flotilla.transfer.resp.RedisReplies;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -53,7 +54,11 @@ final class KeyspacePass {
           keys -> {
             // write() returns why keys could not be copied. An untracked write may use Flotilla's
             // own protocol instead of the target's Redis port.
-            recordBatch(database, keys, copy.write(database, keys, /* isTracked= */ false), before);
+            recordBatch(
+                database,
+                keys,
+                omissions(copy.write(database, keys, /* isTracked= */ false)),
+                before);
             return observer.onBatch(keys.size(), 0);
           });
     }
@@ -122,29 +127,34 @@ final class KeyspacePass {
   }
 
   private void recordBatch(
-      int database, List<ByteString> keys, Map<ByteString, String> problems, SourceState state)
+      int database, List<ByteString> keys, Map<ByteString, Omission> problems, SourceState state)
       throws InterruptedException {
     // A hash whose fields' expiry times cannot be copied is reported too.
-    Map<ByteString, String> all =
-        new LinkedHashMap<>(copy.hashesLosingFieldExpiry(database, keys, state));
+    Map<ByteString, Omission> all = omissions(copy.hashesLosingFieldExpiry(database, keys, state));
     all.putAll(problems);
     all.forEach((key, reason) -> findings.recordUncopied(new DatabaseKey(database, key), reason));
     findings.keys += keys.size();
   }
 
   /** Copies the keys again, and returns the reason for each key that still differs. */
-  private Map<ByteString, String> repair(int database, List<ByteString> keys)
+  private Map<ByteString, Omission> repair(int database, List<ByteString> keys)
       throws InterruptedException {
-    Map<ByteString, String> problems =
-        new LinkedHashMap<>(copy.write(database, keys, /* isTracked= */ false));
+    Map<ByteString, Omission> problems =
+        omissions(copy.write(database, keys, /* isTracked= */ false));
     List<ByteString> written = keys.stream().filter(key -> !problems.containsKey(key)).toList();
     // The source counts as replaced if it has restarted or failed over since the scan began.
     if (!written.isEmpty() && !copy.isSourceReplaced()) {
       List<ByteString> stillDiffering = copy.findDiffering(database, written);
-      stillDiffering.forEach(key -> problems.put(key, Findings.KEEPS_DIFFERING));
+      stillDiffering.forEach(key -> problems.put(key, Omission.KEEPS_DIFFERING));
       findings.repaired += written.size() - stillDiffering.size();
     }
     return problems;
+  }
+
+  private static Map<ByteString, Omission> omissions(Map<ByteString, String> reasons) {
+    Map<ByteString, Omission> omissions = new LinkedHashMap<>();
+    reasons.forEach((key, reason) -> omissions.put(key, new Omission(reason)));
+    return omissions;
   }
 
   List<ByteString> absentInSource(int database, List<ByteString> keys) throws InterruptedException {

@@ -78,10 +78,8 @@ final class LibraryCopier {
       return List.of(
           "%,d functions: this user may not run FUNCTION LIST".formatted(count.getAsLong()));
     }
-    // Flotilla stores no functions before its upgrade is finalized.
-    return count.isPresent() || RedisReplies.text(refusal).contains("upgrade finalize")
-        ? List.of()
-        : source.unchecked("functions", "FUNCTION LIST", refusal);
+
+    return count.isPresent() ? List.of() : source.unchecked("functions", "FUNCTION LIST", refusal);
   }
 
   /** Returns each library's code by name, or nothing if the server rejected FUNCTION LIST. */

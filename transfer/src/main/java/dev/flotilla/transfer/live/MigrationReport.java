@@ -39,14 +39,9 @@ public final class MigrationReport {
     return jsonResult;
   }
 
-  /**
-   * Warns once per key, before the cutover, that it cannot be copied. There is no warning if the
-   * key was copied, but the next comparison always found it different again.
-   */
+  /** Warns once per key, before the cutover, that it cannot be copied. */
   void warnOnce(DatabaseKey key, String reason) {
-    if (!reason.equals(Findings.KEEPS_DIFFERING)
-        && warnedKeys.size() < MAX_REPORTED_KEYS
-        && warnedKeys.add(key)) {
+    if (warnedKeys.size() < MAX_REPORTED_KEYS && warnedKeys.add(key)) {
       host.printProblem("warning: cannot copy " + describe(key) + ": " + reason);
     }
   }

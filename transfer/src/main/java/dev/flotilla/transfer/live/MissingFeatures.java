@@ -136,7 +136,7 @@ final class MissingFeatures {
             .anyMatch(t -> t instanceof Reply.Int left && left.value() >= 0)) {
           found.put(key, reason);
         }
-      } else if (replies.get(i) instanceof Reply.Failure && !error.startsWith("WRONGTYPE")) {
+      } else if (replies.get(i) instanceof Reply.Failure && !replies.get(i).isError("WRONGTYPE")) {
         found.put(
             key,
             "its fields are copied, but HTTL does not tell if they expire: "

@@ -2,11 +2,10 @@ package dev.flotilla.transfer.live;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisEndpoint;
 import dev.flotilla.transfer.resp.RedisLink;
 import dev.flotilla.transfer.resp.RedisReplies;
-import dev.flotilla.transfer.resp.RefusalException;
+import dev.flotilla.transfer.resp.RedisServerException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -94,7 +93,7 @@ public final class RedisChanges implements ChangeFeed {
       link.call("PSUBSCRIBE", "__key*@*__:*");
       subscription = new ChangeSubscription(link, maxBytes, this::parse);
       failovers = source.failovers();
-    } catch (OutageException | RefusalException e) {
+    } catch (RedisServerException e) {
       link.close();
       throw e;
     }

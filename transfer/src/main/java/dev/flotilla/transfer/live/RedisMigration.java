@@ -226,7 +226,12 @@ public final class RedisMigration implements AutoCloseable {
         host.printLine("Comparing the latest changes.");
         Optional<CutoverOutcome> outcome = new IncrementalCutover(shards, host).run();
         if (outcome.isPresent()) {
-          outcome.get().shards().forEach(findings -> findings.omissions.forEach(report::omit));
+          outcome
+              .get()
+              .shards()
+              .forEach(findings ->
+                  findings.omissions.forEach(
+                      (key, omission) -> report.omit(key, omission.reason())));
           return outcome.get();
         }
       }

@@ -5,6 +5,7 @@ import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisEndpoint;
 import dev.flotilla.transfer.resp.RedisReplies;
+import dev.flotilla.transfer.resp.RedisServerException.Cause;
 import dev.flotilla.transfer.resp.RefusalException;
 import java.time.Duration;
 import java.util.List;
@@ -105,8 +106,9 @@ public sealed class RedisSource permits FlotillaSource {
         hasMore = false;
       } else if (!isListed) {
         throw new RefusalException(
-            "%s lists no databases in INFO, and refused SELECT %d (%s). To copy only the first, end its URL with /0"
-                .formatted(server, next, refusal.get()));
+                "%s lists no databases in INFO, and refused SELECT %d (%s). To copy only the first, end its URL with /0"
+                    .formatted(server, next, refusal.get()))
+            .with(Cause.LISTING_REFUSED);
       }
     }
     return List.copyOf(databases);

@@ -6,10 +6,10 @@ import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.transfer.resp.DeltaSync;
 import dev.flotilla.transfer.resp.FieldExpiryReader;
 import dev.flotilla.transfer.resp.ListSync;
-import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisEndpoint;
 import dev.flotilla.transfer.resp.RedisLink;
 import dev.flotilla.transfer.resp.RedisReplies;
+import dev.flotilla.transfer.resp.RedisServerException;
 import dev.flotilla.transfer.resp.RefusalException;
 import dev.flotilla.transfer.resp.RespKey;
 import dev.flotilla.transfer.resp.RespTarget;
@@ -131,7 +131,7 @@ public final class ShardCopy implements AutoCloseable {
     for (int attempt = 1; ; attempt++) {
       try {
         return step.run();
-      } catch (OutageException | RefusalException e) {
+      } catch (RedisServerException e) {
         // A demoted master refuses commands with MOVED or READONLY, so a refusal is retried if
         // poll() has switched to a new master.
         if (!failovers.poll() && e instanceof RefusalException) {

@@ -3,7 +3,7 @@ package dev.flotilla.transfer.live;
 import dev.flotilla.transfer.resp.MasterLocator;
 import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisAddress;
-import dev.flotilla.transfer.resp.RefusalException;
+import dev.flotilla.transfer.resp.RedisServerException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
@@ -42,22 +42,24 @@ final class SlotOwnerLocator implements MasterLocator {
         new LinkedHashSet<>(List.of(Objects.requireNonNull(master.address())));
     order.addAll(nodes);
     int responses = 0;
-    String failure = "";
+    RedisServerException failure = null;
     for (Iterator<RedisAddress> candidates = order.iterator();
         candidates.hasNext() && responses < WANTED_RESPONSES; ) {
       RedisAddress node = candidates.next();
       try {
         query(node);
         responses++;
-      } catch (OutageException | RefusalException e) {
-        failure = String.valueOf(e.getMessage());
+      } catch (RedisServerException e) {
+        failure = e;
         nodes.remove(node);
         nodes.addLast(node);
       }
     }
     if (responses == 0) {
       throw new OutageException(
-          "no node of the Redis Cluster confirms its master: " + failure, null);
+          "no node of the Redis Cluster confirms its master: "
+              + Objects.requireNonNull(failure).getMessage(),
+          failure);
     }
     return Objects.requireNonNull(master.address());
   }

@@ -170,9 +170,7 @@ public final class RdbSource implements KeySource {
     pendingKey = null;
     String problem = value.rejectionReason();
     if (problem != null) {
-      boolean exceedsHeap =
-          problem.equals(LIMITS.tooLargeMessage())
-              && LIMITS.maxElementBytes() == HeapLimit.VALUE_BYTES;
+      boolean exceedsHeap = value.isTooLarge() && LIMITS.maxElementBytes() == HeapLimit.VALUE_BYTES;
       report.omit(describe(key), exceedsHeap ? HeapLimit.MESSAGE : problem);
       throw new AbandonedValueException();
     }

@@ -3,7 +3,6 @@ package dev.flotilla.transfer.resp;
 import static dev.flotilla.transfer.resp.RedisReplies.bytes;
 import static dev.flotilla.transfer.resp.RedisReplies.integer;
 import static dev.flotilla.transfer.resp.RedisReplies.item;
-import static dev.flotilla.transfer.resp.RedisReplies.text;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
@@ -102,7 +101,7 @@ final class ConsumerGroupReader {
     }
     // A group that is destroyed during this read counts as empty. The migration is notified that
     // the stream has changed, and reads the stream again.
-    if (!text(reply).startsWith("NOGROUP")) {
+    if (!reply.isError("NOGROUP")) {
       errorHandler.accept(reply);
     }
     return List.of();

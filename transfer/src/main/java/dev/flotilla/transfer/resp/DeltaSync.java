@@ -170,10 +170,7 @@ public final class DeltaSync {
 
   private boolean hasFailed() {
     // The type becomes null if the source's key turns out to be absent or unreadable.
-    return needsTrimmedEntry
-        || original.type() == null
-        || !writer.failures().isEmpty()
-        || !writer.streamsWithRejectedConsumerGroups().isEmpty();
+    return needsTrimmedEntry || original.type() == null || !writer.failures().isEmpty();
   }
 
   private RespKey openCopy() {

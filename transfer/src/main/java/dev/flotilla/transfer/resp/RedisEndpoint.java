@@ -1,6 +1,7 @@
 package dev.flotilla.transfer.resp;
 
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.transfer.resp.RedisServerException.Cause;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -78,7 +79,7 @@ public final class RedisEndpoint implements AutoCloseable {
     try {
       opened.logIn();
       return opened;
-    } catch (OutageException | RefusalException e) {
+    } catch (RedisServerException e) {
       opened.close();
       throw e;
     }
@@ -88,7 +89,9 @@ public final class RedisEndpoint implements AutoCloseable {
   public RedisLink inDatabase(int database) {
     Optional<String> refusal = select(database);
     if (refusal.isPresent()) {
-      throw new RefusalException("%s refused SELECT: %s".formatted(address, refusal.get()));
+      throw new RefusalException("%s refused SELECT: %s".formatted(address, refusal.get()))
+          .with(Cause.of(Reply.error(refusal.get())))
+          .with(Cause.LISTING_REFUSED);
     }
     return link();
   }
@@ -130,7 +133,7 @@ public final class RedisEndpoint implements AutoCloseable {
   public Map<String, String> info() {
     Map<String, String> info = RedisReplies.infoFields(link().call("INFO"));
     if (locator != null && !info.getOrDefault("role", "master").equals("master")) {
-      throw new OutageException(address + " is no longer a master", null);
+      throw new OutageException(address + " is no longer a master", null).with(Cause.FAILOVER);
     }
     return info;
   }

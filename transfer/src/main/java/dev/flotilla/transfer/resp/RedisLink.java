@@ -3,9 +3,11 @@ package dev.flotilla.transfer.resp;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.text.OneLine;
 import dev.flotilla.transfer.HeapLimit;
+import dev.flotilla.transfer.resp.RedisServerException.Cause;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -93,7 +95,7 @@ public final class RedisLink implements AutoCloseable {
       if (TRANSIENT_ERRORS.contains(code(failure))) {
         throw new OutageException(refusal, null);
       }
-      throw new RefusalException(refusal);
+      throw new RefusalException(refusal).with(Cause.LOGIN);
     }
   }
 
@@ -124,7 +126,8 @@ public final class RedisLink implements AutoCloseable {
         throw new OutageException(address + " answered " + RedisReplies.text(failure), null);
       }
       if (reply instanceof Reply.Failure failure && FATAL_ERRORS.contains(code(failure))) {
-        throw new RefusalException(address + " answered " + RedisReplies.text(failure));
+        throw new RefusalException(address + " answered " + RedisReplies.text(failure))
+            .with(Cause.of(failure));
       }
     }
     return replies;
@@ -145,7 +148,14 @@ public final class RedisLink implements AutoCloseable {
     Reply reply = tryCall(arguments);
     if (reply instanceof Reply.Failure) {
       throw new RefusalException(
-          "%s refused %s: %s".formatted(address, arguments[0], RedisReplies.text(reply)));
+              "%s refused %s: %s".formatted(address, arguments[0], RedisReplies.text(reply)))
+          .with(Cause.of(reply))
+          .with(
+              switch (arguments[0].toString()) {
+                case "CLUSTER" -> Set.of(Cause.CLUSTER_REFUSED);
+                case "INFO", "SELECT", "SCAN" -> Set.of(Cause.LISTING_REFUSED);
+                default -> Set.<Cause>of();
+              });
     }
     return reply;
   }
@@ -219,10 +229,10 @@ public final class RedisLink implements AutoCloseable {
   }
 
   private static String code(Reply.Failure failure) {
-    return OneLine.abbreviate(RedisReplies.text(failure).split(" ", 2)[0]);
+    return OneLine.abbreviate(OneLine.printable(failure.code()));
   }
 
-  private OutageException markBroken(IOException cause) {
+  private RedisServerException markBroken(IOException cause) {
     isBroken = true;
     String detail =
         switch (cause) {
@@ -230,7 +240,14 @@ public final class RedisLink implements AutoCloseable {
           case UnknownHostException _ -> "unknown host";
           default -> String.valueOf(cause.getMessage());
         };
-    return new OutageException(address + ": " + detail, cause);
+    return new OutageException(address + ": " + detail, cause)
+        .with(
+            switch (ConnectFailure.of(cause).orElse(null)) {
+              case UNKNOWN_HOST -> Set.of(Cause.UNKNOWN_HOST);
+              case WRONG_ADDRESS -> Set.of(Cause.WRONG_NAME);
+              case UNTRUSTED, EXPIRED, NOT_YET_VALID, REVOKED -> Set.of(Cause.UNTRUSTED);
+              case null, default -> address.tls() ? Set.of(Cause.TLS) : Set.<Cause>of();
+            });
   }
 
   @Override

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.text.OneLine;
+import dev.flotilla.transfer.resp.RedisServerException.Cause;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -74,11 +75,12 @@ public final class RedisReplies {
         && text(reply).matches("(?i)(ERR:? )?(unknown|unsupported) (\\w+ ){0,2}(sub)?command.*");
   }
 
-  private static RefusalException unexpected(Reply reply) {
+  private static RedisServerException unexpected(Reply reply) {
     return new RefusalException(
-        reply instanceof Reply.Failure
-            ? "a server answered " + text(reply)
-            : "a server's reply has another form than Redis's");
+            reply instanceof Reply.Failure
+                ? "a server answered " + text(reply)
+                : "a server's reply has another form than Redis's")
+        .with(Cause.of(reply));
   }
 
   /** Converts an array of alternating names and values to a map. */

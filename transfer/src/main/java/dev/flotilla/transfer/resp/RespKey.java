@@ -208,7 +208,9 @@ public final class RespKey {
           command("XINFO", "STREAM", name),
           first -> {
             Reply reply =
-                isTooLarge(first) ? link.tryCallForValue(command("XINFO", "STREAM", name)) : first;
+                mayBeTooLarge(first)
+                    ? link.tryCallForValue(command("XINFO", "STREAM", name))
+                    : first;
             if (reply instanceof Reply.Failure) {
               onError(reply);
             } else if (StreamSummary.of(reply) instanceof StreamSummary summary) {
@@ -229,7 +231,7 @@ public final class RespKey {
           reply -> {
             if (!(reply instanceof Reply.Failure)) {
               firstPage = ElementPage.of(kind, reply, ElementPage.START, FIRST_PAGE_SIZE);
-            } else if (!isTooLarge(reply)) {
+            } else if (!mayBeTooLarge(reply)) {
               onError(reply);
             }
           });
@@ -245,7 +247,7 @@ public final class RespKey {
     if (page != null && needsFieldExpiry(page)) {
       pipeline.add(
           FieldExpiryReader.request(name, page),
-          reply -> firstPage = isTooLarge(reply) ? null : withFieldExpiry(page, reply));
+          reply -> firstPage = mayBeTooLarge(reply) ? null : withFieldExpiry(page, reply));
     }
   }
 
@@ -261,19 +263,19 @@ public final class RespKey {
     String text = text(failure);
     // A key that is deleted or replaced while it is read counts as absent. That change makes the
     // migration copy the key again.
-    if ((isTypeAssumed || !text.startsWith("WRONGTYPE")) && !text.equals("ERR no such key")) {
+    if ((isTypeAssumed || !failure.isError("WRONGTYPE")) && !text.equals("ERR no such key")) {
       problem = "it cannot be read: " + text;
     }
     hasVanished = true;
     type = null;
   }
 
-  /** Returns whether a reply exceeded the size limit of this client or of a Flotilla server. */
-  private static boolean isTooLarge(Reply page) {
-    return page instanceof Reply.Failure
-        && (page.equals(RedisLink.REPLY_TOO_LARGE)
-            || text(page)
-                .matches(".*(exceeds the limit|reply takes more than|more than its limit).*"));
+  /**
+   * Returns whether a smaller request may succeed. Servers report their limits with the general
+   * code, so any such error counts, until the request is for a single element.
+   */
+  private static boolean mayBeTooLarge(Reply page) {
+    return page.equals(RedisLink.REPLY_TOO_LARGE) || page.isError("ERR");
   }
 
   public ByteString name() {
@@ -447,7 +449,7 @@ public final class RespKey {
               page, link.pipeline(List.of(FieldExpiryReader.request(name, page))).getFirst())
           : page;
     }
-    if (!isTooLarge(reply) || count == 1) {
+    if (!mayBeTooLarge(reply) || count == 1) {
       onError(reply);
     }
     return null;

@@ -62,12 +62,7 @@ public final class RespTarget implements KeyTarget {
       }
     }
     writer.flush();
-    // A Flotilla server rejects consumer groups until its upgrade is finalized.
-    writer
-        .streamsWithRejectedConsumerGroups()
-        .forEach(key ->
-            problems.putIfAbsent(
-                key, "its entries are copied, but consumer groups need flotilla upgrade finalize"));
+
     return problems;
   }
 

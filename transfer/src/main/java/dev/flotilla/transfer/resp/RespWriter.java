@@ -9,14 +9,13 @@ import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.stream.StreamHeader;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.transfer.resp.RedisServerException.Cause;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * Writes keys to the target server of a live migration: translates their changes into Redis
@@ -47,7 +46,6 @@ public final class RespWriter {
   private final List<ByteString> keys = new ArrayList<>();
 
   private final Map<ByteString, String> failures = new LinkedHashMap<>();
-  private final Set<ByteString> streamsWithRejectedConsumerGroups = new LinkedHashSet<>();
 
   private record ExpiryKey(ByteString key, long atMillis) {}
 
@@ -75,11 +73,6 @@ public final class RespWriter {
   /** Returns the first failure of each key. Later writes of such a key are dropped. */
   Map<ByteString, String> failures() {
     return failures;
-  }
-
-  /** Returns the streams whose consumer groups a Flotilla target rejected during its upgrade. */
-  Set<ByteString> streamsWithRejectedConsumerGroups() {
-    return streamsWithRejectedConsumerGroups;
   }
 
   void setString(ByteString key, ByteString value, long expiresAtMillis) {
@@ -288,14 +281,12 @@ public final class RespWriter {
     for (int i = 0; i < replies.size(); i++) {
       if (replies.get(i) instanceof Reply.Failure failure) {
         String text = text(failure);
-        if (text.startsWith("NOPERM")
-            || text.startsWith("READONLY")
-            || text.startsWith("MISCONF")) {
-          throw new RefusalException(target + " answered " + text);
+        if (failure.isError("NOPERM")
+            || failure.isError("READONLY")
+            || failure.isError("MISCONF")) {
+          throw new RefusalException(target + " answered " + text).with(Cause.of(failure));
         }
-        if (text.contains("upgrade finalize")) {
-          streamsWithRejectedConsumerGroups.add(keys.get(i));
-        } else if (!text.startsWith("BUSYGROUP")) {
+        if (!failure.isError("BUSYGROUP")) {
           failures.putIfAbsent(keys.get(i), text);
         }
       }

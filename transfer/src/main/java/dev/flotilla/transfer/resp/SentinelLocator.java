@@ -1,11 +1,14 @@
 package dev.flotilla.transfer.resp;
 
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.transfer.resp.RedisServerException.Cause;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Finds a Redis master by querying all given Sentinels. The highest configuration epoch wins. A
@@ -24,29 +27,33 @@ public record SentinelLocator(
     List<Vote> votes = new ArrayList<>();
     List<String> failures = new ArrayList<>();
     boolean isRetryable = false;
+    Set<Cause> causes = EnumSet.of(Cause.NO_SENTINEL);
     for (RedisAddress sentinel : sentinels) {
       try (RedisLink link = new RedisEndpoint(sentinel, tls).connect(TIMEOUT)) {
         votes.add(query(link));
-      } catch (OutageException | RefusalException e) {
+      } catch (RedisServerException e) {
         failures.add(String.valueOf(e.getMessage()));
         isRetryable |= e instanceof OutageException;
+        causes.addAll(e.causes());
       }
     }
     if (votes.isEmpty()) {
       String message =
           "no Sentinel confirms the master " + name + ": " + String.join("; ", failures);
-      throw isRetryable ? new OutageException(message, null) : new RefusalException(message);
+      throw (isRetryable ? new OutageException(message, null) : new RefusalException(message))
+          .with(causes);
     }
     if (votes.stream().anyMatch(Vote::isFailingOver)) {
-      throw new OutageException("a failover of " + name + " is in progress", null);
+      throw new OutageException("a failover of " + name + " is in progress", null)
+          .with(Cause.FAILOVER);
     }
     return Collections.max(votes, Comparator.comparingLong(Vote::epoch)).master();
   }
 
   private Vote query(RedisLink sentinel) {
     Map<String, Reply> master = RedisReplies.fields(sentinel.call("SENTINEL", "MASTER", name));
-    if (RedisReplies.text(sentinel.tryCall("SENTINEL", "CKQUORUM", name)).startsWith("NOQUORUM")) {
-      throw new OutageException(sentinel + " has no quorum", null);
+    if (sentinel.tryCall("SENTINEL", "CKQUORUM", name).isError("NOQUORUM")) {
+      throw new OutageException(sentinel + " has no quorum", null).with(Cause.NO_QUORUM);
     }
     String host = text(master, "ip");
     long port = number(master, "port");

@@ -174,7 +174,7 @@ final class RetryState {
   }
 
   String messageAtDeadline() {
-    return reason == RetryReason.OVERLOADED ? messageToGiveUp() : reasonAtDeadline().message();
+    return reason == RetryReason.OVERLOADED ? messageToGiveUp("") : reasonAtDeadline().message();
   }
 
   /** Returns the reason to report when no attempts or no retry budget are left. */
@@ -182,8 +182,9 @@ final class RetryState {
     return reason == null ? RetryReason.OVERLOADED : reason;
   }
 
-  String messageToGiveUp() {
+  /** Leaves out the last attempt's detail if that is the cause which the caller appends. */
+  String messageToGiveUp(String appended) {
     String message = reasonToGiveUp().message();
-    return detail.isEmpty() ? message : message + ": " + detail;
+    return detail.isEmpty() || detail.equals(appended) ? message : message + ": " + detail;
   }
 }

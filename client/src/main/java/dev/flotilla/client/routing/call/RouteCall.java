@@ -9,6 +9,7 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.GroupRequest;
 import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.Cause;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
@@ -316,7 +317,8 @@ final class RouteCall<A extends GroupAnswer> {
           fail(sent, FailureCode.TIMEOUT, "the node had no time left for the request");
       case ERROR_CODE_TOO_LARGE -> fail(sent, FailureCode.TOO_LARGE, reply.getMessage());
       case ERROR_CODE_MALFORMED -> fail(sent, FailureCode.INTERNAL, reply.getMessage());
-      case ERROR_CODE_DISK_FULL -> fail(sent, FailureCode.UNAVAILABLE, "the leader's disk is full");
+      case ERROR_CODE_DISK_FULL ->
+          fail(sent, FailureCode.UNAVAILABLE, "the leader's disk is full", new Cause.DiskFull());
       case ERROR_CODE_UNKNOWN_GROUP, ERROR_CODE_REPLICA_FAILED -> {
         router.leaders.forget(group.id, from);
         retry(sent, false, RetryReason.REPLICA_UNFIT, reply.getMessage());
@@ -487,13 +489,17 @@ final class RouteCall<A extends GroupAnswer> {
 
   /** Fails the request. The outcome is unknown if an earlier attempt may have been applied. */
   private void fail(int sent, FailureCode code, String message) {
+    fail(sent, code, message, null);
+  }
+
+  private void fail(int sent, FailureCode code, String message, @Nullable Cause cause) {
     synchronized (this) {
       if (done || step != sent) {
         return;
       }
       inFlight = false;
     }
-    finish(code, message);
+    finish(code, message, cause);
   }
 
   /** Handles the exhaustion of the attempt limit or the retry budget. */
@@ -512,7 +518,7 @@ final class RouteCall<A extends GroupAnswer> {
       // leader search would do that too, but stale reads never search for a leader.
       router.reportUnreachable();
     }
-    finish(last.code(), wait.messageToGiveUp());
+    finish(last.code(), wait.messageToGiveUp(router.cause(group, last.code())), null);
   }
 
   private void expire() {
@@ -524,14 +530,14 @@ final class RouteCall<A extends GroupAnswer> {
       maybeApplied |= inFlight && request.isWrite();
     }
     if (unanswered) {
-      finish(FailureCode.TIMEOUT, "the group gave no answer in time");
+      finish(FailureCode.TIMEOUT, "the group gave no answer in time", null);
     } else {
       retryPolicy.onWait(last.phase(), group.id, startNanos, router.now());
-      finish(last.code(), retryState.messageAtDeadline());
+      finish(last.code(), retryState.messageAtDeadline(), null);
     }
   }
 
-  private void finish(FailureCode code, String message) {
+  private void finish(FailureCode code, String message, @Nullable Cause cause) {
     boolean unknown;
     boolean waitsForKey;
     synchronized (this) {
@@ -567,7 +573,8 @@ final class RouteCall<A extends GroupAnswer> {
                 unknown
                     ? "the command was sent but no answer came in time; it may or may not take"
                         + " effect"
-                    : router.withCause(group, code, message))),
+                    : router.withCause(group, code, message),
+                unknown ? null : cause)),
         took);
   }
 

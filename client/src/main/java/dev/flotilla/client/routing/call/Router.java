@@ -395,10 +395,16 @@ public final class Router implements KvService, MvccService, LiveLayout {
    * election from a failure to connect.
    */
   String withCause(GroupRoute route, FailureCode code, String message) {
-    String cause = failureCause.isEmpty() ? route.finder.failureCause() : failureCause;
-    return code != FailureCode.NO_LEADER || cause.isEmpty() || message.contains(cause)
-        ? message
-        : message + ": " + cause;
+    String cause = cause(route, code);
+    return cause.isEmpty() ? message : message + ": " + cause;
+  }
+
+  /** Returns what {@link #withCause} appends, or an empty string. */
+  String cause(GroupRoute route, FailureCode code) {
+    if (code != FailureCode.NO_LEADER) {
+      return "";
+    }
+    return failureCause.isEmpty() ? route.finder.failureCause() : failureCause;
   }
 
   /** Starts leader discovery for all groups, without waiting. */

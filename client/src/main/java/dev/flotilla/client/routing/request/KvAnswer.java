@@ -259,10 +259,21 @@ public sealed interface KvAnswer extends GroupAnswer {
 
   /**
    * The state machine gave no answer, or refused the request. The outcome is never {@link
-   * OutcomeCode#APPLIED}, and the message is one sentence.
+   * OutcomeCode#APPLIED}, and the message is one sentence for people. Programs decide by the code
+   * and the cause.
    */
-  record Failed(int group, long term, FailureCode code, OutcomeCode outcome, String message)
+  record Failed(
+      int group,
+      long term,
+      FailureCode code,
+      OutcomeCode outcome,
+      String message,
+      @Nullable Cause cause)
       implements KvAnswer, MvccAnswer, RawAnswer {
+    public Failed(int group, long term, FailureCode code, OutcomeCode outcome, String message) {
+      this(group, term, code, outcome, message, null);
+    }
+
     public static Failed notApplied(int group, long term, FailureCode code, String message) {
       return new Failed(group, term, code, OutcomeCode.NOT_APPLIED, message);
     }
@@ -282,8 +293,15 @@ public sealed interface KvAnswer extends GroupAnswer {
 
     /** Returns whether the request was refused because the leader's disk is full. */
     public boolean isDiskFull() {
-      return code == FailureCode.UNAVAILABLE && message.contains("disk is full");
+      return cause instanceof Cause.DiskFull;
     }
+  }
+
+  /** What a {@link FailureCode}, which users see and so cannot be divided, leaves open. */
+  sealed interface Cause {
+    record DiskFull() implements Cause {}
+
+    record QuotaFull(ByteString prefix) implements Cause {}
   }
 
   enum OutcomeCode {

@@ -3,14 +3,10 @@ package dev.flotilla.client.routing.request;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.CommandOperation;
-import java.util.OptionalInt;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Formats the messages that explain why a request had no effect, for all protocols and clients. */
 public final class Refusals {
   private static final int MAX_PRINTED_KEY_BYTES = 100;
-  private static final Pattern OPERATION = Pattern.compile("operation (\\d{1,9})[ :]");
 
   private Refusals() {}
 
@@ -48,14 +44,6 @@ public final class Refusals {
   /** Returns a message with the index of an operation that could not be parsed, and the reason. */
   public static String reason(int index, String reason) {
     return "operation " + index + ": " + reason;
-  }
-
-  /** Extracts the operation's index from a message of this class, if the message names one. */
-  public static OptionalInt operationOf(String reason) {
-    Matcher start = OPERATION.matcher(reason);
-    return start.lookingAt()
-        ? OptionalInt.of(Integer.parseInt(start.group(1)))
-        : OptionalInt.empty();
   }
 
   /** Returns the beginning of a key, without control characters. */

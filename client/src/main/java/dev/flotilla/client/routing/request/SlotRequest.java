@@ -21,8 +21,7 @@ import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.kv.v1.ValueType;
-import dev.flotilla.proto.operation.QuotaLimits;
-import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.proto.operation.UntypedMessages;
 import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -222,10 +221,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
       case STATUS_SLOT_MOVING -> lockedOrMoving(group, term, result.hasLocked());
       case STATUS_SESSION_EXPIRED -> sessionExpired(group, term);
-      case STATUS_INVALID ->
-          QuotaLimits.isRefusal(result)
-              ? Failed.notApplied(group, term, FailureCode.QUOTA_EXCEEDED, result.getMessage())
-              : invalid(group, term, result.getType(), result.getMessage());
+      case STATUS_INVALID -> invalid(group, term, UntypedMessages.fromNode(result));
       default -> unknownStatus(group, term, /* isWrite= */ true);
     };
   }
@@ -298,6 +294,23 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     return Failed.notApplied(group, term, reason.code(), reason.message());
   }
 
+  private static KvAnswer invalid(int group, long term, CommandResult result) {
+    String message = result.getMessage();
+    return switch (result.getCause()) {
+      case INVALID_CAUSE_QUOTA_FULL ->
+          new Failed(
+              group,
+              term,
+              FailureCode.QUOTA_EXCEEDED,
+              OutcomeCode.NOT_APPLIED,
+              message,
+              new KvAnswer.Cause.QuotaFull(result.getQuotaPrefix()));
+      case INVALID_CAUSE_VALUE_TOO_LONG ->
+          Failed.notApplied(group, term, FailureCode.TOO_LARGE, message);
+      default -> invalid(group, term, result.getType(), message);
+    };
+  }
+
   private static KvAnswer invalid(int group, long term, ValueType type, String message) {
     if (type != ValueType.VALUE_TYPE_STRING) {
       return Failed.wrongType(group, term, type);
@@ -305,9 +318,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     return Failed.notApplied(
         group,
         term,
-        message.equals(ValueLimits.TOO_LONG_MESSAGE)
-            ? FailureCode.TOO_LARGE
-            : FailureCode.BAD_REQUEST,
+        FailureCode.BAD_REQUEST,
         message.isEmpty() ? "the group refused the request as invalid" : message);
   }
 
