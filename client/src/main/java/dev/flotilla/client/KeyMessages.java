@@ -1,64 +1,23 @@
 package dev.flotilla.client;
 
-import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
-
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Check;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
-import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Read;
-import dev.flotilla.proto.kv.v1.Touch;
 import dev.flotilla.proto.operation.Conditions;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Builds the protobuf messages (kv.proto) of {@link Request}s. Arrays are not copied. */
+/** Builds the parts of {@link Request}s (kv.proto) that only the Java client sends. */
 final class KeyMessages {
   private KeyMessages() {}
 
-  static Put.Builder put(byte[] key, byte[] value) {
-    return Put.newBuilder().setKey(unsafeWrap(key)).setValue(unsafeWrap(value));
-  }
-
   static KvRequest.Write write(Put put) {
     return new KvRequest.Write(Command.newBuilder().setPut(put));
-  }
-
-  static KvRequest.Write delete(byte[] key, boolean returnValue) {
-    Delete.Builder delete =
-        Delete.newBuilder()
-            .setKey(unsafeWrap(key))
-            .setCondition(Conditions.NONE)
-            .setReturnValue(returnValue);
-    return new KvRequest.Write(Command.newBuilder().setDelete(delete));
-  }
-
-  /** Builds a write that changes only a key's time to live. */
-  static KvRequest.Write touch(byte[] key, long ttlMillis, boolean returnValue) {
-    Touch.Builder touch =
-        Touch.newBuilder()
-            .setKey(unsafeWrap(key))
-            .setCondition(Conditions.NONE)
-            .setTtlMillis(ttlMillis)
-            .setReturnValue(returnValue);
-    return new KvRequest.Write(Command.newBuilder().setTouch(touch));
-  }
-
-  /**
-   * Builds a counter increment with no limit on the sum. Both bounds are set explicitly, as the
-   * balancer does for an HTTP request. The same increment thus has the same fields through either
-   * API, which a group needs in order to recognize it as a retry.
-   */
-  static Add.Builder add(byte[] key, long delta) {
-    return Add.newBuilder()
-        .setKey(unsafeWrap(key))
-        .setDelta(delta)
-        .setMin(Long.MIN_VALUE)
-        .setMax(Long.MAX_VALUE);
   }
 
   static KvRequest.Write write(Add add) {

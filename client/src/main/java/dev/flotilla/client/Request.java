@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.client.routing.scan.ScanCursor;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
@@ -101,7 +102,7 @@ public abstract sealed class Request<T>
 
   /** Sets a binary key to a binary value. */
   public static Put put(byte[] key, byte[] value) {
-    return new Put(KeyMessages.put(key, value).build());
+    return new Put(Writes.put(key, value, Conditions.NONE, 0).message().getPut());
   }
 
   /**
@@ -154,7 +155,8 @@ public abstract sealed class Request<T>
   /** Like {@link #getAndTouch(String, Duration)}, for a binary key. */
   public static Request<Optional<StoredValue>> getAndTouch(byte[] key, Duration timeToLive) {
     long ttlMillis = millis(timeToLive);
-    return new GetAndModify(KeyMessages.touch(key, ttlMillis, /* returnValue= */ true), ttlMillis);
+    return new GetAndModify(
+        Writes.touch(key, Conditions.NONE, ttlMillis, /* returnValue= */ true), ttlMillis);
   }
 
   /**
@@ -172,7 +174,8 @@ public abstract sealed class Request<T>
 
   /** Like {@link #getAndDelete(String)}, for a binary key. */
   public static Request<Optional<StoredValue>> getAndDelete(byte[] key) {
-    return new GetAndModify(KeyMessages.delete(key, /* returnValue= */ true), /* ttlMillis= */ -1);
+    return new GetAndModify(
+        Writes.delete(key, Conditions.NONE, /* returnValue= */ true), /* ttlMillis= */ -1);
   }
 
   /**
@@ -189,7 +192,7 @@ public abstract sealed class Request<T>
 
   /** Adds to a counter with a binary key. */
   public static Add add(byte[] key, long delta) {
-    return new Add(KeyMessages.add(key, delta).build());
+    return new Add(Writes.add(key, delta, Long.MIN_VALUE, Long.MAX_VALUE, 0).message().getAdd());
   }
 
   /**
@@ -398,7 +401,8 @@ public abstract sealed class Request<T>
   /** A request that deletes a key. */
   public static final class Delete extends Request<WriteResult> {
     private Delete(byte[] key) {
-      super(KeyMessages.delete(key, /* returnValue= */ false), KeyResults::toWriteResult);
+      super(
+          Writes.delete(key, Conditions.NONE, /* returnValue= */ false), KeyResults::toWriteResult);
     }
 
     /**
@@ -418,7 +422,9 @@ public abstract sealed class Request<T>
   /** Resets a key's time to live. */
   public static final class Touch extends Request<WriteResult> {
     private Touch(byte[] key, long ttlMillis) {
-      super(KeyMessages.touch(key, ttlMillis, /* returnValue= */ false), KeyResults::toWriteResult);
+      super(
+          Writes.touch(key, Conditions.NONE, ttlMillis, /* returnValue= */ false),
+          KeyResults::toWriteResult);
     }
 
     /**

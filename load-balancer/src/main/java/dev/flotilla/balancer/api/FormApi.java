@@ -14,6 +14,7 @@ import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.proto.operation.Conditions;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -16,6 +16,7 @@ import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.slot.Slots;

@@ -10,6 +10,7 @@ import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.Refusals;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.proto.kv.v1.Check;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;

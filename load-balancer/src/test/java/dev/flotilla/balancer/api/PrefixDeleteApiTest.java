@@ -13,6 +13,7 @@ import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.Op;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.level.Levels;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.proto.kv.v1.SizeSums;
 import dev.flotilla.proto.operation.Conditions;
 import java.net.http.HttpResponse;

@@ -4,7 +4,6 @@ import static dev.flotilla.balancer.watch.MovingCluster.MILLI;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.api.Writes;
 import dev.flotilla.client.history.DirectFeeds;
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.history.KeyWatches;
@@ -13,6 +12,7 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.client.routing.scan.MergingScan;
 import dev.flotilla.client.routing.scan.RangeDelete;
 import dev.flotilla.client.routing.scan.RangeDelete.Progress;

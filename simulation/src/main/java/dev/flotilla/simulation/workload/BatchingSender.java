@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.simulation.check.KeyHistory;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
@@ -43,7 +44,7 @@ final class BatchingSender {
     for (int left = 1 + random.nextInt(MAX_COUNTERS); left > 0; left--) {
       byte[] key = Operations.bytes(KeyHistory.INCREMENT_ONCE_PREFIX.toStringUtf8() + ++counters);
       // Add 1, with no lower bound on the sum.
-      batch.add(KeyWrites.add(key, 1, Long.MIN_VALUE));
+      batch.add(Writes.add(key, 1, Long.MIN_VALUE, Long.MAX_VALUE, 0));
     }
     int position = random.nextInt(batch.size() + 1);
     batch.add(position, request);

@@ -3,6 +3,7 @@ package dev.flotilla.simulation.workload;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.operation.Conditions;
@@ -270,8 +271,8 @@ public final class ElasticWorkload extends Workload {
     int ttlMillis = saturatingWrites % 3 == 1 ? 0 : 1 + saturatingWrites % 100;
     KvRequest write =
         saturatingWrites % 3 == 0
-            ? KeyWrites.delete(key, Conditions.NONE, /* returnValue= */ false)
-            : KeyWrites.put(key, new byte[100], Conditions.NONE, ttlMillis);
+            ? Writes.delete(key, Conditions.NONE, /* returnValue= */ false)
+            : Writes.put(key, new byte[100], Conditions.NONE, ttlMillis);
     var _ =
         process
             .router()

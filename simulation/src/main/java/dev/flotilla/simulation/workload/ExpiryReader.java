@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.cache.CachedRecord;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.RouterProcess;
@@ -90,10 +91,14 @@ final class ExpiryReader extends SequentialClient {
       tracked = next;
       long ttl = random.nextBoolean() ? 0 : ttlMillis();
       Stage first = ttl == 0 ? Stage.LASTING : Stage.EXPIRING;
-      write(process, next, KeyWrites.put(next.key, next.key, Conditions.NONE, ttl), first);
+      write(process, next, Writes.put(next.key, next.key, Conditions.NONE, ttl), first);
     } else if (current.seen == Stage.LASTING && !current.isTouched && random.nextInt(6) == 0) {
       current.isTouched = true;
-      write(process, current, KeyWrites.getAndTouch(current.key, ttlMillis()), Stage.EXPIRING);
+      write(
+          process,
+          current,
+          Writes.touch(current.key, Conditions.NONE, ttlMillis(), /* returnValue= */ true),
+          Stage.EXPIRING);
     } else if (current.seen != Stage.UNWRITTEN) {
       current.readsAfterExpiry += current.seen == Stage.GONE ? 1 : 0;
       boolean isCached = random.nextBoolean();

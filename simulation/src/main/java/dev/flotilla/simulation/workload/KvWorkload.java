@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.history.History;
 import dev.flotilla.history.LinearizabilityChecker;
 import dev.flotilla.history.Recorder;
@@ -223,7 +224,7 @@ public final class KvWorkload extends Workload {
   Runnable burstWrite(Balancer balancer, int number, SplittableRandom random) {
     byte[] key = Operations.bytes("crowd-" + random.nextInt(50));
     int ttlMillis = 500 + random.nextInt(4_000);
-    KvRequest put = KeyWrites.put(key, Operations.bytes("v " + number), Conditions.NONE, ttlMillis);
+    KvRequest put = Writes.put(key, Operations.bytes("v " + number), Conditions.NONE, ttlMillis);
     return () -> {
       var _ = balancer.router().execute(put, CallOptions.DEFAULT);
     };

@@ -2,6 +2,7 @@ package dev.flotilla.simulation.workload;
 
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.simulation.world.Balancer;
 import dev.flotilla.simulation.world.World;
 import java.util.SplittableRandom;
@@ -33,7 +34,7 @@ final class LateRetryClient extends SequentialClient {
     if (lastSeqByKey[key] == 0 || random.nextInt(4) == 0) {
       lastSeqByKey[key] = ++seq;
     }
-    KvRequest add = KeyWrites.add(Operations.bytes("retried-" + key), 1, 0);
+    KvRequest add = Writes.add(Operations.bytes("retried-" + key), 1, 0, Long.MAX_VALUE, 0);
     Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
     // The zeros are the default timeout, the id's upper half, and the sequence number below which
     // this client promises not to retry.

@@ -1,6 +1,7 @@
 package dev.flotilla.simulation.workload;
 
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.Conditions;
 import java.util.ArrayList;
@@ -51,7 +52,9 @@ final class MixedTransactions {
       case 0 -> TxnOps.get(Operations.key(random.nextInt(plan.keys())));
       case 1 -> TxnOps.check(key, Conditions.PRESENT);
       case 2 -> TxnOps.delete(key, Conditions.NONE);
-      case 3 -> KeyWrites.getAndTouch(Operations.bytes(key), ttlMillis).message();
+      case 3 ->
+          Writes.touch(Operations.bytes(key), Conditions.NONE, ttlMillis, /* returnValue= */ true)
+              .message();
       case 4 -> put.toBuilder().setPut(put.getPut().toBuilder().setKeepTtl(true)).build();
       case 5, 6 -> TxnOps.get(key);
       default -> put;

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.history.Action;
 import dev.flotilla.history.Answer;
 import dev.flotilla.history.Condition;
@@ -84,7 +85,7 @@ final class Operations {
 
   private static Operation put(
       String key, String name, byte[] value, Condition condition, int ttlMillis) {
-    KvRequest put = KeyWrites.put(bytes(key), value, precondition(condition), ttlMillis);
+    KvRequest put = Writes.put(bytes(key), value, precondition(condition), ttlMillis);
     return new Operation(key, put, new Action.Put(name, condition));
   }
 
@@ -115,7 +116,7 @@ final class Operations {
       return new Operation(
           key,
           // The last argument requests the deleted value.
-          KeyWrites.delete(bytes(key), precondition(condition), valueCounter % 2 == 0),
+          Writes.delete(bytes(key), precondition(condition), valueCounter % 2 == 0),
           new Action.Delete(condition));
     }
     if (isCounter(key)) {
@@ -140,7 +141,8 @@ final class Operations {
     }
     long by = random.nextInt(-5, 10);
     long min = random.nextBoolean() ? 0 : Long.MIN_VALUE;
-    return new Operation(key, KeyWrites.add(bytes(key), by, min), new Action.Increment(by, min));
+    return new Operation(
+        key, Writes.add(bytes(key), by, min, Long.MAX_VALUE, 0), new Action.Increment(by, min));
   }
 
   /** Returns the name followed by a space and random padding, so that values differ in size. */
@@ -177,7 +179,10 @@ final class Operations {
     String value = "v" + ++valueCounter;
     if (valueCounter % 4 == 0) {
       return new Operation(
-          key, KeyWrites.getAndTouch(bytes(key), 50 + random.nextInt(4_000)), new Action.Get());
+          key,
+          Writes.touch(
+              bytes(key), Conditions.NONE, 50 + random.nextInt(4_000), /* returnValue= */ true),
+          new Action.Get());
     }
     return put(key, value, value(value, random), Condition.NONE, 50 + random.nextInt(4_000));
   }

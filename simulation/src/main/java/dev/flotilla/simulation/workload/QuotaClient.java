@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.control.quota.QuotaUsageCollector;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.kv.v1.Get;
@@ -90,12 +91,12 @@ final class QuotaClient extends SequentialClient {
     for (int i = 0; i < 3; i++) {
       byte[] key = Operations.bytes(QuotaChecks.CACHE_PREFIX + random.nextInt(CACHE_KEYS));
       int ttlMillis = random.nextInt(4) == 0 ? 1 + random.nextInt(500) : 0;
-      var _ = send(KeyWrites.put(key, new byte[random.nextInt(100)], Conditions.NONE, ttlMillis));
+      var _ = send(Writes.put(key, new byte[random.nextInt(100)], Conditions.NONE, ttlMillis));
     }
     writeMixedKey();
     String prefix = random.nextBoolean() ? TENANT_PREFIX : ADJACENT_PREFIXES.get(random.nextInt(2));
     KvRequest.Write write =
-        KeyWrites.put(Operations.bytes(prefix + operations), new byte[50], Conditions.NONE, 0);
+        Writes.put(Operations.bytes(prefix + operations), new byte[50], Conditions.NONE, 0);
     // world.check records any Violation as the failure of the simulation run.
     var _ =
         send(write).thenAccept(response -> world.check(() -> recordOutcome(write.key(), response)));
@@ -114,7 +115,7 @@ final class QuotaClient extends SequentialClient {
             : QuotaChecks.MIXED_PREFIX + random.nextInt(15);
     var _ =
         send(
-            KeyWrites.put(
+            Writes.put(
                 Operations.bytes(key),
                 new byte[random.nextInt(200)],
                 Conditions.NONE,

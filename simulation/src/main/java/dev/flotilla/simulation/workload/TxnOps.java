@@ -3,6 +3,7 @@ package dev.flotilla.simulation.workload;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.proto.kv.v1.Check;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
@@ -70,16 +71,16 @@ final class TxnOps {
   }
 
   static Command put(String key, String value, Condition condition, long ttlMillis) {
-    return KeyWrites.put(Operations.bytes(key), Operations.bytes(value), condition, ttlMillis)
+    return Writes.put(Operations.bytes(key), Operations.bytes(value), condition, ttlMillis)
         .message();
   }
 
   static Command delete(String key, Condition condition) {
-    return KeyWrites.delete(Operations.bytes(key), condition, /* returnValue= */ false).message();
+    return Writes.delete(Operations.bytes(key), condition, /* returnValue= */ false).message();
   }
 
   static Command add(String key, long delta, long min) {
-    return KeyWrites.add(Operations.bytes(key), delta, min).message();
+    return Writes.add(Operations.bytes(key), delta, min, Long.MAX_VALUE, 0).message();
   }
 
   /** Returns a read that is sent outside any transaction, unlike {@link #get}. */

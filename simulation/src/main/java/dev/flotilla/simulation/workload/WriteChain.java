@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
@@ -128,7 +129,7 @@ public final class WriteChain {
       return;
     }
     KvRequest put =
-        KeyWrites.put(write.key().toByteArray(), write.value().toByteArray(), Conditions.NONE, 0);
+        Writes.put(write.key().toByteArray(), write.value().toByteArray(), Conditions.NONE, 0);
     Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
     // The last callback runs if no response arrives in time.
     balancer.<KvAnswer>call(

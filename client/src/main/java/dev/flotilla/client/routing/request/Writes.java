@@ -1,4 +1,4 @@
-package dev.flotilla.balancer.api;
+package dev.flotilla.client.routing.request;
 
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
@@ -11,8 +11,9 @@ import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Touch;
 
 /**
- * Builds the writes of the HTTP API; kv.proto explains their fields. Arrays are not copied and must
- * not be changed afterwards.
+ * Builds the single-key writes of the HTTP API and the Java client; kv.proto explains their fields.
+ * A group recognises a retry only by equal fields, also when it comes through the other API. Arrays
+ * are not copied and must not be changed afterwards.
  */
 public final class Writes {
   private Writes() {}
@@ -21,7 +22,8 @@ public final class Writes {
     return put(key, value, condition, ttlMillis, /* keepTtl= */ false);
   }
 
-  static Write put(byte[] key, byte[] value, Condition condition, long ttlMillis, boolean keepTtl) {
+  public static Write put(
+      byte[] key, byte[] value, Condition condition, long ttlMillis, boolean keepTtl) {
     Put.Builder put =
         Put.newBuilder()
             .setKey(unsafeWrap(key))
@@ -54,10 +56,7 @@ public final class Writes {
     return new Write(Command.newBuilder().setTouch(touch));
   }
 
-  /**
-   * Builds a counter increment. Both bounds are set even if they restrict nothing, because
-   * deduplication recognises a retry only if it has the same fields as the first attempt.
-   */
+  /** Builds a counter increment. Both bounds are set even if they restrict nothing. */
   public static Write add(byte[] key, long delta, long min, long max, long ttlMillis) {
     Add.Builder add =
         Add.newBuilder()
