@@ -1,5 +1,6 @@
 package dev.flotilla.backup.storage;
 
+import dev.flotilla.raft.env.AtomicFile;
 import dev.flotilla.raft.env.DiskFile;
 import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
@@ -15,7 +16,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -69,32 +69,28 @@ public final class DirectoryTarget implements Target {
   private void write(String name, byte[] content) throws IOException {
     Path directory = createDirectories(DiskFiles.parent(name));
     Path file = root.resolve(name);
-    Path tempFile = root.resolve(name + TEMP_SUFFIX);
-    try {
-      Files.deleteIfExists(tempFile);
-      try (FileChannel out = PrivateFiles.createFile(tempFile)) {
-        // Give the file to the directory's owner. Only root can give a file to another user.
-        if (!PrivateFiles.inheritOwner(tempFile)) {
-          throw new IOException(
-              "%s belongs to %s, who could not read this user's files. Run the command as that user or as root"
-                  .formatted(directory, Files.getOwner(directory)));
-        }
-        // The target may be on a node's disk.
-        for (int at = 0; at < content.length; ) {
-          int bytes = Math.min(DiskFile.BYTES_PER_SYNC, content.length - at);
-          at += out.write(ByteBuffer.wrap(content, at, bytes));
-          if (at < content.length) {
-            out.force(false);
-          }
-        }
-        out.force(true);
+    try (AtomicFile next =
+        new AtomicFile(file, root.resolve(name + TEMP_SUFFIX), AtomicFile.PRIVATE)) {
+      FileChannel out = next.channel();
+      // Give the file to the directory's owner. Only root can give a file to another user.
+      if (!PrivateFiles.inheritOwner(next.temporary())) {
+        throw new IOException(
+            "%s belongs to %s, who could not read this user's files. Run the command as that user or as root"
+                .formatted(directory, Files.getOwner(directory)));
       }
-      Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
+      // The target may be on a node's disk.
+      for (int at = 0; at < content.length; ) {
+        int bytes = Math.min(DiskFile.BYTES_PER_SYNC, content.length - at);
+        at += out.write(ByteBuffer.wrap(content, at, bytes));
+        if (at < content.length) {
+          out.force(false);
+        }
+      }
+      next.commit();
     } catch (IOException e) {
-      DiskFiles.cleanUpAfterFailure(e, () -> Files.deleteIfExists(tempFile));
+
       throw Files.exists(file) ? protectedIfDenied(e) : e;
     }
-    PrivateFiles.sync(directory);
   }
 
   /** Synchronized so that no thread writes into a directory that is not yet durable. */

@@ -4,6 +4,7 @@ import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.control.upgrade.UpgradeReport;
 import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.connect.ClusterUpgrade;
@@ -108,14 +109,12 @@ public final class UpgradeCommand implements Callable<Integer> {
    */
   private static List<QuotaStatus> fetchQuotas(ClusterConnection cluster, Duration wait)
       throws InterruptedException {
-    long deadline = System.nanoTime() + wait.toNanos();
     try (ClusterViewFetcher views = new ClusterViewFetcher(cluster, TIMEOUT)) {
-      List<QuotaStatus> quotas = views.fetch().quotas();
-      while (quotas.stream().anyMatch(QuotaStatus::counting) && System.nanoTime() - deadline < 0) {
-        Thread.sleep(POLL_INTERVAL);
-        quotas = views.fetch().quotas();
-      }
-      return quotas;
+      return Poller.SYSTEM.poll(
+          () -> views.fetch().quotas(),
+          quotas -> quotas.stream().noneMatch(QuotaStatus::counting),
+          wait,
+          POLL_INTERVAL.toMillis());
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.certs;
 
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.raft.env.AtomicFile;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.node.PrivateDirectory;
 import dev.flotilla.tls.CertificateIdentity;
@@ -10,8 +11,6 @@ import java.io.StringWriter;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.PrivateKey;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509CRL;
@@ -303,19 +302,7 @@ public final class CertificateDirectory {
 
   /** Creates or replaces a file atomically. Only its owner may read a secret file. */
   public void write(String name, String text, boolean secret) throws IOException {
-    Path temporary = directory.resolve(name + ".next");
-    Files.deleteIfExists(temporary);
-    if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-      Files.createFile(
-          temporary,
-          PosixFilePermissions.asFileAttribute(
-              PosixFilePermissions.fromString(secret ? "rw-------" : "rw-r--r--")));
-    }
-    Files.writeString(temporary, text);
-    Files.move(
-        temporary,
-        directory.resolve(name),
-        StandardCopyOption.ATOMIC_MOVE,
-        StandardCopyOption.REPLACE_EXISTING);
+    AtomicFile.write(
+        directory.resolve(name), text, secret ? AtomicFile.PRIVATE : AtomicFile.PUBLIC);
   }
 }

@@ -4,6 +4,7 @@ import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.raft.env.AtomicFile;
 import dev.flotilla.raft.env.DirectoryInUseException;
 import dev.flotilla.raft.env.DirectoryLock;
 import dev.flotilla.raft.env.FileTree;
@@ -25,7 +26,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -55,7 +55,6 @@ public final class DataDirectory {
   private static final String CONFIG_LOCK_NAME = CONFIG_NAME + ".lock";
 
   /** The suffix of a file that is still being written, which a killed process may leave. */
-  private static final String TEMP_SUFFIX = ".next";
 
   /** Several joining nodes may queue for the cluster file's lock, each in a cold JVM. */
   private static final Duration CONFIG_LOCK_TIMEOUT = Duration.ofMinutes(1);
@@ -300,7 +299,7 @@ public final class DataDirectory {
       }
       String text = toYaml(change.apply(storedConfig()));
       ClusterConfig effective = ClusterYaml.parse(CONFIG_NAME, text, path, overrides);
-      replaceAtomically(configFile(), text);
+      AtomicFile.write(configFile(), text, AtomicFile.PUBLIC);
       try (FileChannel directory = FileChannel.open(path, StandardOpenOption.READ)) {
         directory.force(true);
       }
@@ -387,7 +386,7 @@ public final class DataDirectory {
     for (Path entry : contents(path)) {
       String name = String.valueOf(entry.getFileName());
       if (!known.contains(entry)
-          && !name.equals(CONFIG_NAME + TEMP_SUFFIX)
+          && !name.equals(CONFIG_NAME + AtomicFile.SUFFIX)
           && !List.of(
                   LOCK_NAME, CONFIG_LOCK_NAME, SupervisorInbox.DIRECTORY_NAME, RESTORE_NAME, "logs")
               .contains(name)
@@ -430,17 +429,6 @@ public final class DataDirectory {
 
   private static String newClusterId() {
     return "flotilla-" + HexFormat.of().toHexDigits(new SecureRandom().nextInt());
-  }
-
-  /** Writes the file under another name and renames it, so readers never see a partial file. */
-  static void replaceAtomically(Path file, String text) throws IOException {
-    Path temporary = file.resolveSibling(file.getFileName() + TEMP_SUFFIX);
-    Files.writeString(temporary, text);
-    try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
-      channel.force(true);
-    }
-    Files.move(
-        temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
   /**

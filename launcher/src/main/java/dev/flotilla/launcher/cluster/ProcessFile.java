@@ -2,6 +2,7 @@ package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.raft.env.AtomicFile;
 import dev.flotilla.server.Version;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ProcessCredentials;
@@ -202,7 +203,7 @@ public record ProcessFile(
 
   public void write(Path dataDirectory) throws IOException {
     String text = Json.MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(this);
-    DataDirectory.replaceAtomically(dataDirectory.resolve(NAME), text + "\n");
+    AtomicFile.write(dataDirectory.resolve(NAME), text + "\n", AtomicFile.PUBLIC);
   }
 
   /** Reads the file, if it exists. It may be stale, as a killed cluster leaves it behind. */

@@ -22,11 +22,13 @@ import dev.flotilla.launcher.offline.BackupKeySource;
 import dev.flotilla.launcher.offline.CountingTarget;
 import dev.flotilla.launcher.offline.DryRunTarget;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.raft.env.AtomicFile;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.redis.rdb.RdbDialect;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.OneLine;
+import dev.flotilla.text.TextFile;
 import dev.flotilla.transfer.Copier;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeySource;
@@ -37,6 +39,9 @@ import dev.flotilla.transfer.file.ScratchFiles;
 import dev.flotilla.transfer.jsonl.JsonTarget;
 import dev.flotilla.transfer.rdb.RdbTarget;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.channels.Channels;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -243,7 +248,9 @@ public final class UndeleteCommand implements Callable<Integer> {
       return replayAndCopy(
           goal, !isRdb, (sources, _) -> copy(sources, new CountingTarget(report), report));
     }
-    try (AtomicOutputFile out = new AtomicOutputFile(path)) {
+    try (AtomicFile out = createOutput(path)) {
+      PrintStream stream =
+          new PrintStream(Channels.newOutputStream(out.channel()), false, StandardCharsets.UTF_8);
       replayAndCopy(
           goal,
           !isRdb,
@@ -252,11 +259,11 @@ public final class UndeleteCommand implements Callable<Integer> {
                   sources,
                   isRdb
                       ? new RdbTarget(
-                          out.stream(),
+                          stream,
                           format == Format.VALKEY ? RdbDialect.VALKEY : RdbDialect.REDIS,
                           scratch,
                           report)
-                      : new JsonTarget(out.stream(), report),
+                      : new JsonTarget(stream, report),
                   report));
       out.commit();
     }
@@ -358,5 +365,16 @@ public final class UndeleteCommand implements Callable<Integer> {
       lines.add("With --shift-ttl, the expired keys come back with the time that they had left.");
     }
     options.print(terminal, jsonOutput, lines.toArray(String[]::new));
+  }
+
+  private static AtomicFile createOutput(Path file) {
+    Path temporary = file.resolveSibling("." + file.getFileName() + ".unfinished");
+    temporary.toFile().deleteOnExit();
+    try {
+      return new AtomicFile(file, temporary, AtomicFile.PRIVATE);
+    } catch (IOException e) {
+      throw CommandFailure.failed(
+          file + " cannot be written: " + TextFile.describeFailure(e) + ".", "", e);
+    }
   }
 }
