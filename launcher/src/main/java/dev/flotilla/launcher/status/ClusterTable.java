@@ -11,13 +11,13 @@ import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.cluster.Finding;
 import dev.flotilla.control.cluster.GroupLocks;
 import dev.flotilla.control.cluster.HotSlot;
+import dev.flotilla.control.cluster.StatusDocument;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.SiteRoundTrip;
 import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.proto.admin.v1.BackupStatus;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.json.Json;
@@ -254,24 +254,14 @@ public final class ClusterTable {
   public Map<String, @Nullable Object> document() {
     Map<String, @Nullable Object> document =
         document("nodes", rows().stream().map(this::document).toList(), view, diagnosis);
-    Overview overview = view.overview();
-    if (overview != null) {
-      document.put("progress", overview.progress());
-      document.put("spareNodes", view.spareNodes());
-      document.put("sites", overview.sites());
-      document.put("roundTrips", overview.roundTrips());
+    document.putAll(StatusDocument.of(view, view.quotas(), diagnosis));
+    if (document.containsKey("restorableAgeMillis")) {
+      document.put("restorableAge", document.remove("restorableAgeMillis"));
     }
-    view.backup().ifPresent(backup -> document.put("backupTargets", BackupTarget.listFrom(backup)));
-    view.backup()
-        .filter(BackupStatus::hasRestorableAgeMillis)
-        .ifPresent(backup -> document.put("restorableAge", backup.getRestorableAgeMillis()));
     if (hasPortForStaleReads()) {
       document.put("staleReadsMillis", staleReadsMillis(view));
     }
-    document.put("hotSlots", HotSlot.listFrom(view));
-    document.put("locks", GroupLocks.listFrom(view));
-    document.put("quotas", view.quotas());
-    document.put("balancers", view.balancers());
+
     return document;
   }
 
@@ -283,17 +273,14 @@ public final class ClusterTable {
             .filter(group -> group.leader() == null && !view.isBootstrapping(group))
             .map(Group::name)
             .toList();
-    List<?> findings =
-        diagnosis.findings().stream()
-            .map(finding ->
-                Json.object(
-                    "severity", finding.severity().text(),
-                    "text", finding.text(),
-                    "groups", finding.groups(),
-                    "commands", finding.commands(),
-                    "runbook", finding.runbook().heading()))
-            .toList();
-    return Json.object(name, list, "groupsWithoutLeader", leaderless, "findings", findings);
+
+    return Json.object(
+        name,
+        list,
+        "groupsWithoutLeader",
+        leaderless,
+        "findings",
+        StatusDocument.findings(diagnosis));
   }
 
   private Map<String, @Nullable Object> document(Row row) {

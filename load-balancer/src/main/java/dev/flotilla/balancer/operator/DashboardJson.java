@@ -11,10 +11,8 @@ import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;
-import dev.flotilla.control.cluster.Finding;
-import dev.flotilla.control.cluster.HotSlot;
+import dev.flotilla.control.cluster.StatusDocument;
 import dev.flotilla.control.load.TopReport;
-import dev.flotilla.control.operations.Overview;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.slot.Slots;
@@ -51,11 +49,9 @@ record DashboardJson(KvService service, OperatorServices operator) {
         .groups()
         .forEach(
             group -> groups.add(addDesiredState(group(group, traffic), snapshot.cluster(), group)));
-    addProgress(json, snapshot.cluster());
+
     MaintenanceJson.addTo(json, snapshot);
-    json.set("quotas", JsonBody.of(snapshot.cluster().quotas()));
-    json.set("balancers", JsonBody.of(snapshot.cluster().balancers()));
-    json.set("hotSlots", JsonBody.of(HotSlot.listFrom(snapshot.cluster())));
+
     json.set("balancer", balancer(traffic));
     operator.load().limits().ifPresent(own -> json.set("limits", limits(own)));
     json.set("load", load(traffic).set("sources", JsonBody.of(traffic.clientLoad().sources())));
@@ -71,7 +67,10 @@ record DashboardJson(KvService service, OperatorServices operator) {
                 .diagnose(snapshot.cluster().withRefusals(refusals).withNearlyFull(nearlyFull));
     json.put("conclusion", diagnosis.conclusion())
         .put("lostShare", rounded(diagnosis.lostShare(), 1e4));
-    json.set("findings", findings(diagnosis));
+    json.setAll(
+        (ObjectNode)
+            JsonBody.of(
+                StatusDocument.of(snapshot.cluster(), snapshot.cluster().quotas(), diagnosis)));
     return JsonBody.bytes(json);
   }
 
@@ -82,17 +81,6 @@ record DashboardJson(KvService service, OperatorServices operator) {
         .ifPresent(desired ->
             json.put("state", desired.state()).put("wantedSlots", desired.wantedSlots()));
     return json;
-  }
-
-  /** Adds the progress of topology changes, the nodes without replicas, and any known sites. */
-  static void addProgress(ObjectNode json, ClusterView cluster) {
-    Overview overview = cluster.overview();
-    if (overview != null) {
-      json.set("progress", JsonBody.of(overview.progress()));
-      json.set("spareNodes", JsonBody.of(cluster.spareNodes()));
-      json.set("sites", JsonBody.of(overview.sites()));
-      json.set("roundTrips", JsonBody.of(overview.roundTrips()));
-    }
   }
 
   private static ObjectNode limits(LimitMonitor monitor) {
@@ -106,24 +94,6 @@ record DashboardJson(KvService service, OperatorServices operator) {
               .put("nearlyFull", sample.isNearlyFull()));
     }
     return json;
-  }
-
-  static ArrayNode findings(Diagnosis diagnosis) {
-    ArrayNode findings = JsonBody.array();
-    for (Finding finding : diagnosis.findings()) {
-      ObjectNode json =
-          findings
-              .addObject()
-              .put("severity", finding.severity().text())
-              .put("text", finding.text())
-              .put("cause", finding.cause())
-              .put("runbook", finding.runbook().heading())
-              .put("since", finding.sinceMillis() == 0 ? null : finding.sinceMillis());
-      finding.subjects().forEach(json.putArray("subjects")::add);
-      finding.groups().forEach(json.putArray("groups")::add);
-      finding.commands().forEach(json.putArray("commands")::add);
-    }
-    return findings;
   }
 
   /**

@@ -6,11 +6,8 @@ import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.request.KvService;
-import dev.flotilla.control.cluster.BackupTarget;
 import dev.flotilla.control.cluster.ClusterView;
-import dev.flotilla.control.cluster.GroupLocks;
-import dev.flotilla.control.cluster.HotSlot;
-import dev.flotilla.proto.admin.v1.BackupStatus;
+import dev.flotilla.control.cluster.StatusDocument;
 import dev.flotilla.slot.Slots;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.charset.StandardCharsets;
@@ -45,8 +42,7 @@ public final class StatusController {
 
   /**
    * Queries the nodes, and returns the cluster's status. The field "ringEpoch" is the version of
-   * the slot assignment, "locks" counts the keys that transactions have locked, and
-   * "restorableAgeMillis" is the age of the newest restore point.
+   * the slot assignment.
    */
   @GetMapping("/api/status")
   ObjectNode status(WebRequest request) {
@@ -60,16 +56,7 @@ public final class StatusController {
     cluster
         .groups()
         .forEach(group -> groups.add(DashboardJson.addDesiredState(group(group), cluster, group)));
-    DashboardJson.addProgress(json, cluster);
-    json.set("hotSlots", JsonBody.of(HotSlot.listFrom(cluster)));
-    json.set("locks", JsonBody.of(GroupLocks.listFrom(cluster)));
-    json.set("quotas", JsonBody.of(cluster.quotas()));
-    json.set("balancers", JsonBody.of(cluster.balancers()));
-    json.set("backupTargets", JsonBody.of(BackupTarget.listFrom(cluster)));
-    cluster
-        .backup()
-        .filter(BackupStatus::hasRestorableAgeMillis)
-        .ifPresent(backup -> json.put("restorableAgeMillis", backup.getRestorableAgeMillis()));
+
     if (operator.staleReadsMillis() != null) {
       json.put("staleReadsMillis", operator.staleReadsMillis().getAsLong());
     }
@@ -77,7 +64,10 @@ public final class StatusController {
     var refusals = operator.load().limitRefusals(request.permit().permissions());
     ClusterView limited =
         cluster.withRefusals(refusals).withNearlyFull(operator.load().nearlyFull());
-    json.set("findings", DashboardJson.findings(operator.watch().diagnose(limited)));
+    json.setAll(
+        (ObjectNode)
+            JsonBody.of(
+                StatusDocument.of(cluster, cluster.quotas(), operator.watch().diagnose(limited))));
     var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
     if (sharded.size() == 1) {
       SingleGroupStatus.addTo(json, group(sharded.getFirst()));
