@@ -116,12 +116,9 @@ public final class ObjectStore {
   }
 
   public byte[] get(String name) throws ArchiveException {
-    byte[] object;
-    try {
-      object = target.get(name).orElseThrow(() -> ArchiveException.missing(name));
-    } catch (IOException e) {
-      throw failure("read " + name + " from", name, e);
-    }
+    byte[] object =
+        call("read " + name + " from", name, () -> target.get(name))
+            .orElseThrow(() -> ArchiveException.missing(name));
     return Envelope.unwrap(name, object, encryption);
   }
 
@@ -206,12 +203,17 @@ public final class ObjectStore {
   }
 
   private <R> R call(String action, Retries.Attempt<R> attempt) throws ArchiveException {
+    return call(action, "", attempt);
+  }
+
+  private <R> R call(String action, String object, Retries.Attempt<R> attempt)
+      throws ArchiveException {
     try {
       return retries == null
           ? attempt.run()
           : retries.run(action + " " + target.location(), attempt);
     } catch (IOException e) {
-      throw failure(action, "", e);
+      throw failure(action, object, e);
     }
   }
 
