@@ -75,16 +75,12 @@ fi
 balancer=$(kubectl get deployments -n "$namespace" -l "$balancers" -o name)
 # A balancer that helm upgrade is still replacing would end in the middle of a command.
 kubectl rollout status -n "$namespace" "$balancer" --timeout "${patience}s"
-help=$(restart --help)
-if [[ "$help" != *begin* ]]; then
-  echo "note: the balancers run a release before 0.3, so only the disruption budget paces the nodes." >&2
-fi
 
 while IFS=, read -r ready pod uid revision base <&3; do
   if [[ -n "$all" || " $revisions " != *" $revision "* ]]; then
     echo "replacing $pod"
     # A pod that is not ready counts for no majority, and without it the cluster may be unable to give turns.
-    if [[ "$ready" == True && "$help" == *begin* ]]; then
+    if [[ "$ready" == True ]]; then
       replace_in_turn "$pod" "$uid" "n$((base + 1 + ${pod##*-}))"
     else
       replace "$pod" "$uid"

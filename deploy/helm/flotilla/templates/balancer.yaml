@@ -138,10 +138,9 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Not /readyz: one group without a leader would cut off all others. Releases before 0.5 lack /reachz.
+          # Not /readyz: one group without a leader would cut off all others.
           readinessProbe:
-            {{- $isOld := regexMatch "^v?0[.][1-4]([^0-9]|$)" (toString .Values.image.tag) }}
-            httpGet: {path: {{ ternary "/livez" "/reachz" $isOld }}, port: http}
+            httpGet: {path: /reachz, port: http}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 2

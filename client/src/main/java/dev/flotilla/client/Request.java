@@ -325,8 +325,7 @@ public abstract sealed class Request<T>
 
     /**
      * Sets an absolute expiry time instead of a {@link #ttl}. The servers' clocks apply, not this
-     * client's. Intended for imports. The feature level (the cluster-wide version that enables new
-     * formats) must be 5 or higher.
+     * client's. Intended for imports.
      *
      * {@snippet :
      * var end = java.time.Instant.parse("2100-01-01T00:00:00Z");

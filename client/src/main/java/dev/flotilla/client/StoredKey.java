@@ -82,7 +82,7 @@ public final class StoredKey {
 
   /**
    * Returns the total size of the name, the value and the pages that store a collection's elements,
-   * as {@code flotilla du} counts it. A node or balancer of release 0.4 reports 0 for a collection.
+   * as {@code flotilla du} counts it.
    *
    * {@snippet :
    * long total = client.scan("redis/0/").mapToLong(StoredKey::storedBytes).sum();

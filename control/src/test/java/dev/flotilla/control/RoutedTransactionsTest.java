@@ -28,7 +28,6 @@ import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Read;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.slot.Slots;
@@ -98,7 +97,7 @@ class RoutedTransactionsTest {
           }
         };
     return new Router(
-        new Layout("", SLOTS, views, Levels.V0_4, true),
+        new Layout("", SLOTS, views),
         new Node(),
         environment,
         RouterOptions.defaults(),

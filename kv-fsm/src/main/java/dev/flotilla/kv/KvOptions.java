@@ -1,8 +1,8 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.slot.SlotRange;
 import java.util.List;
-import java.util.function.IntSupplier;
 
 /**
  * The initial slots and settings of a group's state machine. The leader proposes them until the
@@ -10,13 +10,11 @@ import java.util.function.IntSupplier;
  *
  * @param initialEpoch the epoch of the initial slot table, or 0 to propose no assignment
  * @param initialSlots the initial slot ranges, which must not overlap
- * @param featureLevel supplies the feature level, as far as this node knows it
+ * @param sweepMode the mode to which a leader advances the group. Nodes use the newest; tests also
+ *     write logs as earlier releases did
  */
 public record KvOptions(
-    long initialEpoch,
-    List<SlotRange> initialSlots,
-    KvSettings settings,
-    IntSupplier featureLevel) {
+    long initialEpoch, List<SlotRange> initialSlots, KvSettings settings, SweepMode sweepMode) {
   public KvOptions {
     if (initialEpoch < 0) {
       throw new IllegalArgumentException("initialEpoch is " + initialEpoch);
@@ -25,7 +23,7 @@ public record KvOptions(
   }
 
   public KvOptions(long initialEpoch, List<SlotRange> initialSlots, KvSettings settings) {
-    this(initialEpoch, initialSlots, settings, () -> 0);
+    this(initialEpoch, initialSlots, settings, SweepMode.IN_EVERY_ENTRY);
   }
 
   public KvOptions(long initialEpoch, List<SlotRange> initialSlots) {

@@ -22,7 +22,6 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.SlotReport;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Tick;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.proto.task.BackgroundKind;
@@ -361,18 +360,16 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   private boolean mayPace() {
-    return options.featureLevel().getAsInt() >= Levels.V0_7
-        && sweepMode().isBefore(SweepMode.PACED);
+    return options.sweepMode() == SweepMode.PACED && sweepMode().isBefore(SweepMode.PACED);
   }
 
   private Optional<Wake> wakeForSweep() {
     Optional<Wake> sweep = wakeForExpiry(KvStateMachine::tick);
-    int level = options.featureLevel().getAsInt();
     boolean mayPace = mayPace();
     if (mayPace && records.parts().hasChanged()) {
       return Optional.of(new Wake(0, ENABLE_PACED_SWEEP)); // before a collection is deleted
     }
-    if (mayPace || (level >= Levels.V0_6 && sweepMode().isBefore(SweepMode.BACKGROUND))) {
+    if (sweepMode().isBefore(options.sweepMode())) {
       byte[] enable = mayPace ? ENABLE_PACED_SWEEP : ENABLE_BACKGROUND_EXPIRY;
       return sweep.map(due -> new Wake(Math.max(0, due.atMillis() - ENABLE_AHEAD_MILLIS), enable));
     }

@@ -7,7 +7,6 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.SessionTable;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.GrantLease;
@@ -24,7 +23,10 @@ final class MvccCommandExecutor {
   private static final Hasher64 XXH3 = Hashing.xxh3_64();
 
   /** The feature level from which large deletes are deferred and leases record their owner. */
-  private static final int LEVEL_3 = 3;
+  static final int LEVEL_3 = 3;
+
+  /** The level of the leader's tick that turns paced cleanup on. */
+  static final int PACING_LEVEL = 8;
 
   private static final String UNKNOWN_OPERATION = "no operation this version knows";
 
@@ -78,7 +80,7 @@ final class MvccCommandExecutor {
     if (fromClient && command.hasConfigure()) {
       return errorResult(Status.STATUS_INVALID, "clients may not change the settings");
     }
-    if (!fromClient && command.hasTick() && command.getLevel() >= Levels.V0_7) {
+    if (!fromClient && command.hasTick() && command.getLevel() >= PACING_LEVEL) {
       state.enablePacing();
     }
     if (bytes.length > state.settings().maxCommandBytes()) {

@@ -7,7 +7,6 @@ import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.SessionTable;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Configure;
 import dev.flotilla.proto.mvcc.v1.Settings;
@@ -16,7 +15,6 @@ import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;
 import java.util.Optional;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +35,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   private static final byte[] ENABLE_PACING =
       Command.newBuilder()
           .setTick(Tick.getDefaultInstance())
-          .setLevel(Levels.V0_7)
+          .setLevel(MvccCommandExecutor.PACING_LEVEL)
           .build()
           .toByteArray();
 
@@ -50,7 +48,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   private static final long OVERDUE_LEASE_MILLIS = 10_000;
 
   private final MvccSettings initialSettings;
-  private final IntSupplier featureLevel;
+  private final boolean proposesPacing;
   private final SessionTable sessions;
   private final LeaseTable leases;
   private final Compaction compaction;
@@ -65,7 +63,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
 
   /** Loads a store that never proposes to pace its cleanup, but follows a log that does. */
   public MvccStateMachine(KvEngine engine, MvccSettings initialSettings) {
-    this(engine, initialSettings, () -> 0);
+    this(engine, initialSettings, /* proposesPacing= */ false);
   }
 
   /**
@@ -73,11 +71,11 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
    *
    * @param initialSettings the settings that the first leader proposes. Settings take effect only
    *     through the log. Later leaders propose only their {@code keepRevisions}
-   * @param featureLevel the cluster's level, which affects only what a leader proposes
+   * @param proposesPacing whether a leader turns paced cleanup on
    */
-  public MvccStateMachine(KvEngine engine, MvccSettings initialSettings, IntSupplier featureLevel) {
+  public MvccStateMachine(KvEngine engine, MvccSettings initialSettings, boolean proposesPacing) {
     super(engine, MvccState::new);
-    this.featureLevel = featureLevel;
+    this.proposesPacing = proposesPacing;
     this.initialSettings = initialSettings;
     MvccState state = state();
     VersionedStore store = new VersionedStore(state);
@@ -204,7 +202,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
               .setKeepRevisions(initialSettings.keepRevisions())
               .build());
     }
-    if (!state.isPaced() && featureLevel.getAsInt() >= Levels.V0_7) {
+    if (!state.isPaced() && proposesPacing) {
       return Optional.of(new Wake(0, ENABLE_PACING));
     }
     // Time without a leader must not count against leases, so their TTLs restart at a term's first

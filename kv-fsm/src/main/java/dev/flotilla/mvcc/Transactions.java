@@ -82,7 +82,7 @@ final class Transactions {
     private final Deque<Boolean> comparisonResults = new ArrayDeque<>();
 
     Execution(int level) {
-      this.mayDefer = level >= Levels.V0_2;
+      this.mayDefer = level >= MvccCommandExecutor.LEVEL_3;
       // A session stores the result, so an older entry must still get the one that it had.
       this.previousKeyBytesLeft = level >= Levels.V0_8 ? MAX_PREVIOUS_KEY_BYTES : Long.MAX_VALUE;
       this.deleteBudget =

@@ -3,10 +3,10 @@ package dev.flotilla.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.kv.engine.InMemoryEngine;
+import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Tick;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.env.SimulatedDisk;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -16,13 +16,13 @@ import org.junit.jupiter.api.Test;
 final class BackgroundExpiryTest {
   private static final int KEYS = 600;
 
-  private int level = Levels.V0_6;
+  @AutoClose private KvReplica replica = replica(SweepMode.BACKGROUND);
 
-  @AutoClose
-  private final KvReplica replica =
-      new KvReplica(
-          new InMemoryEngine(new SimulatedDisk(), "state"),
-          new KvOptions(1, List.of(KvReplica.ALL_SLOTS), KvSettings.DEFAULT, () -> level));
+  private static KvReplica replica(SweepMode mode) {
+    return new KvReplica(
+        new InMemoryEngine(new SimulatedDisk(), "state"),
+        new KvOptions(1, List.of(KvReplica.ALL_SLOTS), KvSettings.DEFAULT, mode));
+  }
 
   private void wake() {
     replica.applyRaw(false, replica.machine.wake().orElseThrow().command());
@@ -58,7 +58,7 @@ final class BackgroundExpiryTest {
 
   @Test
   void atLevel8AClientsEntryRemovesRecordsOnlyIfItAddsSome() {
-    level = Levels.V0_7;
+    replica = replica(SweepMode.PACED);
     expireManyKeys();
 
     assertThat(removedBy(Commands.put("lasting", "v"))).isZero();
@@ -71,7 +71,7 @@ final class BackgroundExpiryTest {
 
   @Test
   void atLevel8ADeletedCollectionIsLeftToShortTicks() {
-    level = Levels.V0_7;
+    replica = replica(SweepMode.PACED);
     wake();
     PartEdit[] parts = TypedSteps.contents(200, "x".repeat(4_096));
     replica.apply(TxnSteps.txn(TypedSteps.create("large", "root", parts)));
@@ -92,7 +92,7 @@ final class BackgroundExpiryTest {
 
   @Test
   void atLevel8AClientThatReplacesCollectionsCannotOutpaceTheSweep() {
-    level = Levels.V0_7;
+    replica = replica(SweepMode.PACED);
     wake();
     int partsEach = 200;
     PartEdit[] parts = TypedSteps.contents(partsEach, "x".repeat(4_096));
@@ -117,7 +117,7 @@ final class BackgroundExpiryTest {
 
   @Test
   void belowLevel7EveryEntrySweepsAsInEarlierReleasesWhateverAClientAsks() {
-    level = Levels.V0_5;
+    replica = replica(SweepMode.IN_EVERY_ENTRY);
     expireManyKeys();
     replica.apply(
         Command.newBuilder().setTick(Tick.newBuilder().setBackgroundExpiry(true)).build());

@@ -52,7 +52,7 @@ final class MvccBoundsTest {
   }
 
   private Command.Builder numbered(Command command) {
-    return command.toBuilder().setLevel(Levels.V0_7).setClientIdLow(1).setSeq(++seq);
+    return command.toBuilder().setLevel(Levels.MINIMUM).setClientIdLow(1).setSeq(++seq);
   }
 
   private CommandResult apply(Command command) {

@@ -9,7 +9,6 @@ import com.dynatrace.hash4j.hashing.HashStream64;
 import com.dynatrace.hash4j.hashing.Hashing;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.state.Messages;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.Configure;
@@ -136,7 +135,7 @@ final class RecordedCleanupTest {
   private void write(int count, IntFunction<Command> command) {
     List<Command> commands =
         IntStream.range(0, count)
-            .mapToObj(i -> command.apply(i).toBuilder().setLevel(Levels.V0_6).build())
+            .mapToObj(i -> command.apply(i).toBuilder().setLevel(7).build())
             .toList();
     assertThat(apply(true, commands)).containsOnly(Status.STATUS_OK);
   }

@@ -12,7 +12,7 @@ public final class RequestFailedException extends RuntimeException {
   private final boolean maybeApplied;
   private final int leader;
 
-  RequestFailedException(Reply reply) {
+  public RequestFailedException(Reply reply) {
     super(reply.getError() + ": " + reply.getMessage());
     this.error = reply.getError();
     this.maybeApplied = reply.getOutcome() == Outcome.OUTCOME_UNKNOWN;

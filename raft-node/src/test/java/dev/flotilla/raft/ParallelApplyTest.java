@@ -10,14 +10,17 @@ import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.MessageBatch;
-import dev.flotilla.raft.apply.SavedStateMachine;
+import dev.flotilla.raft.assembly.RaftNode;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.env.NioDisk;
 import dev.flotilla.raft.env.SystemClock;
 import dev.flotilla.raft.env.SystemStreams;
 import dev.flotilla.raft.env.Transport;
-import dev.flotilla.raft.fsm.SimpleStateMachine;
+import dev.flotilla.raft.fsm.AppliedPosition;
+import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.raft.log.WalOptions;
 import dev.flotilla.raft.node.RecordingClient;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
@@ -26,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -52,23 +56,37 @@ final class ParallelApplyTest {
   private final AtomicInteger saves = new AtomicInteger();
   private final List<String> fatal = new CopyOnWriteArrayList<>();
   private final RecordingClient client = new RecordingClient();
-  private NioDisk disk;
   private RaftNode node;
 
   /**
    * Counts commands in a plain field, so visibility between threads depends on the node's locking.
    */
-  private final class Counter implements SimpleStateMachine {
+  private final class Counter implements StateMachine {
     private long count;
+    private AppliedPosition applied = AppliedPosition.NONE;
 
     @Override
-    public byte[] apply(byte[] command) {
-      count++;
-      return query(command);
+    public AppliedPosition applied() {
+      return applied;
     }
 
     @Override
-    public byte[] query(byte[] query) {
+    public List<List<byte[]>> apply(List<CommittedEntry> entries) {
+      List<List<byte[]>> results = new ArrayList<>();
+      for (CommittedEntry entry : entries) {
+        results.add(entry.commands().stream().map(this::count).toList());
+        applied = new AppliedPosition(entry.index(), entry.term());
+      }
+      return results;
+    }
+
+    private byte[] count(byte[] command) {
+      count++;
+      return query(command, 0);
+    }
+
+    @Override
+    public byte[] query(byte[] query, long groupMillis) {
       if (new String(query, UTF_8).equals(SLOW)) {
         waiting.release();
         diskAnswers.join();
@@ -77,15 +95,38 @@ final class ParallelApplyTest {
     }
 
     @Override
-    public byte[] save() {
+    public AppliedPosition flush() {
       saves.incrementAndGet();
-      return query(new byte[0]);
+      return applied;
     }
 
     @Override
-    public void load(byte[] saved) {
-      count = Long.parseLong(new String(saved, UTF_8));
+    public AppliedPosition checkpoint(String target) {
+      throw new AssertionError("a single node sends no snapshot");
     }
+
+    @Override
+    public void install(String source) {
+      throw new AssertionError("a single node gets no snapshot");
+    }
+
+    @Override
+    public long clockMillis() {
+      return 0;
+    }
+
+    @Override
+    public long stateHash() {
+      return count + 1;
+    }
+
+    @Override
+    public Optional<Wake> wake() {
+      return Optional.empty();
+    }
+
+    @Override
+    public void close() {}
   }
 
   private static final class NoPeers implements Transport {
@@ -106,7 +147,6 @@ final class ParallelApplyTest {
 
   @BeforeEach
   void start() throws Exception {
-    disk = new NioDisk(folder);
     node =
         RaftNode.start(
             new NodeOptions(
@@ -119,7 +159,8 @@ final class ParallelApplyTest {
                 SnapshotExchange.Options.DEFAULT,
                 NodeOptions.Limits.DEFAULT,
                 4),
-            new NodeEnvironment(new SystemClock(), disk, new NoPeers(), new SystemStreams()),
+            new NodeEnvironment(
+                new SystemClock(), new NioDisk(folder), new NoPeers(), new SystemStreams()),
             IntStream.rangeClosed(1, GROUPS).mapToObj(this::spec).toList(),
             (code, reason, cause) -> fatal.add(code + " " + reason));
     for (int group = 1; group <= GROUPS; group++) {
@@ -134,7 +175,7 @@ final class ParallelApplyTest {
         Membership.ofVoters(Set.of(1)),
         true,
         ReplicaSpec.DEFAULT_MAX_COMMAND_BYTES,
-        directory -> new SavedStateMachine(disk, directory, new Counter()));
+        _ -> new Counter());
   }
 
   @AfterEach

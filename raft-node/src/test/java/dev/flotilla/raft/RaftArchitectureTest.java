@@ -151,8 +151,6 @@ final class RaftArchitectureTest {
             "dev.flotilla.raft.recovery..")
         .and()
         .doNotHaveFullyQualifiedName("dev.flotilla.raft.node.PollingThread")
-        .and()
-        .doNotHaveFullyQualifiedName("dev.flotilla.raft.RaftNode")
         .should()
         .dependOnClassesThat(
             named(

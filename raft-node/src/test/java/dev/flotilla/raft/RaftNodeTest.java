@@ -9,6 +9,7 @@ import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.MessageBatch;
+import dev.flotilla.raft.assembly.RaftNode;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.env.NioDisk;

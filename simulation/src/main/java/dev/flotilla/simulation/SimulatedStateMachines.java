@@ -7,9 +7,9 @@ import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.WriteBackEngine;
 import dev.flotilla.kv.state.ReplicatedState;
+import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.simulation.redis.RedisWorkload;
 import dev.flotilla.simulation.workload.WorkloadPlan;
@@ -68,7 +68,7 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
       return new MvccStateMachine(
           engine(host, directory, MvccStateMachine.SCANNED_PREFIX),
           group == Topology.METADATA_GROUP ? META_SETTINGS : mvccSettings(scenario.workload()),
-          () -> scenario.store() == Scenario.Store.MVCC ? featureLevel() : Levels.V0_6);
+          scenario.store() == Scenario.Store.MVCC && sweepMode() == SweepMode.PACED);
     }
     KvEngine engine = engine(host, directory, KvStateMachine.SCANNED_PREFIX);
     if (scenario.features().contains(Scenario.Feature.REDIS_KEY_COUNTS)
@@ -175,15 +175,17 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
             .map(range -> new SlotRange(range.from(), range.to()))
             .toList(),
         kvSettings(),
-        this::featureLevel);
+        sweepMode());
   }
 
-  /** Returns a feature level for each of the ways in which groups remove expired keys. */
-  private int featureLevel() {
+  /** Chooses among all modes, because old logs are still replayed in the earlier ones. */
+  private SweepMode sweepMode() {
     if (DeterministicRandom.below(random.longAt(83, 0), 2) != 0) {
-      return Levels.V0_5;
+      return SweepMode.IN_EVERY_ENTRY;
     }
-    return DeterministicRandom.below(random.longAt(84, 0), 2) == 0 ? Levels.NEWEST : Levels.V0_6;
+    return DeterministicRandom.below(random.longAt(84, 0), 2) == 0
+        ? SweepMode.PACED
+        : SweepMode.BACKGROUND;
   }
 
   KvSettings kvSettings() {

@@ -9,6 +9,7 @@ import dev.flotilla.kv.KvSettings;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
@@ -184,12 +185,12 @@ public final class BystanderCluster {
                 CACHE_BYTES,
                 isMvcc ? MvccStateMachine.SCANNED_PREFIX : KvStateMachine.SCANNED_PREFIX);
     if (isMvcc) {
-      return new MvccStateMachine(engine, MvccSettings.DEFAULT, () -> Levels.NEWEST);
+      return new MvccStateMachine(engine, MvccSettings.DEFAULT, /* proposesPacing= */ true);
     }
     return new KvStateMachine(
         engine,
         new KvOptions(
-            1, world.topology().slots().ranges(group), KvSettings.DEFAULT, () -> Levels.NEWEST));
+            1, world.topology().slots().ranges(group), KvSettings.DEFAULT, SweepMode.PACED));
   }
 
   void placeLeader(int group, int node) {

@@ -90,8 +90,7 @@ class ElasticSimulationTest {
         .containsKeys(
             CoverageMark.GROUP_REMOVED,
             CoverageMark.SLOT_MOVED_BACK,
-            CoverageMark.WATCH_FOLLOWED_KEY,
-            CoverageMark.OLD_CLIENT_REFUSED);
+            CoverageMark.WATCH_FOLLOWED_KEY);
     assertThat(marks.count(CoverageMark.MOVE_ABORTED)).isZero();
   }
 

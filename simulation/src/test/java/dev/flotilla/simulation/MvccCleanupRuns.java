@@ -24,15 +24,15 @@ public final class MvccCleanupRuns {
   private MvccStateMachine machine;
   private long nowMillis;
 
-  private MvccCleanupRuns(int level, long startMillis) {
+  private MvccCleanupRuns(boolean paces, long startMillis) {
     nowMillis = startMillis;
-    machine = new MvccStateMachine(engine, MvccSettings.DEFAULT, () -> level);
+    machine = new MvccStateMachine(engine, MvccSettings.DEFAULT, paces);
     runTicks();
   }
 
   /** Throws a {@link Violation} if an entry removes too much or too little. */
   public static void stepSizes(long seed) {
-    MvccCleanupRuns old = new MvccCleanupRuns(Levels.V0_6, seed);
+    MvccCleanupRuns old = new MvccCleanupRuns(false, seed);
     old.send(tick().toBuilder().setLevel(Levels.NEWEST).build());
     old.writeAndCompact(EVENTS, "v");
     old.write(1, "v");
@@ -40,7 +40,7 @@ public final class MvccCleanupRuns {
     old.expireLeases();
     require("leases left below level 8", old.machine.stats().keys() - 1, 0);
 
-    MvccCleanupRuns run = new MvccCleanupRuns(Levels.NEWEST, seed);
+    MvccCleanupRuns run = new MvccCleanupRuns(true, seed);
     run.writeAndCompact(EVENTS, "v");
     run.write(EVENTS, "v");
     require("ticks after clients' entries", run.runTicks(), 10);

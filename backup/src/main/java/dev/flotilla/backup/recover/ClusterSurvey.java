@@ -41,8 +41,8 @@ record ClusterSurvey(
   private static final int MAX_ROUNDS = 4;
 
   /**
-   * Queries all nodes. Refuses the recovery if a node declared lost responds, or if the feature
-   * level is that of release 0.1, at which nodes cannot be removed.
+   * Queries all nodes. Refuses the recovery if a node declared lost responds, or if the data is
+   * still that of release 0.1, from which nodes cannot be removed.
    */
   static ClusterSurvey collect(RecoveryPorts ports, List<String> lostNames) throws IOException {
     SortedMap<Integer, String> addresses = new TreeMap<>();
@@ -67,7 +67,7 @@ record ClusterSurvey(
       }
     }
     ClusterState known = state.orElseThrow(() -> noSurvivors(statuses.isEmpty()));
-    if (known.featureLevel() < Levels.V0_2) {
+    if (known.featureLevel() == Levels.FIRST) {
       throw new RecoveryRefused(
           "The cluster is still at the level of release 0.1, which cannot be recovered.",
           "Keep the remaining disks as they are.");
@@ -98,9 +98,12 @@ record ClusterSurvey(
   }
 
   private static void requireSupportedRelease(NodeStatus node) {
-    if (node.getNewestLevel() < Levels.V0_3) {
+    if (node.getNewestLevel() < Levels.MINIMUM) {
       throw new RecoveryRefused(
-          node.getName() + " runs a release before 0.3, which cannot take part in a recovery.",
+          node.getName()
+              + " runs release "
+              + Levels.release(node.getNewestLevel())
+              + ", which cannot take part in this recovery.",
           "Restart it with this release, and repeat the command.");
     }
   }

@@ -8,7 +8,6 @@ import dev.flotilla.control.planner.NodeSelector;
 import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.NodeSpec;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import java.io.IOException;
 import java.time.Instant;
@@ -266,11 +265,6 @@ public record GroupRecovery(
         description.add(
             "The cluster removes %s. You promise not to start a removed node with its data."
                 .formatted(survey.names(removed)));
-      }
-      if (survey.state().featureLevel() < Levels.V0_3) {
-        // A recovery rules out a downgrade to 0.2, although the feature level allows one. Only
-        // warn, because raising the level first would need every member, including the lost ones.
-        description.add("The upgrade is not finalized. Afterwards no node may go back to 0.2.");
       }
       description.addAll(describeOtherGroups(survey, group));
     }

@@ -10,7 +10,6 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.control.v1.MovePhase;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.slot.Slots;
 import java.io.IOException;
@@ -86,9 +85,7 @@ final class KvInitialState implements InitialState {
       }
     }
     initial.checkMissingSlots(acceptEmpty);
-    // Two-phase commits exist only from this feature level on.
-    if (survey.state().featureLevel() >= Levels.V0_4
-        && !QuorumStatus.of(survey, group.getId()).hasEveryWrite()) {
+    if (!QuorumStatus.of(survey, group.getId()).hasEveryWrite()) {
       initial.warnings.add(PARTIAL_TRANSACTIONS_WARNING);
     }
     return initial;

@@ -251,15 +251,12 @@ public final class Rebuild {
     return keyspace(GroupView.META).flatMap(meta -> MvccRestore.valueOf(meta.engine(), key));
   }
 
-  /**
-   * Rejects a new cluster whose feature level is below the backup's. Backups from before release
-   * 0.4 are exempt. That release introduced transactions, which older nodes would misread.
-   */
+  /** Rejects a new cluster whose feature level is below the backup's. */
   private void requireFeatureLevel() throws IOException {
     int level =
         ClusterLevel.parseFrom(readOldMeta(StateKeys.FEATURE_LEVEL).orElse(ByteString.EMPTY))
             .getLevel();
-    if (level >= Levels.V0_4 && initialState.featureLevel() < level) {
+    if (initialState.featureLevel() < level) {
       throw new RestoreRefusedException(
           "the backup is of level %s, so it needs nodes of release %s or later"
               .formatted(level, Levels.release(level)),
@@ -280,9 +277,7 @@ public final class Rebuild {
             shiftMillis,
             0);
     KvEngine engine = filler.fill(group, restore);
-    if (initialState.featureLevel() >= Levels.V0_4) {
-      restore.endTransactions(engine, decisions);
-    }
+    restore.endTransactions(engine, decisions);
     KvCopy result = new KvCopy(engine);
     expiredKeys += result.countExpiredBy(Math.max(nowMillis, result.clockMillis()));
     built.add(new RestoredCluster.Group(group, engine, result.keys(), result.keyBytes()));

@@ -9,7 +9,6 @@ import dev.flotilla.raft.env.Clock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -126,14 +125,9 @@ public final class ArchiveService {
         divergenceReason = String.valueOf(e.getMessage());
       }
     }
-    Optional<WriterSession> next = current.session().nextGeneration();
-    if (next.isPresent()) {
-      current = archiverFactory.create(next.get(), divergenceReason, current.gaps());
-      log.accept("the generation " + next.get().generation() + " begins");
-    } else {
-      // Nodes of release 0.3 cannot start a generation, so only a new chain begins.
-      current.endChain(divergenceReason);
-    }
+    WriterSession next = current.session().nextGeneration();
+    current = archiverFactory.create(next, divergenceReason, current.gaps());
+    log.accept("the generation " + next.generation() + " begins");
     divergenceReason = "";
     return current.collect();
   }

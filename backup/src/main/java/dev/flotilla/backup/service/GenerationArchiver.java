@@ -14,7 +14,6 @@ import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.control.source.SourceException;
 import dev.flotilla.proto.archive.v1.ArchivedCut;
 import dev.flotilla.proto.archive.v1.BackupManifest;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.Cut;
 import dev.flotilla.raft.env.Clock;
@@ -143,11 +142,6 @@ final class GenerationArchiver {
     return state.hasBackup(collector.newestChain());
   }
 
-  /** Ends the current chain. Only the collect task may call this method. */
-  void endChain(String reason) {
-    collector.endChain(reason);
-  }
-
   private void onGap(String reason) {
     state.countGap();
     log.accept("the log has a gap, so a new backup follows: " + reason);
@@ -173,7 +167,7 @@ final class GenerationArchiver {
         Cut taken = cut();
         collector.updateGroups(taken);
         cut = session.toArchivedCut(taken);
-        refreshLevel(taken);
+        refreshLevel();
       } catch (SourceException e) {
         cutFailure = e;
       }
@@ -190,12 +184,9 @@ final class GenerationArchiver {
 
   /**
    * Refreshes the feature level only periodically, because the query waits for nodes that are down.
-   * Below release 0.4's level, a new group ends the chain. A new group therefore forces a refresh,
-   * so that an outdated level does not end the chain needlessly.
    */
-  private void refreshLevel(Cut cut) throws SourceException {
-    if (clock.nanoTime() - levelRefreshedNanos >= LEVEL_REFRESH_INTERVAL.toNanos()
-        || (session.level() < Levels.V0_4 && collector.lacksGroupOf(cut))) {
+  private void refreshLevel() throws SourceException {
+    if (clock.nanoTime() - levelRefreshedNanos >= LEVEL_REFRESH_INTERVAL.toNanos()) {
       levelRefreshedNanos = clock.nanoTime();
       var _ = session.refreshLevel();
     }
@@ -337,19 +328,11 @@ final class GenerationArchiver {
       return GenerationArchiver.this.cut();
     }
 
-    /**
-     * Records the chain in the manifest. The exception is a backup below the feature level of
-     * release 0.4 that contains a group which the chain lacks. That group is about to end the chain
-     * (see {@code refreshLevel}), so the backup belongs to no chain, and the next chain gets
-     * another backup.
-     */
+    /** Records the chain in the manifest. */
     @Override
     public void attach(BackupManifest.Builder manifest) {
       ChainEnd end = from;
-      if (end != null
-          && (manifest.getLevel() >= Levels.V0_4
-              || manifest.getGroupsList().stream()
-                  .allMatch(it -> end.positions().containsKey(it.getGroup())))) {
+      if (end != null) {
         manifest.setChain(end.chain()).setNextSequence(end.nextSequence());
         if (!state.hasBackup(end.chain())) {
           manifest.setGapReason(end.gapReason());

@@ -103,14 +103,6 @@ final class LogCollector {
     groups = cut.getGroupsList().stream().collect(Collectors.toMap(CutGroup::getGroup, it -> it));
   }
 
-  /** Returns whether the cut has a group that the chain lacks. */
-  boolean lacksGroupOf(Cut cut) {
-    ChainEnd known = end;
-    return known != null
-        && !cut.getGroupsList().stream()
-            .allMatch(it -> known.positions().containsKey(it.getGroup()));
-  }
-
   void endChain(String reason) {
     end = null;
     gapReason = reason;
@@ -135,20 +127,14 @@ final class LogCollector {
       beginSegment(from.positions());
       if (cut != null) {
         requireSameHistory(cut);
-        // Release 0.3 can restore only the groups that existed at the backup from which it starts.
-        // At its feature level a new group is therefore not followed, and sameGroups below ends the
-        // chain. The next chain needs a new backup.
-        if (featureLevel >= Levels.V0_4) {
-          followAddedGroups(cut, from.nextSequence());
-        }
+        followAddedGroups(cut, from.nextSequence());
       }
     }
     if (end != null) {
       SortedMap<Integer, CutPosition> wanted =
           ChainEnd.byGroup(cut == null ? List.of() : cut.getPositionsList());
       Optional<String> gap = readLogs(wanted, afterSegment);
-      boolean sameGroups = positions.keySet().containsAll(wanted.keySet());
-      if (cut != null && gap.isEmpty() && sameGroups && reached(wanted)) {
+      if (cut != null && gap.isEmpty() && reached(wanted)) {
         // A group that is missing from the cut was removed, and its slots have migrated.
         positions.keySet().retainAll(wanted.keySet());
         if (cut.getMillis() > Objects.requireNonNull(end).lastCutMillis()) {
@@ -156,12 +142,7 @@ final class LogCollector {
         }
       }
       flush();
-      if (gap.isPresent()) {
-        endChain(gap.get());
-      } else if (!sameGroups) {
-        end = null;
-        gapReason = "a group was added";
-      }
+      gap.ifPresent(this::endChain);
     }
     if (end == null && cut != null) {
       beginChain(cut);
@@ -404,8 +385,9 @@ final class LogCollector {
   }
 
   /**
-   * Raises the segment's feature level to the level that the entry's commands need, so that older
-   * releases reject the segment. The cluster's level may have risen since it was last queried.
+   * Raises the segment's feature level to the level that the entry's commands need, so that the
+   * previous release rejects the segment. The cluster's level may have risen since it was last
+   * queried.
    */
   private void raiseLevel(Entry entry) {
     if (entry.getKind() != EntryKind.ENTRY_KIND_COMMAND) {

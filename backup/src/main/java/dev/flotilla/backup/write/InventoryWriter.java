@@ -48,7 +48,6 @@ final class InventoryWriter {
 
   private Inventory desired;
   private boolean isStoredCurrent;
-  private volatile boolean numbered;
   private boolean hasMarker;
   private boolean mayDelete = true;
   private long lastNumber;
@@ -72,18 +71,9 @@ final class InventoryWriter {
     stored = existing.inventory();
     desired = initial;
     isStoredCurrent = existing.problems().isEmpty();
-    numbered = existing.isNumbered();
     hasMarker = existing.hasMarker();
     writtenNanos = clock.nanoTime();
     checkedNanos = writtenNanos;
-  }
-
-  /**
-   * Switches to numbered inventories, which overwrite no object. Release 0.3 cannot read them, and
-   * rejects a generation that has the marker. Never blocks.
-   */
-  void useNumberedFormat() {
-    numbered = true;
   }
 
   /** Ensures that the inventory names this writer and not a later one. Called before each put. */
@@ -112,12 +102,12 @@ final class InventoryWriter {
     }
   }
 
-  /** Like {@link #change}, but may defer writing a numbered inventory by up to a minute. */
+  /** Like {@link #change}, but may defer the write by up to a minute. */
   synchronized void changeDeferred(Consumer<Inventory.Builder> change) throws IOException {
     Inventory.Builder next = desired.toBuilder();
     change.accept(next);
     desired = next.build();
-    if (!numbered || clock.nanoTime() - writtenNanos >= DEFERRED_WRITE_INTERVAL.toNanos()) {
+    if (clock.nanoTime() - writtenNanos >= DEFERRED_WRITE_INTERVAL.toNanos()) {
       change(_ -> {});
     }
   }
@@ -129,32 +119,12 @@ final class InventoryWriter {
   private void write(Inventory next) throws IOException {
     checkForOtherWriter();
     isStoredCurrent = false; // a failed write may still take effect
-    if (numbered) {
-      writeNumbered(next);
-    } else {
-      replace(next);
-    }
+    writeNumbered(next);
     stored = next;
     desired = next;
     isStoredCurrent = true;
     writtenNanos = clock.nanoTime();
     deleteOlder();
-  }
-
-  /** Overwrites the unnumbered inventory, or fails with {@code PROTECTED} if that is forbidden. */
-  private void replace(Inventory next) throws IOException {
-    try {
-      var _ = store.put(ObjectNames.inventory(generation), next.toByteArray(), leaseCheck);
-    } catch (ArchiveException e) {
-      if (e.reason() != Reason.PROTECTED) {
-        throw e;
-      }
-      throw new ArchiveException(
-          Reason.PROTECTED,
-          e.getMessage()
-              + ". A target that forbids overwriting needs level 5: run `flotilla upgrade finalize`",
-          e);
-    }
   }
 
   private void writeNumbered(Inventory next) throws IOException {
@@ -188,8 +158,6 @@ final class InventoryWriter {
             leaseCheck);
       } catch (ArchiveException e) {
         // Tolerate storage that forbids overwriting the unnumbered inventory with the marker.
-        // Release 0.3 then reads that stale inventory, but still refuses to restore data in a newer
-        // format.
         if (e.reason() != Reason.PROTECTED) {
           throw e;
         }
@@ -232,7 +200,7 @@ final class InventoryWriter {
                 : ObjectNames.inventory(generation, numbers.getLast()));
     boolean unchanged =
         last.filter(stored::equals).isPresent()
-            && (!numbered || get(ObjectNames.inventory(generation, lastNumber + 1)).isEmpty());
+            && get(ObjectNames.inventory(generation, lastNumber + 1)).isEmpty();
     if (!unchanged) {
       reload();
     }
@@ -254,9 +222,6 @@ final class InventoryWriter {
     numbers.clear();
     numbers.addAll(existing.numbers());
     lastNumber = Math.max(lastNumber, numbers.isEmpty() ? 0 : numbers.getLast());
-    if (existing.isNumbered()) {
-      useNumberedFormat();
-    }
     hasMarker = existing.hasMarker();
   }
 

@@ -71,7 +71,7 @@ public final class WriterSession implements AutoCloseable {
       TargetLease targetLease,
       BackupRecord record,
       ClusterLayout layout)
-      throws ArchiveException {
+      throws IOException {
     this.source = source;
     this.archive = archive;
     this.clock = clock;
@@ -158,23 +158,18 @@ public final class WriterSession implements AutoCloseable {
    * Ends this generation because the cluster's history has diverged from it. May be retried after a
    * failure.
    *
-   * @return the session for the next generation, which shares the lease; or empty if the nodes run
-   *     release 0.3 and cannot start one, in which case this session continues
+   * @return the session for the next generation, which shares the lease
    */
-  public Optional<WriterSession> nextGeneration() throws IOException {
+  public WriterSession nextGeneration() throws IOException {
     BackupRecord next;
     generationLock.writeLock().lock();
     try {
       next = targetLease.lease().leaveGeneration(record.getGeneration());
-      if (next.getGeneration() == record.getGeneration()) {
-        return Optional.empty();
-      }
       hasEnded = true;
     } finally {
       generationLock.writeLock().unlock();
     }
-    return Optional.of(
-        new WriterSession(source, archive, clock, targetLease, next, source.layout()));
+    return new WriterSession(source, archive, clock, targetLease, next, source.layout());
   }
 
   /**
@@ -255,16 +250,16 @@ public final class WriterSession implements AutoCloseable {
     return level;
   }
 
-  /** Queries the cluster's feature level, which determines the inventory's format. */
+  /** Queries the cluster's feature level. */
   public int refreshLevel() throws SourceException {
     updateLevel(source.layout());
     return level;
   }
 
-  private void updateLevel(ClusterLayout layout) {
-    level = layout.getLevel().getLevel();
-    if (level >= Levels.V0_4) {
-      inventory.useNumberedFormat();
+  private void updateLevel(ClusterLayout layout) throws SourceException {
+    level = Math.max(level, layout.getLevel().getLevel());
+    if (level < Levels.MINIMUM) {
+      throw new SourceException(SourceException.Reason.REFUSED, Levels.belowMinimum(level));
     }
   }
 

@@ -146,6 +146,9 @@ final class LineageTest {
   private void rewriteAsRelease03(long number, long floor) throws IOException {
     Generation found = first.archive.generation(ObjectNames.generation(number));
     Inventory inventory = found.inventory().toBuilder().clearDescent().clearLastLabel().build();
+    first.numberedInventories().stream()
+        .filter(name -> name.startsWith(found.name()))
+        .forEach(first.target.objects::delete);
     first.archive.store().put(ObjectNames.inventory(found.name()), inventory.toByteArray());
     for (BackupManifest backup : List.copyOf(found.backups())) {
       BackupManifest.Builder old = backup.toBuilder().clearDescent();

@@ -294,16 +294,16 @@ final class RestoreDuringTransactionsTest {
   }
 
   @Test
-  void nodesThatKnowNoTransactionsGetNoBackupThatMayHaveThem() throws IOException {
+  void nodesOfThePreviousReleaseGetNoBackupOfThisLevel() throws IOException {
     ClusterState older =
         new StateChange(cluster.founded)
-            .put(ClusterLevel.newBuilder().setLevel(Levels.V0_3).build())
+            .put(ClusterLevel.newBuilder().setLevel(Levels.MINIMUM).build())
             .result();
     Workspace workspace = RecordedCluster.workspace();
     List<Replay> old = cluster.replay(workspace);
     Rebuild.Options options = RecordedCluster.at(START_MILLIS + 1);
     assertThatThrownBy(() -> Rebuild.of(old, older, options, workspace, ProgressMeter.silent()))
         .isInstanceOf(RestoreRefusedException.class)
-        .hasMessageContaining("needs nodes of release 0.7");
+        .hasMessageContaining("needs nodes of release " + Levels.release(Levels.NEWEST));
   }
 }

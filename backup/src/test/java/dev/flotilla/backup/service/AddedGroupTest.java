@@ -6,11 +6,9 @@ import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.fixture.ArchiveRig;
 import dev.flotilla.backup.fixture.FakeSource;
 import dev.flotilla.proto.archive.v1.BackupManifest;
-import dev.flotilla.proto.level.Levels;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -22,11 +20,6 @@ final class AddedGroupTest {
 
   private final ArchiveRig rig = new ArchiveRig();
   private final FakeSource cluster = rig.cluster;
-
-  @BeforeEach
-  void finalizeTheUpgrade() {
-    cluster.level = Levels.V0_4;
-  }
 
   private void assertNoGap(Integer... groupsOfBackups) throws IOException {
     assertThat(rig.generation().ranges()).hasSize(1);
@@ -148,15 +141,6 @@ final class AddedGroupTest {
     assertThat(cluster.reported().getArchivedMap().get(4)).isPositive();
     rig.target.down = false;
     rig.start();
-    rig.rounds(2);
-    assertNoGap(3);
-  }
-
-  @Test
-  void theGroupIsAddedJustAfterTheUpgradeIsFinalized() throws IOException {
-    cluster.level = Levels.V0_3;
-    startAndAddGroup();
-    cluster.level = Levels.V0_4;
     rig.rounds(2);
     assertNoGap(3);
   }

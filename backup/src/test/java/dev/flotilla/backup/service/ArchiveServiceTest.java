@@ -12,7 +12,6 @@ import dev.flotilla.backup.replay.ReplayedGroups;
 import dev.flotilla.backup.replay.Workspace;
 import dev.flotilla.backup.storage.MemoryTarget;
 import dev.flotilla.control.source.SourceException;
-import dev.flotilla.proto.archive.v1.BackupManifest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -117,22 +116,6 @@ final class ArchiveServiceTest {
     assertThat(rig.generation().backups()).hasSize(1);
     assertThatThrownBy(() -> rig.restore(new RestoreGoal.Time(withoutCut)))
         .hasMessageContaining("is in a gap");
-  }
-
-  @Test
-  void belowLevel5ANewGroupBringsANewBackupAndARemovedOneDoesNot() throws IOException {
-    rig.start();
-    rig.rounds(2);
-    rig.cluster.addGroup(4);
-    rig.rounds(3);
-    rig.cluster.write();
-    rig.cluster.removeGroup(2);
-    rig.rounds(2);
-    assertArchivedToTheEnd(2);
-    assertThat(rig.generation().backups())
-        .map(BackupManifest::getGroupsCount)
-        .containsExactly(3, 4);
-    assertThat(rig.cluster.reported().getGaps()).isZero();
   }
 
   @Test

@@ -101,23 +101,6 @@ final class RolledBackClusterTest {
   }
 
   @Test
-  void nodesOfRelease03GetANewChainInTheSameGeneration() throws IOException {
-    rig.cluster.keepsGeneration = true;
-    FakeSource copy = copyWhileTheServiceRuns();
-    for (boolean restart : List.of(false, true)) {
-      rig.rounds(3);
-      putBack(copy, 20);
-      if (restart) {
-        rig.start();
-      }
-      rig.rounds(2);
-
-      assertTheLivingHistoryIsRestored();
-    }
-    assertThat(rig.generation().ranges()).hasSize(3);
-  }
-
-  @Test
   void theCurrentTimelineIsRestoredEvenIfTheAbandonedOneHasLaterLabels() throws IOException {
     rig.create();
     FakeSource copy = rig.cluster.copy();
@@ -153,10 +136,8 @@ final class RolledBackClusterTest {
         .hasMessageContaining("--generation");
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {4, 5})
-  void onlyOneOfTwoClonesAtTheSamePositionContinuesTheLog(int level) throws IOException {
-    rig.cluster.level = level;
+  @Test
+  void onlyOneOfTwoClonesAtTheSamePositionContinuesTheLog() throws IOException {
     ArchiveRig clone = new ArchiveRig(copyWhileTheServiceRuns(), rig.target.objects);
     clone.cluster.pass(Duration.ofSeconds(1));
     clone.start();

@@ -1,12 +1,10 @@
 package dev.flotilla.backup.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.backup.fixture.ArchiveRig;
 import dev.flotilla.proto.archive.v1.LogSegment;
-import dev.flotilla.proto.client.v1.GroupKind;
-import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.kv.v1.Forget;
 import dev.flotilla.proto.level.Levels;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -16,9 +14,6 @@ import org.junit.jupiter.api.Test;
  * would skip the commands it does not know.
  */
 final class SegmentLevelTest {
-  private static final Command OF_LEVEL_5 =
-      Command.newBuilder().setForget(Forget.getDefaultInstance()).build();
-
   private final ArchiveRig rig = new ArchiveRig();
 
   private int levelOfTheNextSegment() throws IOException {
@@ -29,25 +24,19 @@ final class SegmentLevelTest {
   }
 
   @Test
-  void aSegmentsLevelRisesAsSoonAsItContainsANewerCommand() throws IOException {
-    rig.cluster.kind = GroupKind.GROUP_KIND_KV;
+  void aSegmentsLevelFollowsTheClusters() throws IOException {
     rig.start();
     rig.rounds(2);
-    assertThat(levelOfTheNextSegment()).isEqualTo(Levels.V0_3);
+    assertThat(levelOfTheNextSegment()).isEqualTo(Levels.MINIMUM);
 
-    rig.cluster.level = Levels.V0_4;
-    rig.cluster.write(1, OF_LEVEL_5.toByteString());
-
-    assertThat(levelOfTheNextSegment()).isEqualTo(Levels.V0_4);
-    assertThat(levelOfTheNextSegment()).isEqualTo(Levels.V0_4);
+    rig.cluster.level = Levels.NEWEST;
+    rig.rounds(14);
+    assertThat(levelOfTheNextSegment()).isEqualTo(Levels.NEWEST);
   }
 
   @Test
-  void etcdKeyspaceCommandsDoNotRaiseTheSegmentLevel() throws IOException {
-    rig.start();
-    rig.rounds(2);
-    rig.cluster.write(1, OF_LEVEL_5.toByteString());
-
-    assertThat(levelOfTheNextSegment()).isEqualTo(Levels.V0_3);
+  void aClusterBelowTheMinimumLevelIsRefused() {
+    rig.cluster.level = Levels.MINIMUM - 1;
+    assertThatThrownBy(rig::create).hasMessageContaining("upgrade its nodes first");
   }
 }

@@ -61,7 +61,7 @@ final class ArchiveSimulation {
     random = new SplittableRandom(seed);
     retention = new RetentionRules(reached);
     restores = new RestoreRules(reached);
-    rig.cluster.level = random.nextBoolean() ? Levels.V0_3 : Levels.V0_4;
+    rig.cluster.level = random.nextBoolean() ? Levels.MINIMUM : Levels.NEWEST;
     // Swarm testing: omitting some faults lets a run explore the others more deeply.
     Arrays.stream(Event.values())
         .filter(event -> event.weight > 2 || random.nextInt(3) > 0)

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 /** Each object of an archive is damaged, cut short or missing in turn. */
@@ -43,8 +44,14 @@ final class DamagedObjectTest {
       }
     }
 
-    /** Returns how an error names the object. A missing segment is known only by its number. */
+    /**
+     * Returns how an error names the object. A missing inventory has no known number, and a missing
+     * segment is known only by its number.
+     */
     String named(String name) {
+      if (this == MISSING && name.contains("/inventories/")) {
+        return name.replaceFirst("[0-9]+$", "*");
+      }
       return SegmentName.parse(name)
           .filter(_ -> this == MISSING)
           .map(it -> SegmentName.describe(it.generation(), it.chain(), it.first()))
@@ -145,13 +152,14 @@ final class DamagedObjectTest {
     ArchiveRig rig = new ArchiveRig();
     rig.start();
     rig.rounds(2);
-    ArchiveRig listed = new ArchiveRig(rig.cluster, rig.target.objects.copy());
     rig.rounds(2);
-    String newest =
-        rig.target.names().stream().filter(name -> name.contains("/log/")).toList().getLast();
-    listed.target.objects.put(newest, rig.target.objects.get(newest).orElseThrow());
-    listed.assertIntact();
-    assertThat(listed.cuts()).hasSize(2);
+    List<Long> cuts = rig.cuts();
+    AtomicBoolean isStored = new AtomicBoolean();
+    rig.target.unlisted = name -> name.contains("/000000000003-") && !isStored.getAndSet(true);
+
+    assertThat(rig.problems()).isEmpty();
+    assertThat(isStored).isTrue();
+    assertThat(rig.cuts()).isEqualTo(cuts);
   }
 
   @Test

@@ -72,16 +72,17 @@ final class BackupJobTest {
   @Test
   void aFullOrUnreachableTargetIsLeftAsItWas() throws IOException {
     rig.create();
-    List<String> before = rig.target.names();
+    List<String> before = rig.content();
     rig.cluster.write(2, 20_000);
+
     rig.target.capacity = rig.target.bytes() + 10_000;
     assertThatThrownBy(rig::create)
         .hasMessageContainingAll("cannot write", "memory", "No space left");
-    assertThat(rig.target.names()).isEqualTo(before);
+    assertThat(rig.content()).isEqualTo(before);
     rig.target.down = true;
     assertThatThrownBy(rig::create).hasMessage("cannot list memory: Connection refused");
     rig.target.down = false;
-    assertThat(rig.target.names()).isEqualTo(before);
+    assertThat(rig.content()).isEqualTo(before);
     rig.assertIntact();
     assertThat(rig.cluster.openCheckpoints).isZero();
   }
@@ -121,7 +122,7 @@ final class BackupJobTest {
     AtomicInteger writes = new AtomicInteger();
     rig.target.beforeWrite =
         () -> {
-          if (writes.incrementAndGet() == 3) {
+          if (writes.incrementAndGet() == 4) {
             rig.cluster.expireLeases();
             try {
               assertThat(other.prune(Duration.ofDays(1)).objects()).isNotEmpty();

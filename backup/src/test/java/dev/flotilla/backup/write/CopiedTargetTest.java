@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.flotilla.backup.fixture.ArchiveRig;
 import dev.flotilla.backup.storage.MemoryTarget;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -75,7 +76,11 @@ final class CopiedTargetTest {
 
   @Test
   void anotherPathToTheSameTargetSharesItsLeaseEvenIfTheLogTailIsLost() throws IOException {
-    rig.rounds(1);
+    // Only the inventory shows that a segment is lost, and it records the log once a minute.
+    List<String> before = rig.numberedInventories();
+    for (int round = 0; round < 20 && rig.numberedInventories().equals(before); round++) {
+      rig.rounds(1);
+    }
     rig.target.objects.delete(
         rig.target.names().stream().filter(name -> name.contains("/log/")).toList().getLast());
 

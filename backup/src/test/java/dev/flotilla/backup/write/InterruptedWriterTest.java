@@ -69,7 +69,8 @@ final class InterruptedWriterTest {
               rig.cluster.pass(Duration.ofHours(1));
               rig.prune(Duration.ofMinutes(1));
               long objects = ManifestObjects.objects(last).stream().distinct().count();
-              assertThat(rig.target.names()).hasSize((int) objects + 2);
+              assertThat(rig.content()).hasSize((int) objects + 2);
+              assertThat(rig.numberedInventories()).hasSize(1);
             });
     assertThat(writes).isGreaterThan(4);
   }
@@ -97,7 +98,7 @@ final class InterruptedWriterTest {
               assertThat(rig.problems()).isEmpty();
               rig.assertRestores(promised);
               rig.prune(keep);
-              assertThat(rig.target.names()).isEqualTo(finished.target.names());
+              assertThat(rig.content()).isEqualTo(finished.content());
             });
     assertThat(writes).isGreaterThan(20);
   }

@@ -184,7 +184,7 @@ final class LastWholeBackupTest {
   @Test
   void withoutAnInventoryTheListingAloneMakesNoObjectUnused() throws IOException {
     BackupManifest only = backUp();
-    rig.target.flipBit(ObjectNames.inventory(rig.generation().name()));
+    rig.numberedInventories().forEach(rig.target::flipBit);
     rig.target.unlisted = name -> name.endsWith(only.getId());
     rig.prune(SECOND);
     rig.target.unlisted = _ -> false;
@@ -209,7 +209,7 @@ final class LastWholeBackupTest {
     assertThat(rig.target.names()).containsAll(sent).hasSizeLessThan(before.size() + sent.size());
     rig.cluster.pass(DAY.multipliedBy(7));
     rig.prune(SECOND);
-    assertThat(rig.target.names()).doesNotContainAnyElementsOf(sent).isSubsetOf(before);
+    assertThat(rig.content()).doesNotContainAnyElementsOf(sent).isSubsetOf(before);
   }
 
   @Test
@@ -248,7 +248,7 @@ final class LastWholeBackupTest {
     backUp();
     List<String> objects =
         rig.target.names().stream().filter(it -> it.contains("/objects/")).toList();
-    rig.target.flipBit(ObjectNames.inventory(rig.generation().name()));
+    rig.numberedInventories().forEach(rig.target::flipBit);
     rig.target.unlisted = name -> name.endsWith(unlisted.getId());
     rig.prune(SECOND);
     assertThat(rig.target.names()).containsAll(objects);
@@ -264,7 +264,7 @@ final class LastWholeBackupTest {
   void theNewestBackupOutlastsALostInventoryAndListingsThatKeepLackingIt() throws IOException {
     backUp();
     BackupManifest newest = backUp();
-    rig.target.flipBit(ObjectNames.inventory(rig.generation().name()));
+    rig.numberedInventories().forEach(rig.target::flipBit);
     rig.target.unlisted = name -> name.endsWith(newest.getId());
     for (int round = 0; round < 2; round++) {
       var _ = catchThrowable(() -> rig.prune(SECOND));

@@ -1,19 +1,16 @@
 package dev.flotilla.backup.write;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.fixture.ArchiveRig;
 import dev.flotilla.backup.fixture.FaultyTarget;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.service.ArchiveService;
-import dev.flotilla.proto.level.Levels;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** From feature level 5 on, backups never replace an object and never need to delete one. */
@@ -21,11 +18,6 @@ final class WriteOnceTargetTest {
   private static final String INVENTORY = ObjectNames.inventory(ObjectNames.generation(1));
 
   private final ArchiveRig rig = new ArchiveRig();
-
-  @BeforeEach
-  void finalizeTheCluster() {
-    rig.cluster.level = Levels.V0_4;
-  }
 
   private List<String> names(String part) {
     return rig.target.names().stream().filter(name -> name.contains(part)).toList();
@@ -99,33 +91,6 @@ final class WriteOnceTargetTest {
 
     assertThat(rig.log).anyMatch(line -> line.endsWith("the end of the archived log is missing"));
     assertThat(rig.restore(new RestoreGoal.End())).isEqualTo(rig.cluster.hashes());
-  }
-
-  @Test
-  void release03ReadsTheTargetUntilTheClusterIsFinalized() throws IOException {
-    rig.cluster.level = Levels.V0_3;
-    rig.start();
-    rig.rounds(2);
-    assertThat(names("/inventor")).containsExactly(INVENTORY);
-    assertThat(formatOfTheOldInventory()).isOne();
-
-    rig.cluster.level = Levels.V0_4;
-    rig.rounds(14);
-
-    assertThat(formatOfTheOldInventory()).isEqualTo(2);
-    assertThat(rig.generation().ranges()).hasSize(1);
-    rig.assertIntact();
-  }
-
-  @Test
-  void belowLevel5TheRefusalSaysWhatToRun() throws IOException {
-    rig.cluster.level = Levels.V0_3;
-    rig.target.writeOnce = true;
-    assertThatThrownBy(rig::create).hasMessageContaining("flotilla upgrade finalize");
-
-    rig.cluster.level = Levels.V0_4;
-    rig.create();
-    rig.assertIntact();
   }
 
   @Test

@@ -73,7 +73,7 @@ public final class Coordinator implements TxnService {
 
   @Override
   public CompletableFuture<KvAnswer> execute(KvRequest.Txn txn, CallOptions options) {
-    KvAnswer invalid = txn.validate(router.featureLevel());
+    KvAnswer invalid = txn.validate();
     if (invalid != null) {
       return CompletableFuture.completedFuture(invalid);
     }

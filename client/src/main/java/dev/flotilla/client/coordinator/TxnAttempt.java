@@ -167,7 +167,7 @@ final class TxnAttempt {
     Prepare.Builder prepare =
         Prepare.newBuilder()
             .setAttempt(id)
-            .setPart(plan.message(part, router.featureLevel()))
+            .setPart(plan.message(part))
             .setKeep(plan.resultRetention());
     if (reservation != null) {
       prepare.setClaim(reservation);
@@ -263,7 +263,7 @@ final class TxnAttempt {
     if (failure != null) {
       return commit.setFailure(UntypedMessages.toStored(failure));
     }
-    commit.setPart(plan.message(primaryPart, router.featureLevel())).addAllLocks(locks);
+    commit.setPart(plan.message(primaryPart)).addAllLocks(locks);
     // A group whose storage quota is full rejects writes, unless the transaction also deletes an
     // existing key. So each part says whether the deletes are in its own group or elsewhere.
     if (commit.getPart().getDeletes() == Deletes.DELETES_ELSEWHERE && !results.hasDeletedKey()) {

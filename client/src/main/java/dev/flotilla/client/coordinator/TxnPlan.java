@@ -16,7 +16,6 @@ import dev.flotilla.proto.kv.v1.Deletes;
 import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.Part;
 import dev.flotilla.proto.kv.v1.Snapshot;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.slot.Slots;
@@ -129,10 +128,10 @@ final class TxnPlan {
     return reservation == null ? read : read.setClaim(reservation);
   }
 
-  /** Encodes a part for Prepare or Commit at the given feature level. */
-  Part.Builder message(TxnPart part, int level) {
-    // "Large" selects the higher limit on a transaction's size that release 0.5 introduced.
-    Part.Builder message = part.message().setLarge(level >= Levels.V0_5);
+  /** Encodes a part for Prepare or Commit . */
+  Part.Builder message(TxnPart part) {
+    // Without this flag, a replica applies the lower size limit of old log entries.
+    Part.Builder message = part.message().setLarge(true);
     if (!writes()) {
       return message.setMaxValueBytes(valueLimit);
     }
@@ -140,7 +139,7 @@ final class TxnPlan {
     // only its own part, so tell it whether to look for such a delete there, or to rely on one in
     // another part. This applies only to queued transactions. The others may combine the operations
     // of several clients, and one client's delete must not admit another's writes.
-    int deletes = isQueued() && level >= Levels.V0_5 ? countDeletes(ops) : 0;
+    int deletes = isQueued() ? countDeletes(ops) : 0;
     if (deletes == 0) {
       return message;
     }

@@ -120,10 +120,7 @@ public final class AnswerFormat {
     return written.setGroup(answer.group()).setTerm(answer.term());
   }
 
-  /**
-   * Maps a code to one that all releases know. A client of release 0.3 would treat an unknown code
-   * as an internal error, and would not retry.
-   */
+  /** Clients treat a locked key like a moving slot: they retry. */
   private static FailureCode compatibleCode(FailureCode code) {
     return code == FailureCode.KEY_LOCKED ? FailureCode.SLOT_MOVING : code;
   }

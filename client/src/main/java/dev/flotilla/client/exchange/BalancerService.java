@@ -24,7 +24,6 @@ import dev.flotilla.proto.exchange.v1.Describe;
 import dev.flotilla.proto.exchange.v1.ExchangeHeader;
 import dev.flotilla.proto.exchange.v1.WatchKeys;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.Slots;
@@ -70,9 +69,6 @@ public final class BalancerService implements KvService, MvccService {
   /** The layout may be stale, because it only selects queues and names the groups. */
   private volatile @Nullable Layout layout;
 
-  /** Whether the balancer and the feature level support watches that omit values. */
-  private volatile boolean supportsNamesOnlyWatch;
-
   public BalancerService(Balancers balancers, TaskLoop loop, RouterEvents events) {
     this.balancers = balancers;
     this.loop = loop;
@@ -89,8 +85,6 @@ public final class BalancerService implements KvService, MvccService {
           }
           Layout described = Layout.of(answer.getDescription().getLayout());
           layout = described;
-          supportsNamesOnlyWatch =
-              answer.getDescription().getWatchesNames() && described.level() >= Levels.V0_6;
           header.set(
               ExchangeHeader.newBuilder()
                   .setClusterId(described.clusterId())
@@ -192,14 +186,10 @@ public final class BalancerService implements KvService, MvccService {
       KeyInterval prefix, CallOptions options) {
     Call.Builder call = Call.newBuilder().setBeginDeletion(CallFormat.range(prefix));
     return send(ALL_GROUPS, call, /* isWrite= */ false, options)
-        .thenApply(answer -> {
-          KvAnswer.Failed failed =
-              answer.hasFailure() ? AnswerFormat.decodeFailure(answer, /* isWrite= */ false) : null;
-          // A balancer before release 0.6 does not know the call.
-          return failed == null || failed.code() == KvAnswer.FailureCode.BAD_REQUEST
-              ? Optional.empty()
-              : Optional.of(failed);
-        });
+        .thenApply(answer ->
+            answer.hasFailure()
+                ? Optional.of(AnswerFormat.decodeFailure(answer, /* isWrite= */ false))
+                : Optional.empty());
   }
 
   /** Starts a watch on sharded keys. */
@@ -207,15 +197,10 @@ public final class BalancerService implements KvService, MvccService {
     return watch(keys, from, null, listener);
   }
 
-  /** Returns whether {@link #watchNames} also reports a change of only a key's expiry. */
-  public boolean watchesExpiry() {
-    return supportsNamesOnlyWatch;
-  }
-
-  /** Starts a watch whose events may lack their values. */
+  /** Starts a watch whose events may lack their values, and include changes of a key's expiry. */
   public RemoteWatch watchNames(
       KeyInterval keys, WatchPosition from, WatchPosition awaited, KeyWatch.Listener listener) {
-    return watch(keys, from, awaited, supportsNamesOnlyWatch, listener);
+    return watch(keys, from, awaited, /* namesOnly= */ true, listener);
   }
 
   /**

@@ -19,7 +19,6 @@ import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Touch;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
@@ -48,19 +47,10 @@ public final class CallFormat {
     Call.Builder call = Call.newBuilder();
     return switch (request) {
       case KvRequest.Write write -> {
-        Command command = write.message();
-        // Writes that need the feature level of release 0.4 or later use the call's field "write",
-        // which holds any command. Other writes have one field per operation.
-        if (write.operation().level(command) >= Levels.V0_4) {
-          yield call.setWrite(command);
+        if (!write.operation().isSingleKey()) {
+          throw unsupported(request);
         }
-        yield switch (command.getOpCase()) {
-          case PUT -> call.setPut(command.getPut());
-          case DELETE -> call.setDelete(command.getDelete());
-          case ADD -> call.setAdd(command.getAdd());
-          case TOUCH -> call.setTouch(command.getTouch());
-          default -> throw unsupported(request);
-        };
+        yield call.setWrite(write.message());
       }
       case KvRequest.Read read ->
           switch (read.operation()) {

@@ -9,7 +9,7 @@ import dev.flotilla.proto.mvcc.v1.ReadEvents;
  *
  * @param omitTypes a mask with the bit {@code 1 << number} set for each omitted {@link ValueType}
  * @param withNotes whether to add events for expiry changes and for notes (opaque bytes that a
- *     writer attaches to a write for watchers). Needs feature level 6
+ *     writer attaches to a write for watchers).
  */
 public record EventFilter(
     int omitTypes, boolean omitValues, boolean onlyRemovals, boolean withNotes) {

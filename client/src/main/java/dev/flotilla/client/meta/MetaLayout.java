@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code layout/slots}: a {@code ClusterLayout} with the group of each slot, and the epoch.
  *   <li>{@code layout/groups/ID}: a {@code GroupLayout}. The group's leader updates its members.
  *       The key exists as long as the group does.
- *   <li>{@code layout/level}: a {@code ClusterLevel}. Absent in a cluster of release 0.1.
+ *   <li>{@code layout/level}: a {@code ClusterLevel}. Absent in the data of release 0.1.
  * </ul>
  */
 public final class MetaLayout {
@@ -35,17 +35,6 @@ public final class MetaLayout {
   private static final String GROUPS = PREFIX + "groups/";
 
   private MetaLayout() {}
-
-  /** Returns a transaction that writes the initial layout, unless a layout is already stored. */
-  public static MetaTransaction bootstrap(Layout layout) {
-    ClusterLayout all = layout.toProto();
-    MetaTransaction txn =
-        new MetaTransaction()
-            .ifRevision(SLOTS, 0)
-            .put(SLOTS, all.toBuilder().clearGroups().clearLevel().build().toByteString());
-    all.getGroupsList().forEach(group -> txn.put(GROUPS + group.getId(), group.toByteString()));
-    return txn;
-  }
 
   /**
    * Stores a group's membership, unless the same or a newer one is stored.
@@ -144,8 +133,7 @@ public final class MetaLayout {
               router.layout().clusterId(),
               slots,
               groups.stream().map(Layout::view).toList(),
-              Math.max(Levels.V0_1, level.getLevel()),
-              level.getMovesAllowed()));
+              Math.max(Levels.FIRST, level.getLevel())));
       groups.forEach(group -> router.learn(group.getId(), group.getMembers()));
       // The router's feature level now comes from the cluster, and is no longer a default.
       levels.markKnown();

@@ -27,10 +27,7 @@ final class MetaLevel implements LevelSource {
     this.timer = timer;
   }
 
-  /**
-   * Marks the level as known, once the router has a complete copy of the routing metadata. If that
-   * has no level, the cluster is at release 0.1.
-   */
+  /** Marks the level as known, once the router has a complete copy of the routing metadata. */
   void markKnown() {
     if (!known) {
       known = true;

@@ -16,24 +16,18 @@ import java.util.Optional;
  * {@link LiveLayout} provides the newest layout.
  *
  * @param groups the groups in ascending order of id
- * @param level the feature level; see {@link Levels}. It decides what may be sent, never how a
- *     command is applied
- * @param movesAllowed whether slots may migrate, in which case nodes reject clients that do not
- *     support migrations
+ * @param level the feature level, or {@link Levels#UNKNOWN}. It decides what may be sent, never how
+ *     a command is applied
  */
-public record Layout(
-    String clusterId, SlotTable slots, List<GroupView> groups, int level, boolean movesAllowed) {
+public record Layout(String clusterId, SlotTable slots, List<GroupView> groups, int level) {
 
   public Layout {
     groups = groups.stream().sorted(Comparator.comparingInt(GroupView::id)).toList();
   }
 
-  /**
-   * Creates the layout of a cluster whose feature level is unknown. The level defaults to the
-   * lowest, that of release 0.1, which is omitted on the wire.
-   */
+  /** Creates a layout at the minimum level. */
   public Layout(String clusterId, SlotTable slots, List<GroupView> groups) {
-    this(clusterId, slots, groups, Levels.V0_1, /* movesAllowed= */ false);
+    this(clusterId, slots, groups, Levels.MINIMUM);
   }
 
   /** Throws {@code IllegalArgumentException} when the table does not cover all slots. */
@@ -42,8 +36,7 @@ public record Layout(
         layout.getClusterId(),
         SlotTable.of(layout),
         layout.getGroupsList().stream().map(Layout::view).toList(),
-        Math.max(Levels.V0_1, layout.getLevel().getLevel()),
-        layout.getLevel().getMovesAllowed());
+        layout.getLevel().getLevel());
   }
 
   /** Decodes a group, omitting the members whose address is unknown. */
@@ -80,8 +73,8 @@ public record Layout(
 
   public ClusterLayout toProto() {
     ClusterLayout.Builder layout = slots.toProto().toBuilder().setClusterId(clusterId);
-    if (level > Levels.V0_1) {
-      layout.setLevel(ClusterLevel.newBuilder().setLevel(level).setMovesAllowed(movesAllowed));
+    if (level != Levels.UNKNOWN) {
+      layout.setLevel(ClusterLevel.newBuilder().setLevel(level));
     }
     for (GroupView group : groups) {
       Members.Builder members = Members.newBuilder();

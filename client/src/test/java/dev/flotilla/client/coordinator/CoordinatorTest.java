@@ -3,9 +3,7 @@ package dev.flotilla.client.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.RouterOptions;
-import dev.flotilla.client.routing.call.RouterScene;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -13,8 +11,6 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Tick;
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.proto.operation.ValueLimits;
@@ -55,24 +51,21 @@ class CoordinatorTest extends TxnScene {
     restored.getPutBuilder().setRestoredRevision(5);
 
     assertRefused(Collections.nCopies(1_001, add(X)), 1_000, FailureCode.TOO_LARGE, "1001");
-    assertRefused(Collections.nCopies(5, put(X, 1 << 20)), 3, FailureCode.TOO_LARGE, "4194304");
+    assertRefused(Collections.nCopies(5, put(X, 1 << 20)), 4, FailureCode.TOO_LARGE, "4718592");
     assertRefused(List.of(add(X), tick), 1, FailureCode.BAD_REQUEST, "probe");
     assertRefused(List.of(add(X), add("")), 1, FailureCode.BAD_REQUEST, "the key is empty");
     assertRefused(List.of(restored.build()), 0, FailureCode.BAD_REQUEST, "revision");
   }
 
   @Test
-  void fromLevelSixALargeValueIsAllowedAndItsStepIsFlaggedLarge() {
+  void aLargeValueIsAllowedAndItsStepIsFlaggedLarge() {
     Command largest = put(X, ValueLimits.MAX_BYTES);
-    assertRefused(List.of(largest), 0, FailureCode.TOO_LARGE, "4194304");
-    router = router(RouterOptions.defaults(), Levels.V0_5);
     assertRefused(List.of(largest, largest), 1, FailureCode.TOO_LARGE, "4718592");
 
     var unused = txn(largest);
 
     Command step = take("commit", 1).command();
     assertThat(step.getCommit().getPart().getLarge()).isTrue();
-    assertThat(CommandOperation.levelOf(step.toByteString())).isEqualTo(Levels.V0_5);
   }
 
   @Test
@@ -81,24 +74,6 @@ class CoordinatorTest extends TxnScene {
     assertThat(new KvRequest.Txn(Collections.nCopies(16_384, add(X)), 1, true).validate()).isNull();
     assertThat(new KvRequest.Txn(List.of(put("k", TxnLimits.MAX_BYTES - 1))).validate()).isNull();
     assertThat(numbers(txn())).isEmpty();
-  }
-
-  @Test
-  void belowTheRequiredLevelATransactionIsRefusedWithAFinalizeHint() {
-    router = router(RouterOptions.defaults(), Levels.V0_3);
-    Command.Builder keepsTtl = put(X, 1).toBuilder();
-    keepsTtl.getPutBuilder().setKeepTtl(true);
-    KvRequest old = new KvRequest.Write(put(X, 1));
-    List<CompletableFuture<KvAnswer>> batch =
-        router.executeAll(List.of(old, new KvRequest.Write(keepsTtl), old), CallOptions.DEFAULT);
-
-    assertThat(take("batch", 1).command().getBatch().getCommandsCount()).isEqualTo(2);
-    for (CompletableFuture<KvAnswer> answer : List.of(txn(add(X)), txn(get(X)), batch.get(1))) {
-      assertThat(failure(answer)).isEqualTo("UNAVAILABLE not_applied");
-      assertThat(RouterScene.failed(answer).message())
-          .contains("needs level 5", "at level 4", "flotilla upgrade finalize");
-    }
-    assertThat(sent()).isEmpty();
   }
 
   @Test
@@ -156,7 +131,7 @@ class CoordinatorTest extends TxnScene {
 
   @Test
   void aTransactionCountsAgainstTheLimitUntilItsLocksAreEnded() {
-    router = router(RouterOptions.defaults().withMaxInFlightPerGroup(1), Levels.V0_4);
+    router = router(RouterOptions.defaults().withMaxInFlightPerGroup(1));
     for (int i = 0; i < 4; i++) {
       assertThat(txn(add(X), add(Y))).isNotDone();
     }

@@ -37,7 +37,6 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.slot.Slots;
 import java.time.Duration;
@@ -51,8 +50,8 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * A fixture with a router and three fake groups at feature level 5. The test supplies every
- * response. Node n leads group n.
+ * A fixture with a router and three fake groups . The test supplies every response. Node n leads
+ * group n.
  */
 abstract class TxnScene {
   private static final SlotTable FIRST_TABLE = Tables.of(1, 1, 2, 3);
@@ -78,7 +77,7 @@ abstract class TxnScene {
 
   final List<String> events = new ArrayList<>();
   long roundTripMillis;
-  Router router = router(RouterOptions.defaults(), Levels.V0_4);
+  Router router = router(RouterOptions.defaults());
 
   /** A request that waits for its answer. */
   record Step(int group, Command command, Query query, Consumer<Reply> onReply) {
@@ -103,7 +102,7 @@ abstract class TxnScene {
     }
   }
 
-  Router router(RouterOptions options, int level) {
+  Router router(RouterOptions options) {
     List<GroupView> groups =
         IntStream.rangeClosed(1, 3)
             .mapToObj(id ->
@@ -115,7 +114,7 @@ abstract class TxnScene {
             .toList();
     Router created =
         new Router(
-            new Layout("", FIRST_TABLE, groups, level, true),
+            new Layout("", FIRST_TABLE, groups),
             new Groups(),
             new RouterEnvironment(time, time, new Random(42)),
             options,

@@ -116,9 +116,8 @@ public final class LayoutRefresh implements AutoCloseable {
       updateRouter(router, answer);
       listener.accept(answer);
       // Slow down once every seed has been polled, or the router has learned the feature level.
-      // Until it has, the router assumes the lowest level, which is below V0_2.
       boolean allSeedsPolled = pollCount >= seeds.size();
-      if (allSeedsPolled || router.layout().level() >= Levels.V0_2) {
+      if (allSeedsPolled || router.layout().level() >= Levels.MINIMUM) {
         pauseNanos = MAX_PAUSE_NANOS;
       }
     }

@@ -22,7 +22,7 @@ public interface WriterLease extends AutoCloseable {
   /**
    * Starts a new generation that descends from the given one, because the cluster's history has
    * diverged from what the target holds, and returns the updated record. Does nothing unless the
-   * given generation is still current. Nodes of release 0.3 ignore the request.
+   * given generation is still current.
    */
   BackupRecord leaveGeneration(long generation) throws SourceException;
 

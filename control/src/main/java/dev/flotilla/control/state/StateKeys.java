@@ -21,10 +21,10 @@ public final class StateKeys {
   /** The settings of automatic replica and leader placement. */
   public static final String PLACEMENT = PREFIX + "placement";
 
-  /** The storage quotas, from feature level 6 (release 0.5) on. The key is never deleted. */
+  /** The storage quotas. The key is never deleted. */
   public static final String QUOTAS = PREFIX + "quotas";
 
-  /** A requested higher maximum value size, until every group has adopted it. Needs level 6. */
+  /** A requested higher maximum value size, until every group has adopted it. */
   public static final String PENDING_VALUE_LIMIT = PREFIX + "raise";
 
   /** The id, in hexadecimal, that a restore assigned. Only a restored cluster has this key. */
@@ -36,7 +36,7 @@ public final class StateKeys {
    */
   public static final String ACCESS = "access";
 
-  /** The settings of the balancers' slow logs, from feature level 6 on. */
+  /** The settings of the balancers' slow logs. */
   public static final String SLOW_LOG = "slowlog";
 
   // Each of these prefixes is followed by a group id or a node id. GROUPS has each group's current

@@ -102,8 +102,7 @@ final class HealthScene {
             "test",
             cluster.state.slots(),
             cluster.state.groups().values().stream().map(Layout::view).toList(),
-            cluster.state.featureLevel(),
-            true);
+            cluster.state.featureLevel());
     for (int id : List.of(BALANCER, OTHER_BALANCER)) {
       RouterEnvironment environment = environment(id, () -> true);
       balancers.add(

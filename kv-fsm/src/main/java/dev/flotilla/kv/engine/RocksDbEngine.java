@@ -12,7 +12,6 @@ import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.PerfContext;
@@ -55,9 +54,9 @@ public final class RocksDbEngine implements KvEngine {
   private final Path root;
   private final String directory;
   private final RocksDbResources resources;
-  private final BooleanSupplier mayLog;
   private final EngineDirectory generations;
   private final int staggerIndex;
+  private final boolean mayLog;
   private volatile RocksDatabase database;
   private long skippedTombstones;
   private boolean closed;
@@ -79,10 +78,6 @@ public final class RocksDbEngine implements KvEngine {
     this(root, directory, resources, 0);
   }
 
-  public RocksDbEngine(Path root, String directory, RocksDbResources resources, int staggerIndex) {
-    this(root, directory, resources, staggerIndex, () -> true);
-  }
-
   /**
    * Opens the store in a directory, or creates an empty store.
    *
@@ -90,15 +85,13 @@ public final class RocksDbEngine implements KvEngine {
    * @param directory the store's directory, relative to {@code root}
    * @param staggerIndex a number from 0 to 4. Replicas of a group with different numbers compact at
    *     different times
-   * @param mayLog whether the {@link RocksDbLog} may be written. It must not while an earlier
-   *     release can still open the store, because that one would trust the log after a power cut
    */
-  public RocksDbEngine(
-      Path root,
-      String directory,
-      RocksDbResources resources,
-      int staggerIndex,
-      BooleanSupplier mayLog) {
+  public RocksDbEngine(Path root, String directory, RocksDbResources resources, int staggerIndex) {
+    this(root, directory, resources, staggerIndex, /* mayLog= */ true);
+  }
+
+  private RocksDbEngine(
+      Path root, String directory, RocksDbResources resources, int staggerIndex, boolean mayLog) {
     this.mayLog = mayLog;
     this.staggerIndex = staggerIndex;
     this.root = root;
@@ -246,8 +239,7 @@ public final class RocksDbEngine implements KvEngine {
     try (WriteBatch target = new WriteBatch()) {
       writes.replay((key, value) -> add(target, key, value));
       long records = Math.max(target.count(), writes.mergedWrites());
-      writeWhenPossible(
-          target, database.nextWriteOptions(mayLog.getAsBoolean(), records, target.getDataSize()));
+      writeWhenPossible(target, database.nextWriteOptions(mayLog, records, target.getDataSize()));
       writeCount.incrementAndGet();
       database.reclaimer.recordWrite(target.getDataSize(), writes.newBytes());
     } catch (RocksDBException e) {
@@ -292,7 +284,7 @@ public final class RocksDbEngine implements KvEngine {
   public KvEngine openScratch() {
     String name = directory + "/spill-" + ++scratchStores;
     try {
-      RocksDbEngine scratch = new RocksDbEngine(root, name, resources, 0, () -> false);
+      RocksDbEngine scratch = new RocksDbEngine(root, name, resources, 0, /* mayLog= */ false);
       scratch.isScratch = true;
       return scratch;
     } catch (EngineException e) {

@@ -1,7 +1,7 @@
 /**
  * Two-phase locking with write intents, followed by a two-phase commit. This package is a group's
  * side of <i>large transactions</i>, which do not fit into one log entry; {@code
- * dev.flotilla.kv.txn} handles ordinary ones. Large transactions require feature level 7.
+ * dev.flotilla.kv.txn} handles ordinary ones.
  *
  * <p>An <i>intent</i> is a stored lock on one key, to which the key's write is added later. The
  * intents of one transaction attempt in one slot share a <i>header</i>, whose <i>lock number</i> is

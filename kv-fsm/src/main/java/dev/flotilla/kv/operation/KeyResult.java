@@ -34,7 +34,7 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
     VALUE_TOO_LARGE(Status.STATUS_VALUE_TOO_LARGE, /* hasNumber= */ true),
     /** The key is not a string. The result's number identifies the key's type. */
     WRONG_TYPE(Status.STATUS_INVALID, /* hasNumber= */ true),
-    /** A quota is full, and the result's value is its key prefix. Requires feature level 6. */
+    /** A quota is full, and the result's value is its key prefix. */
     OVER_QUOTA(Status.STATUS_INVALID, /* hasNumber= */ false);
 
     private static final Code[] ALL = values();

@@ -8,7 +8,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Iterator;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -67,18 +66,6 @@ final class RocksDbLogTest {
 
   @Test
   void aKilledProcessLosesNoWrite() {
-    assertThat(recoveredWrites("first")).isEqualTo(WRITES);
-  }
-
-  @Test
-  void aWriteThatMayNotBeLoggedKeepsLaterOnesOutOfTheLog() {
-    Iterator<Boolean> mayLog = List.of(false, true).iterator();
-    try (RocksDbResources resources = resources("first");
-        KvEngine engine = new RocksDbEngine(root, "state", resources, 0, mayLog::next)) {
-      for (int i = WRITES + 1; i <= WRITES + 2; i++) {
-        engine.write(new KvBatch().put(bytes("count"), bytes("" + i)));
-      }
-    }
     assertThat(recoveredWrites("first")).isEqualTo(WRITES);
   }
 

@@ -17,7 +17,6 @@ import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.RemoveMember;
 import dev.flotilla.proto.admin.v1.ReplaceMember;
 import dev.flotilla.proto.client.v1.ClusterLayout;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterDocument;
 import dev.flotilla.server.config.HostPort;
@@ -113,14 +112,6 @@ final class Reconfiguration implements AutoCloseable {
       throw CommandFailure.failed(
           "At " + address + " is " + status.getName() + ", not " + name + ".",
           "Check the address.");
-    }
-    // From release 0.2's feature level on, a node opens a replica as soon as the metadata group
-    // lists the node as a learner. At lower levels, the replica must already exist.
-    if (status.getLevel() < Levels.V0_2
-        && status.getReplicasList().stream().noneMatch(r -> r.getGroup() == group.id())) {
-      throw CommandFailure.failed(
-          name + " runs, but hosts no replica of " + group.name() + ".",
-          "Restart it with the option --join " + group.name() + ".");
     }
     return this;
   }

@@ -42,7 +42,7 @@ import picocli.CommandLine.Parameters;
       "Finalizing needs every member of every group, cannot be undone, and is safe to repeat."
     },
     footer = {
-      "  flotilla upgrade                    versions, the feature level, clients of release 0.1",
+      "  flotilla upgrade                    versions and the feature level",
       "  flotilla upgrade finalize           after every process runs the new version",
       "  flotilla upgrade finalize -c prod.yaml"
     })

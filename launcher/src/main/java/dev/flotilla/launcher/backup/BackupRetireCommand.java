@@ -55,8 +55,7 @@ final class BackupRetireCommand implements Callable<Integer> {
       connection.source().retire(name);
     } catch (SourceException e) {
       if (e.reason() == SourceException.Reason.REFUSED) {
-        throw CommandFailure.failed(
-            String.valueOf(e.getMessage()), "Do all nodes run release 0.4 or later?", e);
+        throw CommandFailure.failed(String.valueOf(e.getMessage()), "", e);
       }
       throw BackupFailures.of(e);
     } catch (IOException e) {

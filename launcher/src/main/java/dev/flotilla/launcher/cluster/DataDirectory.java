@@ -226,13 +226,15 @@ public final class DataDirectory {
    * before it notices that the nodes' directories are too new.
    */
   private static String toYaml(ClusterConfig config) {
-    // Node directories that are new will get the newest format, and old ones at least the minimum.
+    // Node directories that are new or not yet migrated will get the newest format.
     int format =
         formats(config).stream()
-            .filter(found -> found > 0)
+            .filter(found -> found >= Levels.FIRST)
             .max(Integer::compare)
             .orElse(Levels.NEWEST);
-    return ClusterYaml.writeWithFormat(config, Math.max(Levels.MINIMUM, format));
+    return format == Levels.FIRST
+        ? ClusterYaml.write(config)
+        : ClusterYaml.writeWithFormat(config, format);
   }
 
   /** Updates the cluster file's {@code format} to that of the nodes after an upgrade. */

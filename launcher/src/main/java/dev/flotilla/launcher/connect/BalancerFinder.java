@@ -102,8 +102,7 @@ final class BalancerFinder {
   private static List<BalancerSummary> fetchRegistered(ClusterOption cluster) {
     try (ClusterConnection nodes =
         new ClusterConnection(cluster.config(), META_TIMEOUT, /* stateHash= */ false)) {
-      // Balancers register only from release 0.6's feature level on.
-      if (nodes.layoutMessage().getLevel().getLevel() < Levels.V0_6) {
+      if (nodes.layoutMessage().getLevel().getLevel() == Levels.UNKNOWN) { // no node has read meta
         return List.of();
       }
       try (MetaConnection meta =

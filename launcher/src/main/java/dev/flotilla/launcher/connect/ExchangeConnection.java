@@ -11,7 +11,6 @@ import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.client.routing.call.RouterEvents;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.transfer.cluster.StoreConnection;
 import java.io.IOException;
@@ -51,15 +50,6 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
         : CompletableFuture.completedFuture(connectFailure);
   }
 
-  /**
-   * Returns the feature level. If the level could not be fetched, returns the newest level, and
-   * every request fails with the cause.
-   */
-  public synchronized int level() {
-    BalancerService service = service();
-    return connectFailure == null ? service.layout().level() : Levels.NEWEST;
-  }
-
   /** Returns the current position in the keys' change stream, from which a watch can start. */
   public synchronized WatchPosition position(KeyInterval keys) throws IOException {
     BalancerService service = service();
@@ -91,11 +81,6 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
   public synchronized Runnable watch(
       KeyInterval keys, WatchPosition from, WatchPosition awaited, KeyWatch.Listener listener) {
     return service().watchNames(keys, from, awaited, listener)::close;
-  }
-
-  /** Returns whether a watch also reports changes that affect only a key's expiry. */
-  public synchronized boolean watchesExpiry() {
-    return service().watchesExpiry();
   }
 
   /** Returns false: writes that are sent together are not combined into one log entry. */

@@ -246,7 +246,7 @@ public final class HttpApi {
     if (status == 404 && !response.isApiError()) {
       throw failure("", response);
     }
-    if (status == 412 ? !response.isApiError() : status < 400 && !isFromBalancer(path, response)) {
+    if (status == 412 ? !response.isApiError() : status < 400 && response.group().isEmpty()) {
       throw notABalancer(status);
     }
     return response;
@@ -255,21 +255,6 @@ public final class HttpApi {
   /** Posts to a node, skipping the check that the response comes from a balancer. */
   public Response postToNode(String path) {
     return exchange("POST", path, JSON_HEADERS, utf8("{}"));
-  }
-
-  /**
-   * Returns whether a response comes from a balancer. Release 0.1 needs extra checks, because it
-   * sends the identifying header only for single keys and errors.
-   */
-  private boolean isFromBalancer(String path, Response response) {
-    if (!response.group().isEmpty()) {
-      return true;
-    }
-    if (path.startsWith(KV_PATH)) {
-      return path.startsWith(KV_PATH + "?") && response.document().path("keys").isArray();
-    }
-    // This path does not exist, so it provokes an error that has the header.
-    return !exchange("GET", "/v1/identify", Map.of(), EMPTY_BODY).group().isEmpty();
   }
 
   private CommandFailure notABalancer(int status) {

@@ -35,7 +35,7 @@ public final class KnownBalancers {
 
   /**
    * Adds the cluster file's balancers to the registered ones, and probes those whose state is
-   * unknown. A balancer is unregistered before its first start, and below release 0.6's level.
+   * unknown. A balancer is unregistered before its first start.
    *
    * @param isCurrent whether the roster's states are reliable; false while the metadata group has
    *     no leader, because leases cannot expire then

@@ -39,7 +39,6 @@ public final class TopologyApi {
 
   /**
    * Returns the cause of the most severe finding of each subject, such as a node or group, by name.
-   * The map is empty with release 0.3, whose status reports no subjects.
    */
   public Map<String, String> problemCauses() {
     Map<String, String> causes = new HashMap<>();
@@ -120,7 +119,6 @@ public final class TopologyApi {
    */
   public QuotaReport setQuota(
       String prefix, long bytes, boolean evict, boolean onlyVolatile, boolean dryRun) {
-    // A balancer of release 0.5 rejects the field evictVolatile, even if it is false.
     Map<String, @Nullable Object> body =
         Json.object("bytes", bytes, onlyVolatile ? "evictVolatile" : "evict", evict);
     return read(http.put(quotaPath(prefix) + "&dry-run=" + dryRun, body), QuotaReport.class);
@@ -161,7 +159,7 @@ public final class TopologyApi {
           Json.MAPPER
               .readerFor(type)
               .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-              // A balancer of an earlier release omits the newer fields.
+              // A balancer of the previous release omits the newer fields.
               .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
               .readValue(response.body());
       case 400 -> throw CommandFailure.usage(detail, "");

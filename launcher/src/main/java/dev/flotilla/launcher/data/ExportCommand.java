@@ -171,9 +171,7 @@ public final class ExportCommand implements Callable<Integer> {
       int exitCode =
           redis.run(
               port,
-              scope ->
-                  new FlotillaChanges(
-                      exchange::position, exchange::watch, exchange.watchesExpiry(), scope),
+              scope -> new FlotillaChanges(exchange::position, exchange::watch, scope),
               terminal,
               options.json(),
               StopSignals::install);

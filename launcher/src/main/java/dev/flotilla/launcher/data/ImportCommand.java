@@ -46,7 +46,7 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Implements {@code flotilla import}, which loads an export or an RDB file, or replicates keys from
- * a running etcd or Redis. It writes the formats that the cluster's feature level allows.
+ * a running etcd or Redis.
  */
 @Command(
     name = "import",
@@ -147,7 +147,7 @@ public final class ImportCommand implements Callable<Integer> {
         JsonSource.check(input, options.progress(terminal, "checked"));
         source = new JsonSource(input, partial, System::currentTimeMillis, report, warnings::add);
       }
-      StoreTarget target = storeTarget(options.bulkConnection(client), exchange.level(), report);
+      StoreTarget target = storeTarget(options.bulkConnection(client), report);
       Copier.copy(
           source,
           new CopyWarnings(options.client()).withQuotaCheck(target, report),
@@ -198,19 +198,16 @@ public final class ImportCommand implements Callable<Integer> {
       if (explicitUrl == null) {
         new CopyWarnings(options.client()).redisQuotaWarnings().forEach(terminal::printErr);
         redis.useDirectAccess(
-            new DirectWrites(report -> storeTarget(exchange, exchange.level(), report)),
-            new DirectReads(exchange));
+            new DirectWrites(report -> storeTarget(exchange, report)), new DirectReads(exchange));
       }
       return redis.run(copy, target, terminal, options.json(), StopSignals::install);
     }
   }
 
-  private StoreTarget storeTarget(StoreConnection cluster, int featureLevel, CopyReport report) {
+  private StoreTarget storeTarget(StoreConnection cluster, CopyReport report) {
     return new StoreTarget(
         cluster,
-        featureLevel,
         ifAbsent,
-        System::currentTimeMillis,
         new SplittableRandom(new SecureRandom().nextLong()),
         ScratchFiles.ofSystem(),
         report);

@@ -100,9 +100,7 @@ public interface KeyCommands {
                 response.revision(),
                 "group",
                 response.group()));
-    if (!response.changeRevision().isEmpty()) { // Balancers of release 0.3 omit this header.
-      document.put("changeRevision", response.changeRevision());
-    }
+    document.put("changeRevision", response.changeRevision());
     return document;
   }
 
@@ -302,9 +300,6 @@ public interface KeyCommands {
             added.status() == 201,
             "revision",
             added.revision(),
-            "tries",
-            // Always 1. Scripts may still read this field, from when earlier releases retried.
-            1,
             "group",
             added.group()),
         sum);

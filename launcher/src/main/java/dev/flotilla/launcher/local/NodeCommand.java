@@ -141,10 +141,6 @@ public final class NodeCommand implements Callable<Integer> {
       description = "Allows partitioning this node through its HTTP port. For demonstrations.")
   private boolean chaos;
 
-  /** A legacy alias of {@code --set bootstrap=true}. */
-  @Option(names = "--bootstrap", hidden = true)
-  private boolean bootstrap;
-
   /** Whether {@code flotilla up} started this process as its child. */
   @Option(names = "--supervised", hidden = true)
   private boolean supervised;
@@ -157,7 +153,7 @@ public final class NodeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Overrides explicitOverrides = set.overrides(bootstrap ? List.of("bootstrap=true") : List.of());
+    Overrides explicitOverrides = set.overrides(List.of());
     String nodeName = resolveName();
     if (isLocal()) {
       // A new node adds itself to the cluster file.

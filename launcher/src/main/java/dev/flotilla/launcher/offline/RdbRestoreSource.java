@@ -12,7 +12,6 @@ import dev.flotilla.kv.KvBulkLoad;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.kv.engine.ExternalSorter;
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.transfer.Copier;
 import dev.flotilla.transfer.CopyProgress;
 import dev.flotilla.transfer.CopyReport;
@@ -36,7 +35,7 @@ import java.util.stream.Collectors;
 /**
  * Builds the initial state of a new cluster's groups from Redis RDB files. Every file is read
  * completely and its checksum verified before any node receives data, so a damaged file changes
- * nothing. The nodes must have at least release 0.6's feature level.
+ * nothing.
  */
 public final class RdbRestoreSource implements RestoreSource {
   private static final int SORT_BUFFER_BYTES = 16 << 20;
@@ -118,11 +117,6 @@ public final class RdbRestoreSource implements RestoreSource {
       Workspace workspace,
       ProgressMeter progress)
       throws IOException {
-    if (initialState.featureLevel() < Levels.V0_6) {
-      throw new RestoreRefusedException(
-          "RDB files need nodes of release %s or later".formatted(Levels.release(Levels.V0_6)),
-          "Start every node with that release, and repeat the command.");
-    }
     // Generates the version ids of the collections' B+tree pages.
     RandomGenerator random = new SplittableRandom(options.generation());
     KvSettings limits = KvSettings.of(initialState.settings());

@@ -35,12 +35,7 @@ public final class ClusterOption {
           "The cluster: its data directory, its cluster file, or the URL of a balancer. Default: FLOTILLA_CLUSTER if set, else ./flotilla-data, else /etc/flotilla/cluster.yaml.")
   private @Nullable String cluster;
 
-  // --balancer and --config are older options for a URL and a cluster file, which --cluster
-  // replaces. If combined with --data-dir, they take precedence.
-  @Option(
-      names = {"-b", "--balancer"},
-      hidden = true)
-  private @Nullable String balancer;
+  // Names a cluster file. If combined with --data-dir, it takes precedence.
 
   @Option(names = "--config", hidden = true)
   private @Nullable String config;
@@ -66,11 +61,7 @@ public final class ClusterOption {
 
   /** Returns the cluster that an option or {@code FLOTILLA_CLUSTER} specifies, if any. */
   private Optional<String> explicitValue() {
-    return firstNonEmpty(
-        balancer == null || balancer.isEmpty() ? null : parseUrl(balancer).toString(),
-        config,
-        cluster,
-        environment.get(CLUSTER_VARIABLE));
+    return firstNonEmpty(config, cluster, environment.get(CLUSTER_VARIABLE));
   }
 
   private Optional<String> configuredValue() {

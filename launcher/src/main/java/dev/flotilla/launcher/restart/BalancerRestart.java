@@ -110,7 +110,7 @@ final class BalancerRestart {
       }
       terminal.progress("restarting the balancer " + name);
       environment.run(commandFor(balancer));
-      // Below release 0.6's level, balancers register no start time, so only readiness is checked.
+      // An unregistered balancer has no start time, so only its readiness is checked.
       await(
           () ->
               find(name)

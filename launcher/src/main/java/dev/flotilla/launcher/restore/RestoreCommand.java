@@ -28,8 +28,8 @@ import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.offline.RdbRestoreSource;
 import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.kv.v1.Settings;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.restore.v1.Seed;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.server.config.ClusterConfig;
@@ -277,9 +277,14 @@ public final class RestoreCommand implements Callable<Integer> {
       RestoreTarget nodes)
       throws IOException, InterruptedException {
     terminal.setInterruptNotice(RETRY_ADVICE);
-    // Use the highest feature level that all nodes support, because nodes of an earlier release
+    // Use the highest feature level that all nodes support, because nodes of the previous release
     // could not read metadata of a higher level.
     int featureLevel = new UpgradeReport(checks.awaitNodes("restore", _ -> false)).commonLevel();
+    if (featureLevel < Levels.MINIMUM) {
+      throw CommandFailure.badConfiguration(
+          "A node runs release %s.".formatted(Levels.release(featureLevel)),
+          "Nothing was changed. Start every node with this release.");
+    }
     Optional<List<Seed>> interrupted = nodes.findPendingSeeds();
     jsonOutput.put("resumed", interrupted.isPresent());
     List<Seed> seeds;
@@ -300,9 +305,7 @@ public final class RestoreCommand implements Callable<Integer> {
       }
       ProgressMeter progress = ProgressDisplay.meter(textTerminal());
       ClusterState stateAtLevel =
-          new StateChange(initialState)
-              .put(ClusterLevel.newBuilder().setLevel(featureLevel).build())
-              .result();
+          new StateChange(initialState).put(ClusterState.levelRecord(featureLevel)).result();
       try (RestoredCluster built = build(source, stateAtLevel, workspace, progress)) {
         built.requireWithin(limits(checks.config()));
         if (!built.access().getEnabled()) {

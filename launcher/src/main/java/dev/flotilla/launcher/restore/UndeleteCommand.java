@@ -15,7 +15,6 @@ import dev.flotilla.launcher.archive.TargetOptions;
 import dev.flotilla.launcher.archive.WorkDirectory;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.CopyWarnings;
-import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.offline.BackupKeySource;
@@ -188,23 +187,15 @@ public final class UndeleteCommand implements Callable<Integer> {
 
   private CopyReport copyToCluster(RestoreGoal goal) throws IOException, InterruptedException {
     try (FlotillaClient client = options.connect()) {
-      int featureLevel;
-      try (ExchangeConnection exchange = options.exchange()) {
-        featureLevel = exchange.level();
-      }
       return replayAndCopy(
           goal,
           /* keepStoredForm= */ false,
-          (sources, scratch) ->
-              write(sources, options.bulkConnection(client), featureLevel, scratch));
+          (sources, scratch) -> write(sources, options.bulkConnection(client), scratch));
     }
   }
 
   private CopyReport write(
-      Function<CopyReport, KeySource> sources,
-      StoreConnection cluster,
-      int featureLevel,
-      ScratchFiles scratch)
+      Function<CopyReport, KeySource> sources, StoreConnection cluster, ScratchFiles scratch)
       throws InterruptedException {
     if (dryRun || overwrite) {
       CopyReport dryRunReport = newReport();
@@ -220,9 +211,7 @@ public final class UndeleteCommand implements Callable<Integer> {
     terminal.setInterruptNotice("Some keys may be written. Repeat the command with the same time.");
     CopyReport report = newReport();
     RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
-    KeyTarget target =
-        new StoreTarget(
-            cluster, featureLevel, !overwrite, System::currentTimeMillis, random, scratch, report);
+    KeyTarget target = new StoreTarget(cluster, !overwrite, random, scratch, report);
     return copy(sources, new CopyWarnings(options.client()).withQuotaCheck(target, report), report);
   }
 

@@ -14,7 +14,6 @@ import java.io.InputStream;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -55,7 +54,6 @@ import picocli.CommandLine.Spec;
       "  flotilla shell --keep-going < commands.txt"
     })
 public final class ShellCommand implements Callable<Integer> {
-  private static final Set<String> CLUSTER_ALIASES = Set.of("--balancer", "--config");
 
   /** Builds the other commands' parsers. Injected, as the command tree contains the shell. */
   public interface CommandFactory {
@@ -111,8 +109,7 @@ public final class ShellCommand implements Callable<Integer> {
       String name = option.longestName();
       if (option.type() != boolean.class) {
         given.put(
-            CLUSTER_ALIASES.contains(name) ? "--cluster" : name,
-            option.originalStringValues().getLast());
+            name.equals("--config") ? "--cluster" : name, option.originalStringValues().getLast());
       }
     }
     return given;

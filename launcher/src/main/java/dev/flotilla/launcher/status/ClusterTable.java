@@ -296,7 +296,6 @@ public final class ClusterTable {
         "kind", row.group().kind().text(),
         "pid", member.node().status().getPid(),
         "role", member.state().name(),
-        "part", member.state().name(), // The former name of "role", kept for compatibility.
         "term", member.replica().getTerm(),
         "leader", leader == 0 ? null : config.nodeName(leader),
         "commitIndex", member.replica().getCommitIndex(),

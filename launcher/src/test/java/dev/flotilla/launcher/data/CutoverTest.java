@@ -146,21 +146,14 @@ final class CutoverTest {
         DirectWrites writes =
             new DirectWrites(report ->
                 new StoreTarget(
-                    exchange,
-                    exchange.level(),
-                    false,
-                    System::currentTimeMillis,
-                    new SplittableRandom(),
-                    new ScratchFiles(temp),
-                    report));
+                    exchange, false, new SplittableRandom(), new ScratchFiles(temp), report));
         shard.withDirectReads(new DirectReads(exchange)).withDirectWrites(imports ? writes : null);
       }
       migration.add(
           shard,
           imports
               ? new RedisChanges(theirs, scope, false)
-              : new FlotillaChanges(
-                  exchange::position, exchange::watch, exchange.watchesExpiry(), scope));
+              : new FlotillaChanges(exchange::position, exchange::watch, scope));
       return migration.run();
     }
   }

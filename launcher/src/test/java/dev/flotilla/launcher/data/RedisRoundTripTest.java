@@ -457,9 +457,7 @@ final class RedisRoundTripTest {
               (port, terminal, signals) ->
                   command.run(
                       port,
-                      scope ->
-                          new FlotillaChanges(
-                              exchange::position, exchange::watch, exchange.watchesExpiry(), scope),
+                      scope -> new FlotillaChanges(exchange::position, exchange::watch, scope),
                       terminal,
                       false,
                       signals),
@@ -511,7 +509,7 @@ final class RedisRoundTripTest {
       assertThat(
               command.run(
                   port,
-                  scope -> new FlotillaChanges(exchange::position, late, true, scope),
+                  scope -> new FlotillaChanges(exchange::position, late, scope),
                   run.terminal,
                   false,
                   StopSignals::new))

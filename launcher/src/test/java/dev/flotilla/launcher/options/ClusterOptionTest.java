@@ -34,16 +34,13 @@ final class ClusterOptionTest {
   @Test
   void flagsAndTheClusterVariableOverrideTheLegacyVariables() {
     assertThat(parse(EARLIER, "-c", "here").balancer()).isEmpty();
-    assertThat(parse(EARLIER, "-b", "near").balancer()).contains(URI.create("http://near"));
     ClusterOption both = parse(Map.of("FLOTILLA_BALANCER", "far:9", "FLOTILLA_CLUSTER", "here"));
     assertThat(both.balancer()).isEmpty();
     assertThat(both.directory()).isEqualTo(Path.of("here"));
   }
 
   @Test
-  void theLegacyBalancerAndConfigFlagsCanBeCombinedWithDataDir() {
-    assertThat(parse(Map.of(), "--balancer", "near:8", "--data-dir", "here").balancer())
-        .contains(URI.create("http://near:8"));
+  void theConfigFlagCanBeCombinedWithDataDir() {
     assertThat(parse(Map.of(), "--config", "a.yaml", "--data-dir", "here").file())
         .contains(Path.of("a.yaml"));
   }
@@ -75,7 +72,8 @@ final class ClusterOptionTest {
 
   @Test
   void aCommandForTheLocalClusterRefusesABalancer() {
-    assertThatThrownBy(parse(Map.of(), "-b", "near:8")::directory).hasMessageContaining("near:8");
+    assertThatThrownBy(parse(Map.of(), "-c", "http://near:8")::directory)
+        .hasMessageContaining("near:8");
   }
 
   @Test

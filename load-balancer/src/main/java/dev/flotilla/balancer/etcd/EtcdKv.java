@@ -10,7 +10,6 @@ import dev.flotilla.proto.etcd.v3.CompactionResponse;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.etcd.v3.MigrationGrpc;
 import dev.flotilla.proto.etcd.v3.RaiseRevisionResponse;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Compact;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
@@ -24,7 +23,6 @@ import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.proto.mvcc.v1.TxnResponse;
-import io.grpc.Status;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -223,15 +221,9 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
             answer -> CompactionResponse.newBuilder().setHeader(store.header(answer)).build());
   }
 
-  /** Raises the store's revision, an extension for migrations. Requires release 0.2's level. */
+  /** Raises the store's revision, an extension for migrations. */
   private CompletableFuture<RaiseRevisionResponse> raiseRevision(
       RaiseRevision request, EtcdCall call) {
-    if (cluster.featureLevel() < Levels.V0_2) {
-      return CompletableFuture.failedFuture(
-          EtcdErrors.error(
-              Status.FAILED_PRECONDITION,
-              "this needs a cluster at level 3; run flotilla upgrade finalize"));
-    }
     return store
         .execute(Command.newBuilder().setRaiseRevision(request).build(), call)
         .thenApply(

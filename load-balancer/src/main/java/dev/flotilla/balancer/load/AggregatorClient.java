@@ -4,7 +4,6 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.load.LoadAggregator;
 import dev.flotilla.control.load.LoadAggregatorCalls;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.load.v1.LoadOfBalancers;
 import dev.flotilla.proto.load.v1.LoadPost;
 import dev.flotilla.proto.load.v1.LoadPostReply;
@@ -57,13 +56,10 @@ final class AggregatorClient {
     this.nanoTime = nanoTime;
   }
 
-  /**
-   * Returns the aggregators' addresses. The list is empty below release 0.5's feature level,
-   * because older nodes have no aggregator.
-   */
+  /** Returns the aggregators' addresses. */
   static List<String> addresses(Layout layout) {
     return layout.groups().stream()
-        .filter(group -> group.isMeta() && layout.level() >= Levels.V0_5)
+        .filter(GroupView::isMeta)
         .flatMap(group -> group.members().stream())
         .filter(GroupView.Member::voter)
         .map(GroupView.Member::address)

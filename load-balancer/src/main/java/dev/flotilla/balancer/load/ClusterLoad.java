@@ -17,7 +17,6 @@ import dev.flotilla.control.load.RecentRefusals;
 import dev.flotilla.control.load.SlowEntries;
 import dev.flotilla.control.load.SlowReport;
 import dev.flotilla.control.load.TopReport;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.load.v1.LimitRefusal;
 import dev.flotilla.proto.load.v1.LoadKind;
 import dev.flotilla.proto.load.v1.LoadOfBalancers;
@@ -112,7 +111,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
     this.counter = new LoadCounter(environment.random(), now());
     this.slowLog = new SlowLog(() -> name, clock);
     this.aggregators = new AggregatorClient(calls, environment.ticker()::nanoTime);
-    this.slowLogSettings = new SlowLogSettings(slowLog, meta, () -> cluster.layout().level());
+    this.slowLogSettings = new SlowLogSettings(slowLog, meta);
     this.limitRefusals = new RecentRefusals(environment.ticker()::nanoTime);
     this.incarnation = environment.random().nextLong();
   }
@@ -307,17 +306,12 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
             && known.all().stream().anyMatch(each -> silent.startsWith(each.getMachine() + ":")));
   }
 
-  /** Explains why only this balancer's load is known: no metadata group, or a level below 0.5's. */
+  /** Explains why only this balancer's load is known. */
   private LoadSources localOnlySources() {
-    Layout layout = cluster.layout();
-    String reason;
-    if (layout.groups().stream().noneMatch(GroupView::isMeta)) {
-      reason = "the cluster has no group meta";
-    } else if (layout.level() < Levels.V0_5) {
-      reason = "balancers share their load only after flotilla upgrade finalize";
-    } else {
-      reason = "no node of meta has answered it";
-    }
+    String reason =
+        cluster.layout().groups().stream().noneMatch(GroupView::isMeta)
+            ? "the cluster has no group meta"
+            : "no node of meta has answered it";
     return new LoadSources(
         List.of(name), List.of(), "This is the load of one balancer, because " + reason + ".");
   }

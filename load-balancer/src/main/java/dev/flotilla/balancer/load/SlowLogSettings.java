@@ -6,13 +6,10 @@ import dev.flotilla.client.meta.MetaException;
 import dev.flotilla.client.meta.MetaFollower;
 import dev.flotilla.client.meta.MetaStore;
 import dev.flotilla.client.meta.MetaTransaction;
-import dev.flotilla.control.operations.RefusedChange;
 import dev.flotilla.control.state.StateKeys;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.load.v1.SlowSettings;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The slow log's settings, which all balancers share through the metadata group. Thread-safe. */
@@ -24,7 +21,6 @@ public final class SlowLogSettings implements AutoCloseable {
 
   private final SlowLog log;
   private final @Nullable MetaStore meta;
-  private final IntSupplier featureLevel;
 
   private final @Nullable MetaFollower follower;
 
@@ -32,10 +28,9 @@ public final class SlowLogSettings implements AutoCloseable {
   private long revision;
 
   /** Starts watching the shared settings. If {@code meta} is null, each balancer has its own. */
-  SlowLogSettings(SlowLog log, @Nullable MetaStore meta, IntSupplier featureLevel) {
+  SlowLogSettings(SlowLog log, @Nullable MetaStore meta) {
     this.log = log;
     this.meta = meta;
-    this.featureLevel = featureLevel;
     this.follower = meta == null ? null : meta.follow(KEY, this::applyIfNewer);
   }
 
@@ -80,18 +75,11 @@ public final class SlowLogSettings implements AutoCloseable {
   }
 
   /**
-   * Changes the settings. The future fails with a {@link MetaException} if they cannot be stored,
-   * or with a {@link RefusedChange} below the feature level of release 0.5.
+   * Changes the settings. The future fails with a {@link MetaException} if they cannot be stored.
    */
   public CompletableFuture<SlowSettings> change(Consumer<SlowSettings.Builder> change) {
     if (meta == null) {
       return CompletableFuture.completedFuture(changeLocally(change));
-    }
-    if (featureLevel.getAsInt() < Levels.V0_5) {
-      return CompletableFuture.failedFuture(
-          RefusedChange.conflict(
-              "changing the slow log needs level %d; once all processes run release %s, run `flotilla upgrade finalize`"
-                  .formatted(Levels.V0_5, Levels.release(Levels.V0_5))));
     }
     return store(meta, change, MAX_ATTEMPTS);
   }

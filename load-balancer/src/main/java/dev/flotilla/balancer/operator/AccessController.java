@@ -18,7 +18,6 @@ import dev.flotilla.proto.access.v1.KeyGrant;
 import dev.flotilla.proto.access.v1.Level;
 import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.access.v1.User;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
 import java.util.Locale;
 import java.util.Map;
@@ -90,10 +89,7 @@ public final class AccessController {
           case "grant-role" -> AccessChanges.grantRole(user, role);
           case "revoke-role" -> AccessChanges.revokeRole(user, role);
           case "grant" -> AccessChanges.extendRole(role(role, fields));
-          case "deny-mass-deletion" -> {
-            requireMassDeletionBanSupport();
-            yield AccessChanges.denyMassDeletion(role, /* denied= */ true);
-          }
+          case "deny-mass-deletion" -> AccessChanges.denyMassDeletion(role, /* denied= */ true);
           case "allow-mass-deletion" -> AccessChanges.denyMassDeletion(role, /* denied= */ false);
           case "remove-role" -> AccessChanges.removeRole(role);
           case "enable" -> AccessChanges.enableOnce(hash);
@@ -113,18 +109,6 @@ public final class AccessController {
         };
     boolean issuesToken = Set.of("add-user", "add-token", "enable").contains(action);
     return change(request, action + subject, change, issuesToken ? token : null);
-  }
-
-  /**
-   * Requires release 0.6's feature level. Until that upgrade is finalized, balancers of release 0.5
-   * may still run, and they would ignore a role's ban on mass deletion.
-   */
-  private void requireMassDeletionBanSupport() {
-    if (service.layout().level() < Levels.V0_6) {
-      throw HttpProblem.conflict(
-          "denying mass deletion needs level %d; once all processes run release %s, run `flotilla upgrade finalize`"
-              .formatted(Levels.V0_6, Levels.release(Levels.V0_6)));
-    }
   }
 
   private static int parseRate(String text) {

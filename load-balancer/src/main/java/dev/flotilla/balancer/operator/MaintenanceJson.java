@@ -10,7 +10,6 @@ import dev.flotilla.control.operations.PlacementReport;
 import dev.flotilla.proto.admin.v1.MemoryAccount;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.health.v1.ProcessUsage;
-import dev.flotilla.proto.level.Levels;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,10 +18,7 @@ import java.util.function.BinaryOperator;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * Serializes the dashboard's data on node health, backups and the pending steps of the planner,
- * which is available from release 0.3's feature level.
- */
+/** Serializes the dashboard's data on node health, backups and the pending steps of the planner. */
 final class MaintenanceJson {
   /** Only the most urgent planner steps are included, since this data is sent every second. */
   private static final int MAX_STEPS = 20;
@@ -41,8 +37,6 @@ final class MaintenanceJson {
       overview.nodes().forEach(node -> nodes.add(node(node, snapshot)));
       if (placement != null) {
         json.set("placement", placement(placement));
-      } else if (overview.level() < Levels.V0_3) {
-        json.putObject("placement").put("available", false);
       }
     }
     addBackup(json, snapshot.cluster());
@@ -102,7 +96,7 @@ final class MaintenanceJson {
     return json;
   }
 
-  /** Adds what a node has reported about its resources. Older releases report less. */
+  /** Adds what a node has reported about its resources. */
   private static void addUsage(ObjectNode json, NodeStatus status) {
     if (status.hasBackground()) {
       json.put("clientDelayMicros", status.getBackground().getClientDelayP99Micros())
@@ -122,7 +116,6 @@ final class MaintenanceJson {
     List<PlacementReport.Step> shown = report.steps().stream().limit(MAX_STEPS).toList();
     ObjectNode json =
         JsonBody.object()
-            .put("available", true)
             .put("paused", report.paused())
             .put("moreSteps", report.moreSteps() + report.steps().size() - shown.size());
     json.set("steps", JsonBody.of(shown));

@@ -103,8 +103,8 @@ public final class ClusterWatch implements AutoCloseable {
   /**
    * The cluster's status and this balancer's traffic at one moment.
    *
-   * @param placement the planner's plan, or null if there are no watchers, the metadata has not
-   *     been read yet, or the feature level predates release 0.3
+   * @param placement the planner's plan, or null if there are no watchers, or the metadata has not
+   *     been read yet
    * @param restartingNode the id of the node in a rolling restart, or 0 if there is none
    */
   public record Snapshot(
@@ -323,7 +323,7 @@ public final class ClusterWatch implements AutoCloseable {
     Diagnosis diagnosis = diagnose(cluster);
     ClusterState current = state;
     PlacementReport placement =
-        current != null && current.featureLevel() >= Levels.V0_3 && isWatched()
+        current != null && current.featureLevel() >= Levels.MINIMUM && isWatched()
             ? PlacementReport.of(current, cluster.reports(), cluster.atMillis())
             : null;
     int restartingNode =

@@ -16,9 +16,6 @@ export function placementNote({ placement, progress, groups }) {
   if (placement === null) {
     return 'Unknown until the metadata group responds.';
   }
-  if (!placement.available) {
-    return 'The cluster repairs and balances itself after “flotilla upgrade finalize”.';
-  }
   const { paused, steps, moreSteps } = placement;
   return [
     paused ? 'The planner is paused; “flotilla placement resume” starts it again.' : null,

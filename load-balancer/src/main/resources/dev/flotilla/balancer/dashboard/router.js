@@ -18,9 +18,6 @@ const PAGES = {
   api: { title: 'API', about: 'Every HTTP route of this balancer.' },
 };
 
-/** Places in the single page of release 0.3, for bookmarks. */
-const OLD_ANCHORS = { '#groups': 'groups', '#nodes': 'nodes', '#backups': 'backups', '#keys': 'keys', '#keyspace': 'etcd' };
-
 let onShow = null;
 let shown = null;
 
@@ -89,9 +86,6 @@ function follow(event) {
 /** @param listener called with the page and whether it was entered, after each change of the address */
 export function startRouter(listener) {
   onShow = listener;
-  if (location.pathname === '/' && Object.hasOwn(OLD_ANCHORS, location.hash)) {
-    history.replaceState(null, '', address(OLD_ANCHORS[location.hash]));
-  }
   document.addEventListener('click', follow);
   window.addEventListener('popstate', draw);
   draw();

@@ -194,7 +194,6 @@ function placement(raw) {
     return null;
   }
   return {
-    available: raw.available === true,
     paused: raw.paused === true,
     steps: array(raw.steps, MAX_STEPS).map(step),
     moreSteps: number(raw.moreSteps) ?? 0,

@@ -9,7 +9,6 @@ import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.memory.MemoryPlan;
-import dev.flotilla.proto.level.Levels;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Collections;
@@ -137,11 +136,6 @@ final class BatchApiTest {
    */
   @Test
   void writesThatCannotShareCommandsStartFewAtATime() {
-    batch(operations(300));
-    assertThat(KV.startedTogether).as("below level 4").containsExactly(128, 128, 44);
-
-    KV.reset();
-    KV.level = Levels.V0_3;
     batch(operations(300));
     assertThat(KV.startedTogether).containsExactly(300);
 

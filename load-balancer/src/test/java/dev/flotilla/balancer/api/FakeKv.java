@@ -31,7 +31,6 @@ import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.SizeStep;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Touch;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
@@ -73,7 +72,6 @@ final class FakeKv implements KvService {
   final List<CallOptions.CallerIdentity> identities = new ArrayList<>();
   final List<Integer> startedTogether = new ArrayList<>();
   volatile Runnable onExecute = () -> {};
-  volatile int level = Levels.V0_1;
   List<KvRequest> seen = new ArrayList<>();
 
   FakeKv(int groupCount) {
@@ -157,7 +155,6 @@ final class FakeKv implements KvService {
     onExecute = () -> {};
     seen.clear();
     startedTogether.clear();
-    level = Levels.V0_1;
     identities.clear();
     lastOptions = CallOptions.DEFAULT;
   }
@@ -429,6 +426,6 @@ final class FakeKv implements KvService {
 
   @Override
   public Layout layout() {
-    return new Layout("test", slots, groups(), level, false);
+    return new Layout("test", slots, groups());
   }
 }

@@ -16,7 +16,6 @@ import dev.flotilla.client.routing.request.Op;
 import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.proto.access.v1.AccessTable;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.Conditions;
 import java.net.http.HttpResponse;
@@ -150,11 +149,7 @@ final class PrefixDeleteApiTest {
           }
         };
     try (TestApi api = TestApi.guarded(kv, source)) {
-      kv.level = Levels.V0_5;
-      assertThat(changeWriter(api, "deny-mass-deletion")).contains("flotilla upgrade finalize");
       assertThat(deleteAsWriter(api)).isEqualTo(200);
-
-      kv.level = Levels.V0_6;
       assertThat(changeWriter(api, "deny-mass-deletion")).contains("enabled");
       assertThat(deleteAsWriter(api)).isEqualTo(403);
       assertThat(changeWriter(api, "allow-mass-deletion")).contains("enabled");

@@ -23,7 +23,6 @@ import dev.flotilla.proto.etcd.v3.StatusResponse;
 import dev.flotilla.proto.health.v1.HealthCheckRequest;
 import dev.flotilla.proto.health.v1.HealthCheckResponse.ServingStatus;
 import dev.flotilla.proto.health.v1.HealthGrpc;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.RaiseRevision;
 import io.grpc.StatusRuntimeException;
 import java.util.List;
@@ -138,15 +137,9 @@ final class EtcdOperationsTest {
   }
 
   @Test
-  void theRevisionIsRaisedOnlyWhenEveryReplicaCan() {
+  void theRevisionIsRaised() {
     MigrationGrpc.MigrationBlockingStub migration = MigrationGrpc.newBlockingStub(etcd.channel);
     RaiseRevision raise = RaiseRevision.newBuilder().setRevision(5_014).build();
-    etcd.host.level = Levels.V0_1;
-    assertThatThrownBy(() -> migration.raiseRevision(raise))
-        .hasMessageContaining("run flotilla upgrade finalize");
-    assertThat(etcd.keyspace.requests()).isEmpty();
-
-    etcd.host.level = Levels.V0_2;
 
     assertThat(migration.raiseRevision(raise).getHeader().getRevision()).isEqualTo(5_014);
   }

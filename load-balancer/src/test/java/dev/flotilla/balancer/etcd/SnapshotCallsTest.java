@@ -94,7 +94,7 @@ final class SnapshotCallsTest {
 
   @Test
   void worksBeforeAnUpgradeIsFinalized() {
-    etcd.host.level = Levels.V0_2;
+    etcd.host.level = Levels.MINIMUM;
     assertThat(all(snapshot("saver")).getLast().getRemainingBytes()).isZero();
   }
 

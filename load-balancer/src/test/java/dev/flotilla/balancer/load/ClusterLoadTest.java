@@ -22,8 +22,6 @@ import dev.flotilla.control.load.SlowReport;
 import dev.flotilla.control.load.TopReport;
 import dev.flotilla.proto.control.v1.BalancerRecord;
 import dev.flotilla.proto.health.v1.HotSlotReport;
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.proto.load.v1.LoadQuery;
 import dev.flotilla.proto.load.v1.NearlyFullLimit;
 import dev.flotilla.slot.Slots;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -46,7 +44,6 @@ import org.junit.jupiter.api.Test;
 final class ClusterLoadTest {
   private final AtomicLong nanos = new AtomicLong();
   private final MemoryBoards boards = new MemoryBoards();
-  private int level = Levels.V0_5;
 
   private final KvService cluster =
       new NoGroups() {
@@ -61,7 +58,7 @@ final class ClusterLoadTest {
 
         @Override
         public Layout layout() {
-          return new Layout("test", slots, groups(), level, true);
+          return new Layout("test", slots, groups());
         }
 
         private final SlotTable slots = new NoGroups().slots();
@@ -271,16 +268,6 @@ final class ClusterLoadTest {
         .hasSize(8)
         .anyMatch(text -> text.contains("COMMAND19 exceeded"))
         .anyMatch(text -> text.contains("SET on the key \"k999\""));
-  }
-
-  @Test
-  void nothingIsSentBelowLevelSix() {
-    level = Levels.V0_4;
-    pass(1, one, two);
-
-    assertThat(boards.running.get("n1").read(LoadQuery.getDefaultInstance()).getReportingList())
-        .isEmpty();
-    assertThat(top().sources().warning()).contains("flotilla upgrade finalize");
   }
 
   @Test

@@ -136,12 +136,12 @@ final class BalancerMembershipTest {
   }
 
   @Test
-  void nothingIsWrittenBelowLevel7() {
-    balancers.level = Levels.V0_5;
+  void nothingIsWrittenBelowTheMinimumLevel() {
+    balancers.level = Levels.MINIMUM - 1;
     Instance b1 = balancers.start("b1", "m");
     balancers.pass(5_000);
     assertThat(balancers.meta.requests()).noneMatch(MvccRequest.Execute.class::isInstance);
-    balancers.level = Levels.V0_6;
+    balancers.level = Levels.MINIMUM;
     balancers.pass(200);
     assertThat(b1.membership.roster().master("m")).isPresent();
   }

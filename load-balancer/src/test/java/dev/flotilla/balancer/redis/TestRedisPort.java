@@ -173,7 +173,7 @@ final class TestRedisPort implements AutoCloseable {
 
     @Override
     public Layout layout() {
-      return new Layout("test", layout.slots(), layout.groups(), Levels.NEWEST, true);
+      return new Layout("test", layout.slots(), layout.groups(), Levels.NEWEST);
     }
 
     @Override

@@ -9,7 +9,6 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -33,9 +32,7 @@ final class SizeScanTest {
   private int rounds;
 
   @BeforeEach
-  void reachTheLevel() {
-    cluster.router.learnLevel(Levels.V0_5);
-  }
+  void reachTheLevel() {}
 
   private void put(String key, int valueBytes) {
     Put.Builder put =

@@ -36,7 +36,6 @@ import dev.flotilla.proto.kv.v1.MoveStatus;
 import dev.flotilla.proto.kv.v1.Page;
 import dev.flotilla.proto.kv.v1.Release;
 import dev.flotilla.proto.kv.v1.Trim;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.slot.SlotRange;
@@ -129,7 +128,7 @@ public final class MovingCluster implements NodeConnections {
                 new GroupView(
                     id, "g" + id, GroupKind.KV, List.of(new GroupView.Member(id, "n:" + id))))
             .toList();
-    return new Layout("test", slots, groups, Levels.V0_2, true);
+    return new Layout("test", slots, groups);
   }
 
   private void publish() {

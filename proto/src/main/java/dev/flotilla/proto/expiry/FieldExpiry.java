@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The header of a Redis hash whose fields have expiry deadlines. The header precedes the root of
  * the hash's B+tree in the key's value, so nodes can expire, index and restore the key without
- * reading the tree's pages. It requires feature level 7.
+ * reading the tree's pages.
  *
  * <p>The encoding is the byte 0x02, a length byte, and the components as eight bytes each. Times
  * are milliseconds on the group's clock, or 0 if there is none.

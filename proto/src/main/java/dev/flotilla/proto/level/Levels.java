@@ -7,32 +7,11 @@ package dev.flotilla.proto.level;
  * can be rolled back to the previous release.
  */
 public final class Levels {
+  /** Stands for a level that the cluster has not reported yet. */
+  public static final int UNKNOWN = 0;
+
   /** The level of a cluster that stores none, as release 0.1 did. Only old data has it. */
   public static final int FIRST = 2;
-
-  /** Release 0.1, which records no level. */
-  public static final int V0_1 = 2;
-
-  /** Release 0.2: groups and nodes can be added and removed, and slots can migrate. */
-  public static final int V0_2 = 3;
-
-  /** Release 0.3: the cluster repairs and balances itself, and has backups. */
-  public static final int V0_3 = 4;
-
-  /**
-   * Release 0.4: transactions may span groups. Also, the backups of a restored cluster record which
-   * earlier backups it descends from, and backups never overwrite a stored object.
-   */
-  public static final int V0_4 = 5;
-
-  /** Release 0.5. All of its features share this level. */
-  public static final int V0_5 = 6;
-
-  /** Release 0.6. All of its features share this level. */
-  public static final int V0_6 = 7;
-
-  /** Release 0.7. All of its features share this level. */
-  public static final int V0_7 = 8;
 
   /** Release 0.8. All of its features share this level. */
   public static final int V0_8 = 9;
@@ -47,7 +26,7 @@ public final class Levels {
    * The lowest level at which a cluster serves, which is that of the previous release. Older data
    * is raised to it when it is opened.
    */
-  public static final int MINIMUM = V0_7;
+  public static final int MINIMUM = 8;
 
   private Levels() {}
 

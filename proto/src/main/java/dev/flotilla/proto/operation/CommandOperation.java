@@ -2,13 +2,10 @@ package dev.flotilla.proto.operation;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.flotilla.proto.expiry.FieldExpiry;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.PartEdit;
-import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Splice;
-import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
@@ -24,7 +21,7 @@ import java.util.List;
  * #LARGE_STEP}.
  */
 public enum CommandOperation implements Operation<Command> {
-  PUT("put", Levels.V0_1, true) {
+  PUT("put", true) {
     @Override
     public ByteString key(Command command) {
       return command.getPut().getKey();
@@ -51,25 +48,6 @@ public enum CommandOperation implements Operation<Command> {
     }
 
     @Override
-    public int level(Command command) {
-      Put put = command.getPut();
-      if (put.getType() == ValueType.VALUE_TYPE_LARGE_STRING) {
-        return Levels.V0_7;
-      }
-      // Release 0.6 added Redis hashes with expiring fields, whose values have this header.
-      if (FieldExpiry.of(put.getType(), put.getValue()) != null) {
-        return Levels.V0_6;
-      }
-      return put.getKeepTtl()
-              || put.getTypeValue() != 0
-              || put.getExpiresAtMillis() != 0
-              || put.getKeepParts()
-              || put.getEditsCount() > 0
-          ? Math.max(Levels.V0_4, super.level(command))
-          : super.level(command);
-    }
-
-    @Override
     int partBytes(Command command) {
       int bytes = 0;
       for (int i = 0; i < command.getPut().getEditsCount(); i++) {
@@ -79,7 +57,7 @@ public enum CommandOperation implements Operation<Command> {
     }
   },
 
-  DELETE("delete", Levels.V0_1, true) {
+  DELETE("delete", true) {
     @Override
     public ByteString key(Command command) {
       return command.getDelete().getKey();
@@ -97,7 +75,7 @@ public enum CommandOperation implements Operation<Command> {
   },
 
   /** Adds a number to a counter. */
-  ADD("add", Levels.V0_1, true) {
+  ADD("add", true) {
     @Override
     public ByteString key(Command command) {
       return command.getAdd().getKey();
@@ -117,15 +95,10 @@ public enum CommandOperation implements Operation<Command> {
     boolean revealsState(Command command) {
       return true; // The result contains the counter's new value.
     }
-
-    @Override
-    public int level(Command command) {
-      return Math.max(command.getAdd().hasCondition() ? Levels.V0_4 : 0, super.level(command));
-    }
   },
 
   /** Changes only a key's TTL. */
-  TOUCH("touch", Levels.V0_1, true) {
+  TOUCH("touch", true) {
     @Override
     public ByteString key(Command command) {
       return command.getTouch().getKey();
@@ -140,16 +113,10 @@ public enum CommandOperation implements Operation<Command> {
     public boolean returnsValue(Command command) {
       return command.getTouch().getReturnValue();
     }
-
-    @Override
-    public int level(Command command) {
-      return Math.max(
-          command.getTouch().getExpiresAtMillis() != 0 ? Levels.V0_4 : 0, super.level(command));
-    }
   },
 
   /** Tests a condition on a key within a transaction. */
-  CHECK("check", Levels.V0_4, false) {
+  CHECK("check", false) {
     @Override
     public ByteString key(Command command) {
       return command.getCheck().getKey();
@@ -161,7 +128,7 @@ public enum CommandOperation implements Operation<Command> {
     }
   },
 
-  READ("get", Levels.V0_4, false) {
+  READ("get", false) {
     @Override
     public ByteString key(Command command) {
       return command.getRead().getKey();
@@ -178,56 +145,34 @@ public enum CommandOperation implements Operation<Command> {
     }
 
     @Override
-    public int level(Command command) {
-      // maxStringBytes omits larger strings from the result. An older replica would include them,
-      // so it alone might exceed the limit on the transaction's response size, and diverge.
-      return command.getRead().getMaxStringBytes() != 0 ? Levels.V0_5 : super.level(command);
-    }
-
-    @Override
     int partBytes(Command command) {
       return command.getRead().getPartsCount() * TxnLimits.PART_OVERHEAD_BYTES;
     }
   },
 
-  BATCH("batch", Levels.V0_3, false) {
+  BATCH("batch", false) {
     @Override
     public List<Command> nestedCommands(Command command) {
       return command.getBatch().getCommandsList();
     }
   },
 
-  PREPARE("prepare", Levels.V0_4, false) {
+  PREPARE("prepare", false) {
     @Override
     public List<Command> nestedCommands(Command command) {
       return command.getPrepare().getPart().getOpsList();
     }
-
-    @Override
-    public int level(Command command) {
-      return Math.max(
-          command.getPrepare().getPart().getLarge() ? Levels.V0_5 : 0, super.level(command));
-    }
   },
 
-  COMMIT("commit", Levels.V0_4, false) {
+  COMMIT("commit", false) {
     @Override
     public List<Command> nestedCommands(Command command) {
       return command.getCommit().getPart().getOpsList();
     }
-
-    @Override
-    public int level(Command command) {
-      if (command.getCommit().getLarge()) {
-        return Levels.V0_6;
-      }
-      return Math.max(
-          command.getCommit().getPart().getLarge() ? Levels.V0_5 : 0, super.level(command));
-    }
   },
 
   /** A step before the commit of a large transaction, which does not fit into one log entry. */
-  LARGE_STEP("large_step", Levels.V0_6, false) {
+  LARGE_STEP("large_step", false) {
     @Override
     public List<Command> nestedCommands(Command command) {
       return command.getLargeStep().getOpsList();
@@ -235,47 +180,38 @@ public enum CommandOperation implements Operation<Command> {
   },
 
   /** Locks whole Redis databases for a flush. */
-  PREPARE_FLUSH("prepare_flush", Levels.V0_7, /* singleKey= */ false),
+  PREPARE_FLUSH("prepare_flush", /* singleKey= */ false),
 
   /** Releases a transaction's locks, and applies or discards its writes. */
-  RESOLVE("resolve", Levels.V0_4, /* singleKey= */ false),
+  RESOLVE("resolve", /* singleKey= */ false),
 
   /** Deletes the commit decisions of transactions whose locks have all been released. */
-  FORGET("forget", Levels.V0_4, /* singleKey= */ false),
+  FORGET("forget", /* singleKey= */ false),
 
-  ABORT("abort", Levels.V0_4, /* singleKey= */ false),
+  ABORT("abort", /* singleKey= */ false),
 
   /**
    * Advances the replicated clock, by which keys expire. Clients send a tick as a probe, because it
    * changes no key and proves that the group accepts writes.
    */
-  TICK("probe", Levels.V0_1, /* singleKey= */ false) {
-    @Override
-    public int level(Command command) {
-      return command.getTick().getPacedSweep() || command.getTick().getSweepFlushed()
-          ? Levels.V0_7
-          : super.level(command);
-    }
-  },
+  TICK("probe", /* singleKey= */ false),
 
   /** Sets the slots that the group owns. */
-  ASSIGN_SLOTS("assign_slots", Levels.V0_1, /* singleKey= */ false),
+  ASSIGN_SLOTS("assign_slots", /* singleKey= */ false),
 
   /** Raises the group's maximum value size. */
-  RAISE_VALUE_LIMIT("raise_value_limit", Levels.V0_5, /* singleKey= */ false),
+  RAISE_VALUE_LIMIT("raise_value_limit", /* singleKey= */ false),
 
   /** A missing operation, or an operation of a later version. */
-  UNKNOWN("unknown", Integer.MAX_VALUE, /* singleKey= */ false);
+  UNKNOWN("unknown", /* singleKey= */ false);
 
   private final String label;
-  private final int level;
 
   /** Whether the operation writes one key, by which it is routed. */
   private final boolean singleKey;
 
-  CommandOperation(String label, int level, boolean singleKey) {
+  CommandOperation(String label, boolean singleKey) {
     this.label = label;
-    this.level = level;
     this.singleKey = singleKey;
   }
 
@@ -302,12 +238,11 @@ public enum CommandOperation implements Operation<Command> {
     };
   }
 
-  /** Returns the feature level that an encoded command needs, or 0 if every release rejects it. */
+  /** Returns the feature level that an encoded command needs, or 0 if it is malformed. */
   public static int levelOf(ByteString bytes) {
     try {
       Command command = Command.parseFrom(bytes);
-      CommandOperation operation = of(command);
-      return operation == UNKNOWN ? 0 : operation.level(command);
+      return of(command).level(command);
     } catch (InvalidProtocolBufferException e) {
       return 0;
     }
@@ -319,16 +254,8 @@ public enum CommandOperation implements Operation<Command> {
   }
 
   @Override
-  public int level() {
-    return level;
-  }
-
-  @Override
   public int level(Command command) {
-    if (!command.getNote().isEmpty()) {
-      return Math.max(Levels.V0_5, level);
-    }
-    int needed = condition(command).hasChangeRevisionIs() ? Levels.V0_4 : level;
+    int needed = Levels.MINIMUM;
     List<Command> nested = nestedCommands(command);
     for (int i = 0; i < nested.size(); i++) {
       CommandOperation operation = of(nested.get(i));

@@ -1,6 +1,7 @@
 package dev.flotilla.proto.operation;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.proto.level.Levels;
 import java.util.List;
 
 /**
@@ -20,11 +21,11 @@ public sealed interface Operation<M> permits CommandOperation, QueryOperation {
   /** Returns the keys and ranges that the requesting user must be permitted to read or write. */
   List<KeyRangeAccess> keyAccesses(M message);
 
-  /** Returns the required feature level. An older replica would skip the operation and diverge. */
-  int level();
-
-  /** Returns a message's feature level. Some fields were introduced later than their operation. */
+  /**
+   * Returns the feature level that a message needs. An operation or a field that is new in this
+   * release must override this, because a replica of the previous one would skip it and diverge.
+   */
   default int level(M message) {
-    return level();
+    return Levels.MINIMUM;
   }
 }

@@ -3,16 +3,15 @@ package dev.flotilla.proto.operation;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.Snapshot;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
 import java.util.List;
 
 /**
- * The metadata of each operation that a {@link Query} can carry: its name, the keys that the user
- * must be permitted to read, and its feature level.
+ * The metadata of each operation that a {@link Query} can carry: its name, and the keys that the
+ * user must be permitted to read.
  */
 public enum QueryOperation implements Operation<Query> {
-  GET("get", Levels.V0_1, true) {
+  GET("get", true) {
     @Override
     public ByteString key(Query query) {
       return query.getGet().getKey();
@@ -34,7 +33,7 @@ public enum QueryOperation implements Operation<Query> {
     }
   },
 
-  LIST("scan", Levels.V0_1, false) {
+  LIST("scan", false) {
     @Override
     KeyInterval keys(Query query) {
       ByteString to = query.getList().getTo();
@@ -43,13 +42,13 @@ public enum QueryOperation implements Operation<Query> {
   },
 
   /** Reads recent key changes, for watchers. */
-  EVENTS("events", Levels.V0_1, /* singleKey= */ false),
+  EVENTS("events", /* singleKey= */ false),
 
   /** Returns the range of revisions that {@link #EVENTS} can read. */
-  STATE("state", Levels.V0_1, /* singleKey= */ false),
+  STATE("state", /* singleKey= */ false),
 
   /** Evaluates one group's part of a read-only transaction. */
-  SNAPSHOT("snapshot", Levels.V0_4, false) {
+  SNAPSHOT("snapshot", false) {
     @Override
     public List<KeyRangeAccess> keyAccesses(Query query) {
       Snapshot snapshot = query.getSnapshot();
@@ -65,10 +64,10 @@ public enum QueryOperation implements Operation<Query> {
   },
 
   /** Lists the locks and commit decisions of unfinished transactions. */
-  UNFINISHED("unfinished", Levels.V0_4, /* singleKey= */ false),
+  UNFINISHED("unfinished", /* singleKey= */ false),
 
   /** Totals the sizes of the keys in a range. */
-  SIZES("sizes", Levels.V0_5, false) {
+  SIZES("sizes", false) {
     @Override
     KeyInterval keys(Query query) {
       ByteString to = query.getSizes().getTo();
@@ -77,20 +76,18 @@ public enum QueryOperation implements Operation<Query> {
   },
 
   /** Counts the keys of the Redis databases. */
-  COUNT("count", Levels.V0_6, /* singleKey= */ false),
+  COUNT("count", /* singleKey= */ false),
   /** Lists the Redis hashes that have expired fields to remove. */
-  DUE_KEYS("due_keys", Levels.V0_6, /* singleKey= */ false),
+  DUE_KEYS("due_keys", /* singleKey= */ false),
 
   /** A missing operation, or an operation of a later version. */
-  UNKNOWN("unknown", Integer.MAX_VALUE, /* singleKey= */ false);
+  UNKNOWN("unknown", /* singleKey= */ false);
 
   private final String label;
-  private final int level;
   private final boolean singleKey;
 
-  QueryOperation(String label, int level, boolean singleKey) {
+  QueryOperation(String label, boolean singleKey) {
     this.label = label;
-    this.level = level;
     this.singleKey = singleKey;
   }
 
@@ -112,11 +109,6 @@ public enum QueryOperation implements Operation<Query> {
   @Override
   public String label() {
     return label;
-  }
-
-  @Override
-  public int level() {
-    return level;
   }
 
   @Override

@@ -1,7 +1,5 @@
 package dev.flotilla.proto.operation;
 
-import dev.flotilla.proto.level.Levels;
-
 /**
  * The limits of transactions. Replicas enforce them, so any change needs a new feature level.
  *
@@ -89,11 +87,6 @@ public final class TxnLimits {
           + " bytes of stored values in one group; split it";
 
   private TxnLimits() {}
-
-  /** Returns the size limit of a transaction at the given feature level. */
-  public static int maxBytes(int level) {
-    return level >= Levels.V0_5 ? MAX_BYTES : LEGACY_MAX_BYTES;
-  }
 
   /** Returns the largest part that fits into a response of {@code maxBytes} with a small value. */
   public static int maxPartBytes(int maxBytes) {

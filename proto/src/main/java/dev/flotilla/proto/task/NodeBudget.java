@@ -99,17 +99,6 @@ public final class NodeBudget {
     }
   }
 
-  /**
-   * Creates a scheduler.
-   *
-   * @deprecated the number of requests is ignored; use {@link #NodeBudget(LongSupplier)}
-   */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public NodeBudget(LongSupplier nanoTime, LongSupplier requests) {
-    this(nanoTime);
-  }
-
   /** Sets the least share. A value of 100 disables pacing. */
   public synchronized void setFloorPercent(int percent) {
     floor = Math.clamp(percent, 1, 100) / 100.0;

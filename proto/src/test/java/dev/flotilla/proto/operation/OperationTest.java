@@ -12,14 +12,11 @@ import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.Part;
-import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.Splice;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.kv.v1.Touch;
-import dev.flotilla.proto.kv.v1.ValueType;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -78,7 +75,6 @@ final class OperationTest {
 
     assertThat(uses(batch)).containsExactly(WRITE, READ_AND_WRITE);
     assertThat(CommandOperation.BATCH.budgetBytes(batch.build())).isEqualTo(3 + 5 + 3);
-    assertThat(CommandOperation.BATCH.level()).isEqualTo(Levels.V0_3);
     assertThat(List.of(batch, command().setTick(Tick.getDefaultInstance()), command()))
         .noneMatch(OperationTest::fitsBatch);
   }
@@ -97,25 +93,6 @@ final class OperationTest {
     assertThat(uses(command().setCommit(Commit.newBuilder().setPart(part))))
         .containsExactly(new KeyRangeAccess(KeyInterval.ofKey(KEY), true, false), WRITE);
     assertThat(fitsBatch(check)).isFalse();
-  }
-
-  @Test
-  void aNewFieldOfAnOldOperationNeedsItsLevelEvenInABatch() {
-    assertThat(CommandOperation.PUT.level(command().setPut(put).build())).isEqualTo(Levels.V0_1);
-    for (Command.Builder write :
-        List.of(
-            command().setPut(put.setKeepTtl(true)),
-            command().setPut(Put.newBuilder().setType(ValueType.VALUE_TYPE_HASH)),
-            command().setPut(Put.newBuilder().setExpiresAtMillis(1)),
-            command().setPut(Put.newBuilder().setKeepParts(true)),
-            command().setPut(Put.newBuilder().addEdits(PartEdit.newBuilder())),
-            command().setTouch(Touch.newBuilder().setExpiresAtMillis(1)),
-            command().setAdd(add.setCondition(PRESENT)),
-            command().setDelete(delete.setCondition(Conditions.changeRevisionIs(0))))) {
-      Command batch = command().setBatch(Batch.newBuilder().addCommands(write)).build();
-      assertThat(List.of(write.build(), batch))
-          .allMatch(command -> CommandOperation.of(command).level(command) == Levels.V0_4);
-    }
   }
 
   @Test

@@ -3,7 +3,6 @@ package dev.flotilla.raft.assembly;
 import dev.flotilla.raft.FatalHandler;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.NodeOptions;
-import dev.flotilla.raft.RaftNode;
 import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.apply.ApplyExecutor;
 import dev.flotilla.raft.fsm.StateStorageException;

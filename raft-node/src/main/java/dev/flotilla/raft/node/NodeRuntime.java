@@ -18,10 +18,9 @@ import dev.flotilla.raft.FatalHandler;
 import dev.flotilla.raft.MemberChangeListener;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.NodeEvents;
+import dev.flotilla.raft.NodeHandler;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.NodeOptions;
-import dev.flotilla.raft.NodeProvider;
-import dev.flotilla.raft.RaftNode;
 import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.apply.ApplyExecutor;
 import dev.flotilla.raft.apply.SnapshotWorker;
@@ -47,10 +46,10 @@ import org.slf4j.LoggerFactory;
 /**
  * A recovered node without threads. Its components are the event loop, the applier that runs the
  * state machines, and the snapshot worker. They communicate only through queues, and each runs one
- * iteration when its {@code pass()} is called. {@link RaftNode} adds the threads; a simulator calls
+ * iteration when its {@code pass()} is called. {@code RaftNode} adds the threads; a simulator calls
  * the passes in any order.
  */
-public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
+public final class NodeRuntime implements NodeHandler, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(NodeRuntime.class);
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
@@ -77,7 +76,6 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   /** The recent elections, failures and audited commands, for operators. */
   private final NodeEvents events;
 
-  private final CompletableFuture<Void> bootstrapRequested = new CompletableFuture<>();
   private boolean closed;
 
   /**
@@ -118,7 +116,6 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     receiver = new NodeReceiver(options, queue, snapshots.exchange(), metrics);
   }
 
-  @Override
   public NodeBudget budget() {
     return budget;
   }
@@ -135,7 +132,6 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     return snapshots;
   }
 
-  @Override
   public NodeMetrics metrics() {
     return metrics;
   }
@@ -145,7 +141,6 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     return events.after(after);
   }
 
-  @Override
   public NodeEvents events() {
     return events;
   }
@@ -201,17 +196,14 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     return incarnation;
   }
 
-  @Override
   public SortedSet<Integer> storedGroups() {
     return new TreeSet<>(replicas.storedGroups);
   }
 
-  @Override
   public CompletableFuture<Boolean> openReplica(ReplicaSpec spec) {
     return enqueue(done -> new LoopEvent.OpenRequested(spec, done));
   }
 
-  @Override
   public CompletableFuture<Boolean> foundReplica(ReplicaSpec spec) {
     return enqueue(done -> new LoopEvent.SeedBootstrapRequested(spec, done));
   }
@@ -220,31 +212,26 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
    * Returns whether the node has no data: all stored replicas are open for client requests, started
    * at term 0, and have never seen a leader.
    */
-  @Override
   public boolean isEmpty() {
     return !replicas.hasHistory
         && replicas.acceptingGroups.keySet().containsAll(replicas.storedGroups)
         && metrics.groups().values().stream().allMatch(group -> group.leaderChanges.get() == 0);
   }
 
-  @Override
   public CompletableFuture<Boolean> deleteReplica(int group, long replicaIncarnation) {
     return enqueue(done -> new LoopEvent.DeleteRequested(group, replicaIncarnation, done));
   }
 
-  @Override
   public CompletableFuture<ReplicaCopy> copyReplica(int group, boolean stateOnly) {
     return enqueue(done -> new LoopEvent.CopyRequested(group, stateOnly, null, done));
   }
 
-  @Override
   public CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy earlierCopy) {
     return enqueue(done ->
         new LoopEvent.CopyRequested(
             earlierCopy.getGroup(), /* stateOnly= */ false, earlierCopy, done));
   }
 
-  @Override
   public void setRegisteredAddresses(Map<Integer, String> addresses) {
     queue.add(new LoopEvent.AddressesChanged(new TreeMap<>(addresses)));
   }
@@ -259,7 +246,6 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     return enqueue(future -> new LoopEvent.StatusRequested(groups, /* stateHash= */ false, future));
   }
 
-  @Override
   public CompletableFuture<Integer> leaderOf(int group) {
     return enqueue(future -> new LoopEvent.LeaderRequested(group, future));
   }
@@ -267,18 +253,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   /** Creates the new groups of which this node is an initial member. Yields false without any. */
   @Override
   public CompletableFuture<Boolean> bootstrap() {
-    CompletableFuture<Boolean> bootstrapped = enqueue(LoopEvent.BootstrapRequested::new);
-    return bootstrapped.thenApply(changed -> {
-      if (changed) {
-        bootstrapRequested.complete(null);
-      }
-      return changed;
-    });
-  }
-
-  @Override
-  public CompletableFuture<Void> bootstrapRequested() {
-    return bootstrapRequested;
+    return enqueue(LoopEvent.BootstrapRequested::new);
   }
 
   @Override
@@ -295,7 +270,6 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     }
   }
 
-  @Override
   public CompletableFuture<Void> drain(long timeoutMillis) {
     long deadlineNanos = env.clock().nanoTime() + timeoutMillis * NANOS_PER_MILLI;
     return enqueue(done -> new LoopEvent.DrainRequested(deadlineNanos, done));

@@ -141,7 +141,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
       groups.add(
           new GroupView(id, "g" + id, GroupKind.KV, List.of(new GroupView.Member(id, "n:" + id))));
     }
-    return new Layout("", slots, groups, level, true);
+    return new Layout("", slots, groups, level);
   }
 
   /** Returns a key of database 0 that belongs to the group. */

@@ -25,7 +25,7 @@ import dev.flotilla.proto.recovery.v1.ReplicaCopy;
 import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.ClientChannel;
-import dev.flotilla.raft.RaftNode;
+import dev.flotilla.raft.assembly.RaftNode;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.replica.ReplicaCopies;
 import dev.flotilla.raft.transport.NodeServer;

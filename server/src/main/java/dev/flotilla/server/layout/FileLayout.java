@@ -9,6 +9,7 @@ import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.kv.v1.Settings;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.Tuning;
 import java.util.List;
@@ -38,7 +39,8 @@ public final class FileLayout {
                     config.hostsOf(group).stream()
                         .map(node -> new GroupView.Member(node.id(), node.grpcAddress()))
                         .toList()))
-            .toList());
+            .toList(),
+        Levels.UNKNOWN);
   }
 
   /** Returns the state with which the metadata group of a new cluster is bootstrapped. */

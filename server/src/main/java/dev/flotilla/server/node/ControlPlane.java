@@ -35,7 +35,7 @@ import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.AdminAudit;
-import dev.flotilla.raft.RaftNode;
+import dev.flotilla.raft.assembly.RaftNode;
 import dev.flotilla.raft.transport.GrpcTransport;
 import dev.flotilla.server.backup.NodeBackups;
 import dev.flotilla.server.config.ClusterConfig;

@@ -9,8 +9,8 @@ import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.raft.FatalHandler;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.NodeOptions;
-import dev.flotilla.raft.RaftNode;
 import dev.flotilla.raft.ReplicaSpec;
+import dev.flotilla.raft.assembly.RaftNode;
 import dev.flotilla.raft.env.DirectoryInUseException;
 import dev.flotilla.raft.env.DirectoryLock;
 import dev.flotilla.raft.env.NioDisk;
@@ -114,8 +114,7 @@ public final class NodeInstance {
       stored.ifPresent(
           state -> transport.refuseRemovedNodes(RemovalCheck.removedIncarnations(state)));
       CompletableFuture<Boolean> removedLater = checkRemovalWithPeers(directory, network);
-      StateMachines stateMachines =
-          new StateMachines(self.id(), config.tuning(), shared, disk, directory.level()::level);
+      StateMachines stateMachines = new StateMachines(self.id(), config.tuning(), shared, disk);
       HostedGroups groups = new HostedGroups(config, self, directory.incarnation(), stateMachines);
       List<ReplicaSpec> replicas = groups.startupReplicas(layoutTracker);
       NodeEnvironment env =

@@ -9,9 +9,9 @@ import dev.flotilla.kv.SlotSampler;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.RocksDbEngine;
 import dev.flotilla.kv.engine.WriteBackEngine;
+import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Settings;
 import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.env.NioDisk;
@@ -26,7 +26,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Opens and tracks the RocksDB-backed state machines of a node's groups. */
@@ -46,14 +45,10 @@ final class StateMachines {
 
   private final NioDisk disk;
 
-  private final IntSupplier featureLevel;
-
   /** The current state machine of each group. Reopening a group replaces its entry. */
   private final Map<Integer, StateMachine> open = new ConcurrentHashMap<>();
 
-  StateMachines(
-      int node, Tuning tuning, NodeResources shared, NioDisk disk, IntSupplier featureLevel) {
-    this.featureLevel = featureLevel;
+  StateMachines(int node, Tuning tuning, NodeResources shared, NioDisk disk) {
     this.keyspaceSettings =
         MvccSettings.of(
             Settings.newBuilder()
@@ -80,7 +75,7 @@ final class StateMachines {
                         slots.epochOf(group.id()),
                         slots.ranges(group.id()),
                         settings,
-                        featureLevel),
+                        SweepMode.PACED),
                     KvMemory.of(shared.caches().allocate(node, group)),
                     new KvMemory.Shared(
                         shared.largeValues(),
@@ -90,7 +85,7 @@ final class StateMachines {
                 new MvccStateMachine(
                     engine(group, directory, MvccStateMachine.SCANNED_PREFIX),
                     group.isMeta() ? META_SETTINGS : keyspaceSettings,
-                    featureLevel);
+                    /* proposesPacing= */ true);
           };
       open.put(group.id(), machine);
       return machine;
@@ -104,12 +99,7 @@ final class StateMachines {
    */
   private KvEngine engine(ClusterConfig.Group group, String directory, int scannedPrefix) {
     return new WriteBackEngine(
-        new RocksDbEngine(
-            disk.root(),
-            directory,
-            shared.engines(),
-            staggerIndex(group),
-            () -> featureLevel.getAsInt() >= Levels.V0_7),
+        new RocksDbEngine(disk.root(), directory, shared.engines(), staggerIndex(group)),
         shared.flushes(),
         shared.reads(),
         CacheBudget.writeBackBytes(group.kind(), shared.caches().allocate(node, group)),

@@ -40,9 +40,6 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
             "group", replica.getGroupName(),
             "state", name(replica.getRole(), "ROLE_"),
             "membership", name(replica.getMembershipStatus(), "MEMBERSHIP_STATUS_"),
-            "standing",
-                // "standing" is the former name of "membership".
-                name(replica.getMembershipStatus(), "MEMBERSHIP_STATUS_"),
             "term", replica.getTerm(),
             "leader", nodeName(replica.getLeader()),
             "timeSinceLastHeartbeat",

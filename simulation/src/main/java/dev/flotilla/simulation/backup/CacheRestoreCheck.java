@@ -84,7 +84,7 @@ final class CacheRestoreCheck implements LiveLayout, NodeConnections, NodeConnec
         slots.groups().stream()
             .map(id -> new GroupView(id, "g" + id, GroupKind.KV, List.of()))
             .toList();
-    layout = new Layout(World.CLUSTER, slots, views, Levels.NEWEST, /* movesAllowed= */ true);
+    layout = new Layout(World.CLUSTER, slots, views, Levels.NEWEST);
     groups = machines;
     restores++;
     // A write counts as a mismatch until the cache returns the right result. A fallback (the cache

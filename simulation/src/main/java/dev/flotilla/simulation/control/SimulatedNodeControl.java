@@ -117,14 +117,13 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
     }
     state = next;
     Router router = process.router();
-    // Update the router, including the feature level and whether moves are allowed.
+    // Update the router, including the feature level.
     router.learn(
         new Layout(
             World.CLUSTER,
             next.slots(),
             next.groups().values().stream().map(Layout::view).toList(),
-            next.featureLevel(),
-            next.slotMigrationEnabled()));
+            next.featureLevel()));
     next.groups().forEach((id, group) -> router.learn(id, group.getMembers()));
     runtime.setRegisteredAddresses(next.addresses());
     agent.update(next);
@@ -219,7 +218,9 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
 
   @Override
   public CompletableFuture<?> bootstrapClusterState() {
-    return process.metaStore().commit(controlPlane.initialState().bootstrapTransaction());
+    return process
+        .metaStore()
+        .commit(controlPlane.initialState().bootstrapTransaction(world.featureLevel()));
   }
 
   @Override

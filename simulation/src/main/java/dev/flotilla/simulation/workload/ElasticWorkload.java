@@ -32,8 +32,7 @@ import org.jspecify.annotations.Nullable;
  * The simulated clients of an elastic cluster, meaning one with moves (slot migrations). Combines
  * the workloads of the sharded store, whose keys are spread over groups by slot, and of an
  * etcd-compatible keyspace, whose separate keys are all in one MVCC group. Further clients list and
- * watch keys across groups, list keys while unaware of moves (as release 0.1 does), and resend old
- * commands whose slots may have moved.
+ * watch keys across groups, and resend old commands whose slots may have moved.
  */
 public final class ElasticWorkload extends Workload {
 
@@ -90,7 +89,6 @@ public final class ElasticWorkload extends Workload {
     clients.addAll(kvWorkload.clients());
     clients.addAll(mvccWorkload.clients());
     clients.add(new ListClient(world, plan, kvWorkload, random.split()));
-    clients.add(new LegacyListClient(world, plan, kvWorkload.keyHistory, random.split()));
     // Reads from either side of a move, to check that no group exposes slots that it does not
     // serve.
     clients.add(new MisroutedReader(world, plan, metaChecker, random.split()));

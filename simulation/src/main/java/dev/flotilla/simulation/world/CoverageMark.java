@@ -152,7 +152,7 @@ public enum CoverageMark {
   POWER_LOST_IN_TRIM,
   TARGET_DISK_FULL,
 
-  // Clients during moves. An old client is one of release 0.1.
+  // Clients during moves.
   SLOT_MOVING_ANSWERED,
   RETRY_ANSWERED_BY_NEW_OWNER,
   UNSERVED_SLOT_READ,
@@ -161,8 +161,6 @@ public enum CoverageMark {
   WATCH_FOLLOWED_KEY,
   WATCH_RESUMED,
   WATCH_MISSED_CHANGES,
-  OLD_CLIENT_LISTED,
-  OLD_CLIENT_REFUSED,
 
   // Failure detection, and the steps of the planner, which places replicas and leaders. "Gone"
   // means destroyed. The planner evacuates leaders from degraded or paused nodes, repairs
@@ -403,7 +401,7 @@ public enum CoverageMark {
 
   /** Returns whether this mark is hit by an operator's changes to groups and nodes. */
   public boolean needsOperator() {
-    return isBetween(REPLICA_OPENED_WHILE_RUNNING, OLD_CLIENT_REFUSED);
+    return isBetween(REPLICA_OPENED_WHILE_RUNNING, WATCH_MISSED_CHANGES);
   }
 
   public boolean needsPlanner() {

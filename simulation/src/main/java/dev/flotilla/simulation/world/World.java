@@ -47,6 +47,8 @@ public final class World {
   /** The cluster's topology and its nodes' configuration. */
   private final ClusterPlan plan;
 
+  private final int featureLevel;
+
   private final SimulatedNetwork network;
   private final SortedMap<Integer, Host> hosts = new TreeMap<>();
   private final SortedMap<Integer, SortedSet<Integer>> nodesByGroup = new TreeMap<>();
@@ -82,6 +84,7 @@ public final class World {
       Function<World, RunObserver> observer) {
     this.random = new DeterministicRandom(seed);
     this.overlapsRollCalls = seed % 3 == 0;
+    this.featureLevel = seed % 4 == 3 ? Levels.MINIMUM : Levels.NEWEST;
     this.plan = plan;
     this.network =
         new SimulatedNetwork(
@@ -238,6 +241,11 @@ public final class World {
     onStart = onStart.andThen(listener);
   }
 
+  /** Returns the cluster's feature level. Some seeds simulate an upgrade that is not finalized. */
+  public int featureLevel() {
+    return featureLevel;
+  }
+
   /**
    * Gives each balancer process a read cache. A cache validates its entries with roll calls,
    * requests by which a group's replicas confirm their leader and report changed keys. The
@@ -249,7 +257,7 @@ public final class World {
       balancer.onStart(process -> {
         if (!topology().hasMetadataGroup()) {
           // Without a metadata group, set the feature level directly.
-          process.router().learnLevel(Levels.NEWEST);
+          process.router().learnLevel(featureLevel());
         }
         process.openCache();
       });

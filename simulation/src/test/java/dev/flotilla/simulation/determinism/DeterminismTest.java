@@ -66,9 +66,7 @@ final class DeterminismTest {
   private static final Map<String, String> OUTSIDE = new LinkedHashMap<>();
 
   static {
-    OUTSIDE.put("dev/flotilla/raft/RaftNode", "gives the passes of a node threads");
-    OUTSIDE.put("dev/flotilla/raft/RaftNodeBuilder", "opens a real disk and a real network");
-    OUTSIDE.put("dev/flotilla/raft/assembly/NodeAssembly", "opens a real disk and a real network");
+    OUTSIDE.put("dev/flotilla/raft/assembly/RaftNode", "gives the passes of a node threads");
     OUTSIDE.put("dev/flotilla/raft/node/PollingThread", "is a thread");
     OUTSIDE.put("dev/flotilla/raft/env/NioDisk", "is the real disk");
     OUTSIDE.put("dev/flotilla/raft/env/NioDiskFile", "is the real disk");

@@ -8,6 +8,7 @@ import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.WriteBackEngine;
+import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Reply;
@@ -176,7 +177,7 @@ final class CountingCluster {
         new WriteBackEngine(store, Runnable::run, CACHE_BYTES, KvStateMachine.SCANNED_PREFIX);
     KvOptions options =
         new KvOptions(
-            1, world.topology().slots().ranges(group), KvSettings.DEFAULT, () -> Levels.NEWEST);
+            1, world.topology().slots().ranges(group), KvSettings.DEFAULT, SweepMode.PACED);
     machines.add(new KvStateMachine(counting(Cost.WRITTEN_RECORDS, cache), options));
     return machines.getLast();
   }

@@ -34,7 +34,6 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
@@ -178,14 +177,6 @@ class HelmChartTest {
     assertThat(balancer.path("readinessProbe").path("httpGet").path("path").asString(""))
         .isEqualTo("/reachz");
     assertThat(balancer.at("/livenessProbe/httpGet/path").asString("")).isEqualTo("/livez");
-  }
-
-  @ParameterizedTest
-  @CsvSource({"0.4.0,/livez", "v0.3.1-x,/livez", "0.5.0,/reachz", "0.10.0,/reachz", "main,/reachz"})
-  void aBalancerOfAnEarlierReleaseGetsAProbeThatItHas(String tag, String path) throws IOException {
-    Manifests manifests = render("image: {tag: '" + tag + "'}");
-    JsonNode balancer = containerOf(manifests.the("Deployment", "flotilla-balancer"));
-    assertThat(balancer.at("/readinessProbe/httpGet/path").asString("")).isEqualTo(path);
   }
 
   @Test

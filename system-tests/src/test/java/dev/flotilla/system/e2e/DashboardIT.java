@@ -402,7 +402,7 @@ final class DashboardIT {
             const raw = {
               nodes: [{ name: 'a', health: 'healthy' },
                 { name: 'b', health: 'degraded', score: 20, reason: 'it loses packets', orders: ['restarting'] }],
-              placement: { available: true, moreSteps: 2,
+              placement: {  moreSteps: 2,
                 steps: [{ state: 'running', seconds: 75, action: 'move g1', reason: 'b is full' }] },
               backup: { continuous: true, restorableAgeMillis: 300000, targets: [{ name: 't', late: true }] },
             };

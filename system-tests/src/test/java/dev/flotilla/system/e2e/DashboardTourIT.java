@@ -377,13 +377,6 @@ final class DashboardTourIT {
     soon(() -> assertThat(shown()).contains("You may read no keys with", "403 FORBIDDEN"));
   }
 
-  @Test
-  @Order(7)
-  void aBookmarkOfTheSinglePageLeadsToItsPart() {
-    browser.get(balancer + "/#keyspace");
-    soon(() -> assertThat(browser.getCurrentUrl()).isEqualTo(balancer + "/ui/etcd"));
-  }
-
   /**
    * Uses a fake listing that returns short pages, as a real one does when it skips many expired
    * keys.

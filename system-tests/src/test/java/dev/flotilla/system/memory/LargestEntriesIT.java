@@ -151,7 +151,7 @@ final class LargestEntriesIT {
   void aDirectoryWhoseDeleteEndedThePreviousReleaseOpens() throws Exception {
     Release previous = Release.previous();
     try (SmallestNode node = new SmallestNode(temp.resolve("data"), previous)) {
-      KeyspaceShapes shapes = new KeyspaceShapes(node, random, Levels.V0_7);
+      KeyspaceShapes shapes = new KeyspaceShapes(node, random, Levels.MINIMUM);
       shapes.putKeys(600, 1, 3_600);
       long full = shapes.state().getRevision();
       var _ = node.send(SmallestNode.KEYSPACE, shapes.numbered(KeyspaceShapes.deleteAll(false)));

@@ -168,7 +168,7 @@ final class StoredDataTest {
       Awaitility.await("the cluster is finalized")
           .atMost(PATIENCE)
           .untilAsserted(() -> run("upgrade", "finalize", "-c", data));
-      assertThat(run("upgrade", "-c", data)).contains("level 8");
+      assertThat(run("upgrade", "-c", data)).contains("level " + Levels.NEWEST);
       Awaitility.await("every group, meta and etcd too, takes writes")
           .atMost(PATIENCE)
           .untilAsserted(() -> assertThat(run("health", "-c", balancer)).contains("meta", "etcd"));

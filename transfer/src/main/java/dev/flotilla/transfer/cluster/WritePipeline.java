@@ -66,21 +66,14 @@ final class WritePipeline {
 
   private final StoreConnection cluster;
 
-  /** Whether the cluster's version supports transactions. */
-  private final boolean hasTransactions;
-
   private final BiConsumer<SourceKey, KvAnswer> responseHandler;
   private final Queue<List<Write>> inFlight = new ArrayDeque<>();
   private final Set<ByteString> pendingKeys = new HashSet<>();
   private List<Write> batch = new ArrayList<>();
   private long batchBytes;
 
-  WritePipeline(
-      StoreConnection cluster,
-      boolean hasTransactions,
-      BiConsumer<SourceKey, KvAnswer> responseHandler) {
+  WritePipeline(StoreConnection cluster, BiConsumer<SourceKey, KvAnswer> responseHandler) {
     this.cluster = cluster;
-    this.hasTransactions = hasTransactions;
     this.responseHandler = responseHandler;
   }
 
@@ -108,7 +101,7 @@ final class WritePipeline {
     if (inFlight.size() == MAX_BATCHES_IN_FLIGHT) {
       await(inFlight.remove());
     }
-    boolean needsTransactions = hasTransactions && !cluster.batchesWrites();
+    boolean needsTransactions = !cluster.batchesWrites();
     List<Write> single = new ArrayList<>();
     Map<Integer, List<Write>> byGroup = new HashMap<>();
     for (Write write : batch) {

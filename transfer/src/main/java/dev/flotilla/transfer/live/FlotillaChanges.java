@@ -11,7 +11,6 @@ import dev.flotilla.transfer.resp.RedisLink;
 import dev.flotilla.transfer.resp.RedisServerException.Cause;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -40,18 +39,11 @@ public final class FlotillaChanges implements ChangeFeed {
   private final Watches watches;
   private final RedisScope scope;
   private final KeyInterval keys;
-  private final boolean reportsExpiryChanges;
   private @Nullable Subscription subscription;
   private ChangeBatch batch = new ChangeBatch(0);
   private long maxBytes;
 
-  /**
-   * Creates a feed. {@code reportsExpiryChanges} means that watches also report a change of only a
-   * key's expiry time.
-   */
-  public FlotillaChanges(
-      Positions positions, Watches watches, boolean reportsExpiryChanges, RedisScope scope) {
-    this.reportsExpiryChanges = reportsExpiryChanges;
+  public FlotillaChanges(Positions positions, Watches watches, RedisScope scope) {
     this.positions = positions;
     this.watches = watches;
     this.scope = scope;
@@ -66,13 +58,6 @@ public final class FlotillaChanges implements ChangeFeed {
   public void subscribe(long maxBytes) {
     this.maxBytes = maxBytes;
     skipToNow();
-  }
-
-  @Override
-  public Optional<String> unreliableReason() {
-    return reportsExpiryChanges
-        ? Optional.empty()
-        : Optional.of("watching expiry times needs balancers of 0.6 and flotilla upgrade finalize");
   }
 
   /** Returns true: changes to a stream's consumer groups, such as by XACK, are reported too. */

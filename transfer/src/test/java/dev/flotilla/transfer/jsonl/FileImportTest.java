@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.transfer.Copier;
 import dev.flotilla.transfer.CopyProgress;
 import dev.flotilla.transfer.CopyReport;
@@ -47,7 +46,6 @@ class FileImportTest {
       KvAnswer.Failed.unanswered(1, 1, KvAnswer.FailureCode.TIMEOUT, true, "no answer");
 
   private Function<KvRequest, KvAnswer> answers = _ -> APPLIED;
-  private int level = Levels.NEWEST;
   private boolean isDirect = true;
   private final List<KvRequest> sent = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
@@ -90,8 +88,7 @@ class FileImportTest {
     }
     Copier.copy(
         source,
-        new StoreTarget(
-            cluster, level, true, clock, new Random(1), ScratchFiles.ofSystem(), report),
+        new StoreTarget(cluster, true, new Random(1), ScratchFiles.ofSystem(), report),
         CopyProgress.silent());
     return report.written();
   }
@@ -351,33 +348,12 @@ class FileImportTest {
     assertThat(sent).hasSize(direct ? 3 : 4);
   }
 
-  @Test
-  void consumerGroupsAreNotWrittenBelowTheirLevel() {
-    level = Levels.V0_4;
-
-    assertThatThrownBy(() ->
-            written(
-                "{'key':'s','type':'stream','elements':[{'group':'g','last_id':'0-0'}]}"
-                    .replace('\'', '"')))
-        .hasMessageContaining("level 6");
-    assertThat(sent).isEmpty();
-  }
-
   private static String hashWith(String... deadlines) {
     return Stream.of(deadlines)
         .map(at -> "{\"field\":\"f%s\",\"value\":\"v\",\"expires_at_millis\":%s}".formatted(at, at))
         .collect(
             Collectors.joining(
                 ",", "{\"key\":\"redis/0/h\",\"type\":\"hash\",\"elements\":[", "]}"));
-  }
-
-  @Test
-  void belowLevel7ExpiredFieldsStayGoneAndLostDeadlinesAreNamed() throws Exception {
-    level = Levels.V0_5;
-    assertThat(written(hashWith("1700000000000"))).isZero();
-    assertThat(written(hashWith("1700000000000", "1900000000000"))).isOne();
-    assertThat(sent.toString()).contains("f1900000000000").doesNotContain("f1700000000000");
-    assertThat(warnings).singleElement().asString().contains("flotilla upgrade finalize");
   }
 
   @Test

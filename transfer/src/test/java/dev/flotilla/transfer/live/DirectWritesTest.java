@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.transfer.cluster.StoreConnection;
 import dev.flotilla.transfer.cluster.StoreTarget;
 import dev.flotilla.transfer.file.ScratchFiles;
@@ -46,13 +45,7 @@ final class DirectWritesTest {
   private final DirectWrites writes =
       new DirectWrites(report ->
           new StoreTarget(
-              cluster,
-              Levels.NEWEST,
-              false,
-              () -> 0,
-              new SplittableRandom(1),
-              ScratchFiles.ofSystem(),
-              report));
+              cluster, false, new SplittableRandom(1), ScratchFiles.ofSystem(), report));
 
   @AutoClose private ScriptedRedis source;
   @AutoClose private RedisLink link;

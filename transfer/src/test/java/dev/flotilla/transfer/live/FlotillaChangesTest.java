@@ -38,7 +38,6 @@ class FlotillaChangesTest {
               watches.add(listener);
               return () -> {};
             },
-            /* reportsExpiryChanges= */ true,
             new RedisScope(null, "", null));
     changes.subscribe(1 << 20);
     event.setFlushed(true).getKvBuilder().setKey(ByteString.copyFromUtf8(key));

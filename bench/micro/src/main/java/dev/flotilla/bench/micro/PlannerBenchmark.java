@@ -71,7 +71,7 @@ public class PlannerBenchmark extends MicroBenchmark {
       Collections.shuffle(voters, random);
       addGroup(id, voters);
     }
-    put(StateKeys.FEATURE_LEVEL, ClusterLevel.newBuilder().setLevel(Levels.V0_3));
+    put(StateKeys.FEATURE_LEVEL, ClusterLevel.newBuilder().setLevel(Levels.NEWEST));
     List<Integer> owners = IntStream.range(0, Slots.COUNT).mapToObj(i -> i % GROUPS + 1).toList();
     put(StateKeys.SLOTS, ClusterLayout.newBuilder().setEpoch(1).addAllSlotOwners(owners));
     state = ClusterState.of(new MetaCopy(1, records)).orElseThrow();

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The linearizable read cache of one event loop, validated by roll calls. Only that loop may use an
- * instance. Roll calls need the feature level of release 0.5.
+ * instance.
  *
  * <p>A round is one roll call of one group. The rounds of all groups begin together, so that each
  * node gets one message for all of them. A slow group delays the others only until the next
@@ -201,7 +201,7 @@ public final class RollCalls {
   /** Finds the keys' groups. Returns false if roll calls cannot serve them. */
   private boolean locate(Lookup lookup) {
     Layout layout = layout();
-    if (layout.level() < Levels.V0_5
+    if (layout.level() < Levels.MINIMUM
         || lookup.keys.isEmpty()
         || lookup.keys.size() > Lookup.MAX_KEYS) {
       return false;
@@ -337,10 +337,6 @@ public final class RollCalls {
       return null;
     }
     CachedRecord record = cache.read(address, hash, key);
-    if (layout.level() < Levels.V0_5) {
-      // Keys expire by the group's replicated clock, which is unknown without roll calls.
-      return record.expiresAtMillis() == 0 ? record : null;
-    }
     keepWarm(group, SPECULATIVE_REFRESH_NANOS, now);
     boolean isCurrent = group.groupCache.wasRefreshedAfter(now - WARM_NANOS);
     if (!isCurrent || record.isExpired(group.groupCache.latestMillis(now))) {
@@ -359,9 +355,6 @@ public final class RollCalls {
   /** Returns whether the key's group recently had no reservations for a write to yield to. */
   public boolean isUnreserved(ByteString key) {
     Layout layout = layout();
-    if (layout.level() < Levels.V0_5) {
-      return false;
-    }
     GroupRollCaller group = ownerOf(key, layout);
     long now = now();
     keepWarm(group, SPECULATIVE_REFRESH_NANOS, now);
@@ -414,10 +407,7 @@ public final class RollCalls {
 
   /** Runs background rounds in the key's group for a while, so that its silence is noticed. */
   public void monitor(ByteString key) {
-    Layout layout = layout();
-    if (layout.level() >= Levels.V0_5) {
-      keepWarm(ownerOf(key, layout), SPECULATIVE_REFRESH_NANOS, now());
-    }
+    keepWarm(ownerOf(key, layout()), SPECULATIVE_REFRESH_NANOS, now());
   }
 
   /** Calls the listener on the event loop when a group has become silent. */

@@ -18,7 +18,7 @@ public interface LevelSource {
         }
       };
 
-  /** Returns whether the router knows the cluster's level. Until then, it assumes the lowest. */
+  /** Returns whether the router knows the cluster's level. */
   boolean isKnown();
 
   /**

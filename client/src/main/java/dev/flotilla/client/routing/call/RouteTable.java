@@ -103,8 +103,8 @@ final class RouteTable implements LiveLayout {
       return;
     }
     SortedMap<Integer, GroupRoute> routes = new TreeMap<>();
-    if (next.level() < Levels.V0_2) {
-      // Groups cannot be removed before release 0.2, so keep those that the new layout omits.
+    if (next.level() <= Levels.FIRST) {
+      // Such a layout may not list every group, so keep those that it omits.
       routes.putAll(state.routes);
     }
     for (GroupView group : next.groups()) {
@@ -119,20 +119,14 @@ final class RouteTable implements LiveLayout {
     requireKnownGroups(next.slots(), routes.keySet());
     publish(
         new Layout(
-            known.clusterId(),
-            next.slots(),
-            List.of(),
-            Math.max(known.level(), next.level()),
-            known.movesAllowed() || next.movesAllowed()),
+            known.clusterId(), next.slots(), List.of(), Math.max(known.level(), next.level())),
         routes);
   }
 
   synchronized void learnLevel(int level) {
     Layout known = state.layout;
     if (level > known.level()) {
-      publish(
-          new Layout(known.clusterId(), known.slots(), List.of(), level, known.movesAllowed()),
-          state.routes);
+      publish(new Layout(known.clusterId(), known.slots(), List.of(), level), state.routes);
     }
   }
 
@@ -175,9 +169,7 @@ final class RouteTable implements LiveLayout {
     }
     nodes.setAddresses(addresses);
     Layout before = state.layout;
-    Layout after =
-        new Layout(
-            layout.clusterId(), layout.slots(), groups, layout.level(), layout.movesAllowed());
+    Layout after = new Layout(layout.clusterId(), layout.slots(), groups, layout.level());
     state = new State(after, new LinkedHashMap<>(routes));
     if (!after.equals(before)) {
       List.copyOf(listeners).forEach(listener -> listener.accept(after));

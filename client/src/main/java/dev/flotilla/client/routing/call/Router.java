@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends each request to the leader of the group that owns its key's slot, or of the named keyspace.
  * {@link #learn(Layout)} supplies each new layout, and requests in flight follow their slots. A
- * request that needs a higher feature level is rejected.
+ * request waits until the feature level is known, and is rejected if it needs a higher one.
  */
 public final class Router implements KvService, MvccService, LiveLayout {
   final RouteTable table;
@@ -129,7 +129,6 @@ public final class Router implements KvService, MvccService, LiveLayout {
     ReadCaches cached = caches;
     if (cached != null
         && request instanceof KvRequest.Read read
-        && layout().level() >= Levels.V0_5
         && CachedCall.isEligible(read, timeoutNanos(call))) {
       return new CachedCall(this, read, withTimeout(call)).start(cached);
     }
@@ -138,7 +137,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
 
   /**
    * Makes linearizable single-key reads try the balancer's record caches before querying the
-   * leader. Cached reads require the feature level of release 0.5.
+   * leader.
    */
   public void setReadCaches(ReadCaches readCaches) {
     caches = readCaches;
@@ -207,8 +206,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
 
   @Override
   public boolean knowsLevel() {
-    // The lowest level, V0_1, is also the default until the cluster has reported one.
-    return layout().level() > Levels.V0_1 || levels.isKnown();
+    return layout().level() != Levels.UNKNOWN || levels.isKnown();
   }
 
   @Override
@@ -217,9 +215,9 @@ public final class Router implements KvService, MvccService, LiveLayout {
   }
 
   /**
-   * Combines the writes to a group into few commands, if the feature level allows it. Groups
-   * deduplicate whole commands by sequence number, so writes whose numbers the caller supplies stay
-   * separate: the caller's retry could be combined differently, and would not be recognized.
+   * Combines the writes to a group into few commands. Groups deduplicate whole commands by sequence
+   * number, so writes whose numbers the caller supplies stay separate: the caller's retry could be
+   * combined differently, and would not be recognized.
    */
   @Override
   public List<CompletableFuture<KvAnswer>> executeAll(
@@ -272,8 +270,17 @@ public final class Router implements KvService, MvccService, LiveLayout {
 
   @Override
   public CompletableFuture<MvccAnswer> execute(MvccRequest request, CallOptions call) {
-    return execute(
-        table.route(request.group()), new KeyspaceRequest(request, layout().level()), call);
+    GroupRoute route = table.route(request.group());
+    int level = layout().level();
+    KeyspaceRequest encoded = new KeyspaceRequest(request, Math.max(Levels.MINIMUM, level));
+    // The metadata group stays reachable, because it tells when the level has risen.
+    if (level != Levels.UNKNOWN
+        && level < Levels.MINIMUM
+        && route != null
+        && !route.name.equals(GroupView.META)) {
+      return reject(encoded, route.id, FailureCode.UNAVAILABLE, Levels.belowMinimum(level));
+    }
+    return execute(route, encoded, call);
   }
 
   /** Executes an encoded request. Always completes normally, by the deadline or shortly after. */
@@ -354,7 +361,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
 
   /** Adopts a slot table of the same or a newer epoch. Fails as {@link #learn(Layout)} does. */
   public void learn(SlotTable slots) {
-    learn(new Layout(layout().clusterId(), slots, List.of()));
+    learn(new Layout(layout().clusterId(), slots, List.of(), Levels.UNKNOWN));
   }
 
   /**

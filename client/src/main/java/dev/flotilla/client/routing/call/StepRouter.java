@@ -47,10 +47,6 @@ public final class StepRouter {
     return router.slots();
   }
 
-  public int featureLevel() {
-    return router.layout().level();
-  }
-
   /** Returns the newest known term of a group, or 0 if none is known. */
   public long term(int group) {
     return router.leaders.term(group);

@@ -6,7 +6,6 @@ import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.proto.client.v1.Reply;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
@@ -75,12 +74,9 @@ public record KeyspaceRequest(MvccRequest request, int level) implements GroupRe
           throw new IllegalArgumentException("a command without an identity could not be retried");
         }
         Command.Builder command = execute.command().toBuilder();
-        // The level enables behavior that release 0.1 lacks, such as recording which user created a
-        // lease. Replicas take the level from the command rather than from the cluster, so that an
+        // Replicas take the level from the command rather than from the cluster, so that an
         // entry logged before an upgrade has the same result when it is replayed afterwards.
-        if (level >= Levels.V0_2) {
-          command.setLevel(level);
-        }
+        command.setLevel(level);
         if (command.hasGrantLease() && command.getGrantLease().getId() == 0) {
           command.getGrantLeaseBuilder().setId(leaseId(identity));
         }

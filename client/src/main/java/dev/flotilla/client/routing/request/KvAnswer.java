@@ -218,8 +218,7 @@ public sealed interface KvAnswer extends GroupAnswer {
    * @param value the value, or null if it was not requested, is too large for a scan, or is not a
    *     string
    * @param collectionBytes the size of a Redis collection, including its name and its separately
-   *     stored B+tree pages; 0 for a string, or if the node runs release 0.4, which does not report
-   *     it
+   *     stored B+tree pages; 0 for a string
    * @param clockMillis the group's clock, or 0 if the key has come through a balancer
    */
   record Key(

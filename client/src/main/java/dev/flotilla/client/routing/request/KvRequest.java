@@ -10,7 +10,6 @@ import dev.flotilla.proto.kv.v1.ListDueKeys;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.SizeStep;
 import dev.flotilla.proto.kv.v1.SlotRun;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.KeyRangeAccess;
 import dev.flotilla.proto.operation.Operation;
@@ -275,12 +274,7 @@ public sealed interface KvRequest {
 
     /** Returns why no cluster would execute this transaction, or null if it may be sent. */
     public KvAnswer.@Nullable OpFailed validate() {
-      return validate(Levels.NEWEST);
-    }
-
-    /** Like {@link #validate()}, for a cluster at the given feature level. */
-    public KvAnswer.@Nullable OpFailed validate(int level) {
-      return TxnValidation.validate(this, TxnLimits.maxBytes(level));
+      return TxnValidation.validate(this, TxnLimits.MAX_BYTES);
     }
 
     /** Returns whether the answer says that a larger {@link #maxValueBytes} would help. */

@@ -4,7 +4,6 @@ import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
-import dev.flotilla.proto.operation.CommandOperation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -46,7 +45,7 @@ public interface KvService {
 
   /** Returns whether {@link #executeAll} may put several such writes into one command. */
   default boolean combinesWrites(CallOptions options) {
-    return options.identity() == null && layout().level() >= CommandOperation.BATCH.level();
+    return options.identity() == null;
   }
 
   /**
@@ -62,7 +61,7 @@ public interface KvService {
   /** Returns the newest known layout, without sending a request. */
   Layout layout();
 
-  /** Returns whether the layout's feature level came from the cluster, and is not the default. */
+  /** Returns whether the layout's feature level came from the cluster. */
   default boolean knowsLevel() {
     return true;
   }

@@ -11,7 +11,6 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Delete;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
@@ -158,11 +157,7 @@ public final class RangeDelete {
           KeyInterval remaining = next == null ? null : range.startingAt(next);
           CompletableFuture<KvAnswer> prefetched =
               prefetches && remaining != null ? list(remaining, limit, options) : null;
-          // Batches would overrun watchers unless throttle() slows them down. That method needs the
-          // groups to report their watchers, which all do only from release 0.6 on.
-          boolean batches =
-              service.combinesWrites(options) && service.layout().level() >= Levels.V0_6;
-          return (batches
+          return (service.combinesWrites(options)
                   ? deleteByGroup(page.keys(), options)
                   : delete(page.keys(), /* batches= */ false, options))
               .thenCompose(deleted -> {

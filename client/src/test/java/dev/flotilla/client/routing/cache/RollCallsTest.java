@@ -15,7 +15,6 @@ import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Voter;
 import dev.flotilla.proto.kv.v1.JournalRecord;
 import dev.flotilla.proto.kv.v1.ValueType;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.slot.Slots;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -110,16 +109,8 @@ class RollCallsTest {
   }
 
   @Test
-  void belowTheRequiredFeatureLevelNoRollCallIsSent() {
-    scene.assign(slot -> 1, Levels.V0_4);
-    assertThat(scene.read("a").result).isEqualTo(MISSED);
-    scene.pass(100);
-    assertThat(scene.open).isEmpty();
-  }
-
-  @Test
   void aCrossGroupReadUsesOnlyRecordsCachedBeforeItsRound() {
-    scene.assign(slot -> slot == Slots.of(A) ? 1 : 2, Levels.V0_5);
+    scene.assign(slot -> slot == Slots.of(A) ? 1 : 2);
     Read read = scene.read("a", "b");
     for (int node : List.of(1, 2, 1, 2)) {
       scene.answer(node);
@@ -131,7 +122,7 @@ class RollCallsTest {
 
   @Test
   void aReadOfTwoGroupsGivesUpOnAKeyThatKeepsChanging() {
-    scene.assign(slot -> slot == Slots.of(A) ? 1 : 2, Levels.V0_5);
+    scene.assign(slot -> slot == Slots.of(A) ? 1 : 2);
     Read read = scene.read("a", "b");
     for (int answers = 0; answers < 12; answers++) {
       scene.write("a", "v" + answers);
@@ -226,7 +217,7 @@ class RollCallsTest {
 
   @Test
   void aSilentGroupHoldsOthersUpOnlyUntilTheNextCheck() {
-    scene.assign(slot -> slot == Slots.of(A) ? 1 : 2, Levels.V0_5);
+    scene.assign(slot -> slot == Slots.of(A) ? 1 : 2);
     scene.read("a");
     scene.open.clear();
     Read other = scene.read("b");
@@ -267,10 +258,10 @@ class RollCallsTest {
     Reply.Builder late = scene.replyTo(old);
     scene.answer(2);
     scene.pass(50);
-    scene.assign(slot -> 2, Levels.V0_5);
+    scene.assign(slot -> 2);
     scene.write("b", "new");
     assertThat(scene.get("a")).isEqualTo("1");
-    scene.assign(slot -> 1, Levels.V0_5);
+    scene.assign(slot -> 1);
     elect(2);
     assertThat(scene.get("a")).isEqualTo("1");
     scene.deliver(old, late);

@@ -21,7 +21,6 @@ import dev.flotilla.proto.client.v1.Voter;
 import dev.flotilla.proto.kv.v1.JournalPage;
 import dev.flotilla.proto.kv.v1.JournalRecord;
 import dev.flotilla.proto.kv.v1.ReadJournal;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.slot.KeyHash;
 import dev.flotilla.slot.Slots;
 import java.time.Duration;
@@ -104,7 +103,7 @@ final class RollScene implements LiveLayout, NodeConnections {
           CacheEvents.NONE);
 
   private final List<String> changes = new ArrayList<>();
-  private Layout layout = layout(slot -> 1, Levels.V0_5);
+  private Layout layout = layout(slot -> 1);
 
   /** Returns voters in which node n has the incarnation 100 + n. */
   static List<Voter> voters(int... nodes) {
@@ -113,16 +112,16 @@ final class RollScene implements LiveLayout, NodeConnections {
         .toList();
   }
 
-  private static Layout layout(IntUnaryOperator owners, int level) {
+  private static Layout layout(IntUnaryOperator owners) {
     SlotTable slots =
         SlotTable.ofOwners(IntStream.range(0, Slots.COUNT).map(owners).boxed().toList(), 1);
     List<GroupView> groups =
         Stream.of(1, 2).map(id -> new GroupView(id, "g" + id, GroupKind.KV, List.of())).toList();
-    return new Layout("", slots, groups, level, true);
+    return new Layout("", slots, groups);
   }
 
-  void assign(IntUnaryOperator owners, int level) {
-    layout = layout(owners, level);
+  void assign(IntUnaryOperator owners) {
+    layout = layout(owners);
   }
 
   void write(String key, String value) {

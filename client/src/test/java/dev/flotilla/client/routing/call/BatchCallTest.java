@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RetryPolicy;
-import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.client.routing.call.FakeNodes.Asked;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
@@ -18,7 +16,6 @@ import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.level.Levels;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,13 +45,8 @@ class BatchCallTest extends RouterScene {
   @BeforeEach
   void findTheLeader() {
     warmUp(LEADER, TERM);
-    atLevel(Levels.V0_3);
     nodes.effects = 0;
     counters.finished = 0;
-  }
-
-  private void atLevel(int level) {
-    router.learn(new Layout("", router.slots(), router.layout().groups(), level, false));
   }
 
   private static KvRequest write(int number, int valueBytes) {
@@ -108,15 +100,6 @@ class BatchCallTest extends RouterScene {
     answers(List.of(small, small, take, small, small, write(0, BatchCall.MAX_BYTES), small, small));
 
     assertThat(sizes()).containsExactly(2, UNBATCHED, 2, UNBATCHED, 2);
-  }
-
-  @Test
-  void noBatchIsSentWhileAnOlderNodeMayRun() {
-    router = router(RouterOptions.defaults());
-    atLevel(Levels.V0_2);
-
-    assertThat(answers(writes(3))).hasOnlyElementsOfType(KvAnswer.Written.class);
-    assertThat(sizes()).containsOnly(UNBATCHED);
   }
 
   @Test

@@ -6,7 +6,6 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
-import dev.flotilla.proto.level.Levels;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -16,7 +15,6 @@ final class CachedCallTest extends RouterScene {
 
   private CompletableFuture<KvAnswer> read(KvRequest.Consistency consistency) {
     warmUp(1, 1);
-    router.learnLevel(Levels.V0_5);
     router.setReadCaches(unused -> tries++); // a cache that never answers
     return router.execute(
         KvRequest.Read.ofValue(bytes("k"), 100, consistency), CallOptions.DEFAULT);

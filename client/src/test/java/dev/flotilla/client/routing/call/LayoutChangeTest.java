@@ -58,8 +58,7 @@ final class LayoutChangeTest extends RouterScene {
                     GroupKind.KV,
                     List.of(new GroupView.Member(LATER_NODE, address(LATER_NODE)))))
             .toList(),
-        Levels.V0_2,
-        true);
+        Levels.NEWEST);
   }
 
   @BeforeEach
@@ -81,7 +80,7 @@ final class LayoutChangeTest extends RouterScene {
     router.learn(layout(6, LATER, LATER, 3));
 
     assertThat(seen).containsExactly(List.of(GROUP), List.of(GROUP, LATER), List.of(LATER));
-    assertThat(router.layout().level()).isEqualTo(Levels.V0_2);
+    assertThat(router.layout().level()).isEqualTo(Levels.NEWEST);
   }
 
   @Test
@@ -107,8 +106,7 @@ final class LayoutChangeTest extends RouterScene {
     Layout sent = layout(6, LATER, GROUP, LATER);
     Layout received = Layout.of(sent.toProto());
     assertThat(received.toProto()).isEqualTo(sent.toProto());
-    assertThat(received.level()).isEqualTo(Levels.V0_2);
-    assertThat(received.movesAllowed()).isTrue();
+    assertThat(received.level()).isEqualTo(Levels.NEWEST);
   }
 
   @Test

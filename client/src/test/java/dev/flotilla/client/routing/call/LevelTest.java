@@ -17,11 +17,15 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.MvccAnswer;
+import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
@@ -50,7 +54,9 @@ final class LevelTest implements NodeConnections, NodeConnections.NodeChannel {
           Tables.of(5, 1),
           List.of(
               new GroupView(1, "g1", GroupKind.KV, MEMBERS),
-              new GroupView(2, GroupView.META, GroupKind.MVCC, MEMBERS)));
+              new GroupView(3, "etcd", GroupKind.MVCC, MEMBERS),
+              new GroupView(2, GroupView.META, GroupKind.MVCC, MEMBERS)),
+          Levels.UNKNOWN);
 
   private final ManualTime time = new ManualTime();
   private final RouterEnvironment environment = new RouterEnvironment(time, time, new Random(1));
@@ -90,8 +96,8 @@ final class LevelTest implements NodeConnections, NodeConnections.NodeChannel {
   }
 
   @Test
-  void aTransactionRightAfterFinalizingRuns() {
-    store(Levels.V0_3);
+  void aTransactionRightAfterTheLevelHasRisenRuns() {
+    store(Levels.MINIMUM - 1);
     follow();
     store(Levels.NEWEST);
 
@@ -102,8 +108,8 @@ final class LevelTest implements NodeConnections, NodeConnections.NodeChannel {
   }
 
   @Test
-  void requestsBeforeFinalizingFailFastAndShareOneLevelLookup() {
-    store(Levels.V0_3);
+  void requestsBelowTheMinimumLevelFailFastAndShareOneLevelLookup() {
+    store(Levels.MINIMUM - 1);
     follow();
 
     List<CompletableFuture<KvAnswer>> answers =
@@ -111,32 +117,53 @@ final class LevelTest implements NodeConnections, NodeConnections.NodeChannel {
     time.pass(Duration.ofMillis(10));
 
     assertThat(answers)
-        .allSatisfy(it -> assertThat(failed(it).message()).contains("level 4", "finalize"));
+        .allSatisfy(
+            it -> assertThat(failed(it).message()).contains("at level 7", "upgrade its nodes"));
     assertThat(readsOfTheLevel).isEqualTo(1);
   }
 
   @Test
   void withoutMetaTheLastKnownLevelCountsAfterASecond() {
-    store(Levels.V0_3);
+    store(Levels.MINIMUM - 1);
     follow();
     metaIsDown = true;
 
     CompletableFuture<KvAnswer> answer = transact(Duration.ofSeconds(4));
     time.pass(Duration.ofMillis(1_010));
 
-    assertThat(failed(answer).message()).contains("level 4");
+    assertThat(failed(answer).message()).contains("at level 7");
   }
 
   @Test
-  void aClusterOfTheFirstReleaseStoresNoLevelAndIsToldToFinalize() {
-    store(Levels.V0_1);
+  void aClusterOfTheFirstReleaseStoresNoLevelAndIsRefused() {
+    store(Levels.FIRST);
     meta.remove("layout/level");
     follow();
 
     CompletableFuture<KvAnswer> answer = transact(Duration.ofSeconds(4));
     time.pass(Duration.ofMillis(10));
 
-    assertThat(failed(answer).message()).contains("level 2", "finalize");
+    assertThat(failed(answer).message()).contains("at level 2");
+  }
+
+  @Test
+  void noPlainWriteOrKeyspaceRequestReachesAClusterBelowTheMinimumLevel() {
+    store(Levels.MINIMUM - 1);
+    follow();
+    CompletableFuture<KvAnswer> write =
+        router.execute(
+            new KvRequest.Write(
+                Command.newBuilder().setPut(Put.newBuilder().setKey(ByteString.copyFromUtf8("k")))),
+            CallOptions.DEFAULT);
+    CompletableFuture<MvccAnswer> read =
+        router.execute(
+            new MvccRequest.Read(
+                3, Query.getDefaultInstance(), KvRequest.Consistency.LINEARIZABLE, 0, false),
+            CallOptions.DEFAULT);
+    time.pass(Duration.ofMillis(10));
+
+    assertThat(failed(write).message()).contains("at level 7");
+    assertThat(read.getNow(null)).asString().contains("at level 7");
   }
 
   private void follow() {

@@ -30,10 +30,4 @@ final class KeyspaceRequestTest {
     assertThat(id(1, 1)).as("another attempt").isEqualTo(id(1, 1));
     assertThat(grant(-7, 2, 1, 1).getGrantLease().getId()).isEqualTo(-7);
   }
-
-  @Test
-  void theLevelIsSentOnlyWhenEveryReplicaKnowsIt() throws IOException {
-    assertThat(grant(7, 2, 1, 1).getLevel()).isZero();
-    assertThat(grant(7, 3, 1, 1).getLevel()).isEqualTo(3);
-  }
 }

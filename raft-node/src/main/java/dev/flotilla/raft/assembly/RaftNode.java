@@ -1,4 +1,4 @@
-package dev.flotilla.raft;
+package dev.flotilla.raft.assembly;
 
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.proto.client.v1.Outcome;
@@ -7,11 +7,19 @@ import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
 import dev.flotilla.proto.task.NodeBudget;
+import dev.flotilla.raft.ClientChannel;
+import dev.flotilla.raft.FatalHandler;
+import dev.flotilla.raft.NodeEnvironment;
+import dev.flotilla.raft.NodeEvents;
+import dev.flotilla.raft.NodeHandler;
+import dev.flotilla.raft.NodeMetrics;
+import dev.flotilla.raft.NodeOptions;
+import dev.flotilla.raft.ReplicaSpec;
+import dev.flotilla.raft.RequestFailedException;
+import dev.flotilla.raft.node.NodeRuntime;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.ServiceLoader;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -23,8 +31,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A Raft node, which hosts replicas of any number of groups with one shared write-ahead log, and
- * owns the threads that run them. {@link #builder} creates a node with defaults, and {@link #start}
- * takes all dependencies explicitly.
+ * owns the threads that run them.
  */
 public final class RaftNode implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RaftNode.class);
@@ -33,33 +40,14 @@ public final class RaftNode implements AutoCloseable {
   private static final long DRAIN_GRACE_MILLIS = 500;
 
   private final NodeOptions options;
-  private final NodeProvider.Node runtime;
-  private final Runnable stop;
+  private final NodeThreads threads;
+  private final NodeRuntime runtime;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  RaftNode(NodeOptions options, NodeProvider.Running running) {
+  private RaftNode(NodeOptions options, NodeThreads threads) {
     this.options = options;
-    this.runtime = running.node();
-    this.stop = running.stop();
-  }
-
-  /** Returns the node's implementation, which is loaded as a service to avoid a package cycle. */
-  static NodeProvider provider() {
-    return ServiceLoader.load(NodeProvider.class, NodeProvider.class.getClassLoader())
-        .findFirst()
-        .orElseThrow(() ->
-            new IllegalStateException(
-                "the jar lacks META-INF/services/" + NodeProvider.class.getName()));
-  }
-
-  /**
-   * Returns a builder for a node on a real disk and network.
-   *
-   * @param addresses the host:port of every node of the cluster, including this one, by node id
-   * @param directory this node's data directory, which is created if it is missing
-   */
-  public static RaftNodeBuilder builder(int node, Map<Integer, String> addresses, Path directory) {
-    return new RaftNodeBuilder(node, addresses, directory);
+    this.threads = threads;
+    this.runtime = threads.runtime;
   }
 
   /**
@@ -72,7 +60,7 @@ public final class RaftNode implements AutoCloseable {
   public static RaftNode start(
       NodeOptions options, NodeEnvironment env, List<ReplicaSpec> replicas, FatalHandler fatal)
       throws IOException {
-    return new RaftNode(options, provider().start(options, env, replicas, fatal));
+    return new RaftNode(options, NodeThreads.start(options, env, replicas, fatal));
   }
 
   /**
@@ -214,14 +202,6 @@ public final class RaftNode implements AutoCloseable {
     return runtime;
   }
 
-  /**
-   * Returns a future that completes once a call of {@link NodeHandler#bootstrap} has made this
-   * node's empty replicas create their groups.
-   */
-  public CompletableFuture<Void> bootstrapRequested() {
-    return runtime.bootstrapRequested();
-  }
-
   public NodeEvents events() {
     return runtime.events();
   }
@@ -262,7 +242,7 @@ public final class RaftNode implements AutoCloseable {
   @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {
-      stop.run();
+      var _ = threads.stop();
     }
   }
 }
