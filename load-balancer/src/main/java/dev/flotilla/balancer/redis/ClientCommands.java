@@ -46,84 +46,62 @@ final class ClientCommands {
     this.clients = clients;
   }
 
-  void register(LocalCommands local) {
-    registerCommon(local);
-    local.add(
-        "CLIENT|NO-TOUCH (ON | OFF)",
-        3,
-        "Fails while a quota evicts Redis keys, because each read then counts as a use.",
-        this::setNoTouch,
-        DEFAULT_FLAGS);
+  void register(LocalCommands api) {
+    registerCommon(api);
+    api.define(
+            "CLIENT|NO-TOUCH (ON | OFF)",
+            "Fails while a quota evicts Redis keys, because each read then counts as a use.")
+        .traits(DEFAULT_FLAGS)
+        .runs(this::setNoTouch);
   }
 
   /** Registers the subcommands that do not concern keys. The Sentinel port offers these too. */
-  void registerCommon(LocalCommands local) {
-    local.table().group(CommandGroup.CONNECTION).container("CLIENT", "Manages connections.");
-    local.add(
-        "CLIENT|ID",
-        2,
-        "Returns the connection's id.",
-        (client, _) -> Reply.integer(client.id),
-        DEFAULT_FLAGS);
-    local.add(
-        "CLIENT|GETNAME",
-        2,
-        "Returns the connection's name.",
-        (client, _) -> client.name.isEmpty() ? Reply.NULL : Reply.bulk(client.name),
-        DEFAULT_FLAGS);
-    local.add(
-        "CLIENT|SETNAME connection-name",
-        3,
-        "Sets the connection's name.",
-        ClientCommands::setName,
-        DEFAULT_FLAGS);
-    local.add(
-        "CLIENT|SETINFO (LIB-NAME libname | LIB-VER libver)",
-        4,
-        "Sets the client library's name or version.",
-        ClientCommands::setInfo,
-        DEFAULT_FLAGS);
-    local.add(
-        "CLIENT|REPLY (ON | OFF | SKIP)",
-        3,
-        "Turns the connection's replies on or off, or skips the next one.",
-        ClientCommands::setReplies,
-        DEFAULT_FLAGS);
-    local.add(
-        "CLIENT|NO-EVICT (ON | OFF)",
-        3,
-        "Makes the connection the last to be closed when memory runs out. It needs the privilege `operate`.",
-        ClientCommands::setNoEvict,
-        ADMIN_FLAGS);
-    local.add(
-        "CLIENT|INFO",
-        2,
-        "Describes the connection.",
-        (client, _) -> Reply.text(describe(client)),
-        DEFAULT_FLAGS);
-    local.addAsync(
-        "CLIENT|LIST [TYPE (NORMAL | MASTER | REPLICA | PUBSUB)] [ID client-id [client-id ...]]",
-        -2,
-        "Describes the connections of this balancer.",
-        this::list,
-        ADMIN,
-        NOSCRIPT,
-        LOADING,
-        STALE,
-        LARGE_LOCAL_REPLY);
-    local.addAsync(
-        "CLIENT|KILL [ip:port] [ID client-id] [TYPE (NORMAL | MASTER | REPLICA | PUBSUB)]"
-            + " [USER username] [ADDR ip:port] [LADDR ip:port] [SKIPME (YES | NO)] [MAXAGE seconds]",
-        -3,
-        "Closes connections of this balancer.",
-        this::kill,
-        ADMIN_FLAGS);
-    local.addAsync(
-        "CLIENT|UNBLOCK client-id [TIMEOUT | ERROR]",
-        -3,
-        "Unblocks a blocked connection of this balancer.",
-        this::unblock,
-        ADMIN_FLAGS);
+  void registerCommon(LocalCommands api) {
+    api.table().group(CommandGroup.CONNECTION).container("CLIENT", "Manages connections.");
+    api.define("CLIENT|ID", "Returns the connection's id.")
+        .traits(DEFAULT_FLAGS)
+        .runs((client, _) -> Reply.integer(client.id));
+    api.define("CLIENT|GETNAME", "Returns the connection's name.")
+        .traits(DEFAULT_FLAGS)
+        .runs((client, _) -> client.name.isEmpty() ? Reply.NULL : Reply.bulk(client.name));
+    api.define("CLIENT|SETNAME connection-name", "Sets the connection's name.")
+        .traits(DEFAULT_FLAGS)
+        .runs(ClientCommands::setName);
+    api.define(
+            "CLIENT|SETINFO (LIB-NAME libname | LIB-VER libver)",
+            "Sets the client library's name or version.")
+        .traits(DEFAULT_FLAGS)
+        .runs(ClientCommands::setInfo);
+    api.define(
+            "CLIENT|REPLY (ON | OFF | SKIP)",
+            "Turns the connection's replies on or off, or skips the next one.")
+        .traits(DEFAULT_FLAGS)
+        .runs(ClientCommands::setReplies);
+    api.define(
+            "CLIENT|NO-EVICT (ON | OFF)",
+            "Makes the connection the last to be closed when memory runs out. It needs the privilege `operate`.")
+        .traits(ADMIN_FLAGS)
+        .runs(ClientCommands::setNoEvict);
+    api.define("CLIENT|INFO", "Describes the connection.")
+        .traits(DEFAULT_FLAGS)
+        .runs((client, _) -> Reply.text(describe(client)));
+    api.define(
+            "CLIENT|LIST [TYPE (NORMAL | MASTER | REPLICA | PUBSUB)] [ID client-id [client-id ...]]",
+            "Describes the connections of this balancer.")
+        .traits(ADMIN, NOSCRIPT, LOADING, STALE, LARGE_LOCAL_REPLY)
+        .runsAsync(this::list);
+    api.define(
+            "CLIENT|KILL [ip:port] [ID client-id] [TYPE (NORMAL | MASTER | REPLICA | PUBSUB)]"
+                + " [USER username] [ADDR ip:port] [LADDR ip:port] [SKIPME (YES | NO)] [MAXAGE seconds]",
+            "Closes connections of this balancer.")
+        .arity(-3)
+        .traits(ADMIN_FLAGS)
+        .runsAsync(this::kill);
+    api.define(
+            "CLIENT|UNBLOCK client-id [TIMEOUT | ERROR]",
+            "Unblocks a blocked connection of this balancer.")
+        .traits(ADMIN_FLAGS)
+        .runsAsync(this::unblock);
   }
 
   static String clientName(ByteString arg) {

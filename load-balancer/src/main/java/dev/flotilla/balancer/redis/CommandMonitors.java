@@ -51,19 +51,12 @@ final class CommandMonitors {
   }
 
   /** Registers MONITOR among the commands that the connection itself executes. */
-  void register(LocalCommands local) {
-    local.table().group(CommandGroup.SERVER);
-    local.add(
-        "MONITOR",
-        1,
-        "Shows each command that this balancer starts.",
-        (client, _) -> begin(client),
-        ADMIN,
-        NOSCRIPT,
-        LOADING,
-        STALE,
-        // The reply is followed by unsolicited messages, so MONITOR is not allowed inside MULTI.
-        FEEDS_CONNECTION);
+  void register(LocalCommands api) {
+    api.table().group(CommandGroup.SERVER);
+    // The reply is followed by unsolicited messages, so MONITOR is not allowed inside MULTI.
+    api.define("MONITOR", "Shows each command that this balancer starts.")
+        .traits(ADMIN, NOSCRIPT, LOADING, STALE, FEEDS_CONNECTION)
+        .runs((client, _) -> begin(client));
   }
 
   private static boolean mayMonitor(RedisClient client) {

@@ -16,7 +16,6 @@ import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.RedisRelease;
@@ -41,105 +40,61 @@ final class ConnectionCommands {
 
   private ConnectionCommands() {}
 
-  static void register(LocalCommands local) {
-    CommandTable.Builder table = local.table().group(CommandGroup.CONNECTION);
-    // Scripts cannot call commands that are added through "local", so PING, ECHO and TIME are added
+  static void register(LocalCommands api) {
+    CommandTable.Builder table = api.table().group(CommandGroup.CONNECTION);
+    // Scripts cannot call local commands, so PING, ECHO and TIME are added
     // directly to the table.
-    table.add(
-        "PING [message]",
-        -1,
-        KeyPositions.NONE,
-        "Returns PONG, or the message.",
-        (_, args) -> ping(args),
-        FAST,
-        RUNS_LOCALLY,
-        SessionAction.PING);
-    table.add(
-        "ECHO message",
-        2,
-        KeyPositions.NONE,
-        "Returns the message.",
-        (_, args) -> Reply.bulk(args.get(1)),
-        LOADING,
-        STALE,
-        FAST,
-        RUNS_LOCALLY);
-    registerHandshake(local);
+    table
+        .define("PING [message]", "Returns PONG, or the message.")
+        .traits(FAST, RUNS_LOCALLY, SessionAction.PING)
+        .runs((_, args) -> ping(args));
+    table
+        .define("ECHO message", "Returns the message.")
+        .traits(LOADING, STALE, FAST, RUNS_LOCALLY)
+        .runs((_, args) -> Reply.bulk(args.get(1)));
+    registerHandshake(api);
     // The key statistics of valkey-cli, such as --bigkeys, begin with READONLY.
-    local.add(
-        "READONLY",
-        1,
-        "Does nothing: every connection reads the newest state, and may write.",
-        (_, _) -> Reply.OK,
-        LOADING,
-        STALE,
-        FAST);
-    local.add(
-        "READWRITE", 1, "Does nothing, like READONLY.", (_, _) -> Reply.OK, LOADING, STALE, FAST);
+    api.define("READONLY", "Does nothing: every connection reads the newest state, and may write.")
+        .traits(LOADING, STALE, FAST)
+        .runs((_, _) -> Reply.OK);
+    api.define("READWRITE", "Does nothing, like READONLY.")
+        .traits(LOADING, STALE, FAST)
+        .runs((_, _) -> Reply.OK);
     table.group(CommandGroup.SERVER);
-    table.add(
-        "TIME",
-        1,
-        KeyPositions.NONE,
-        "Returns the time in seconds and microseconds.",
-        (context, _) -> time(context.now()),
-        LOADING,
-        STALE,
-        FAST);
-    registerAcl(local);
+    table
+        .define("TIME", "Returns the time in seconds and microseconds.")
+        .traits(LOADING, STALE, FAST)
+        .runs((context, _) -> time(context.now()));
+    registerAcl(api);
   }
 
-  static void registerAcl(LocalCommands local) {
-    local.table().group(CommandGroup.SERVER).container("ACL", "Tells who a connection is.");
-    local.add(
-        "ACL|WHOAMI",
-        2,
-        "Returns the connection's user.",
-        (client, _) -> Reply.bulk(client.identity.user()),
-        NOSCRIPT,
-        LOADING,
-        STALE);
+  static void registerAcl(LocalCommands api) {
+    api.table().group(CommandGroup.SERVER).container("ACL", "Tells who a connection is.");
+    api.define("ACL|WHOAMI", "Returns the connection's user.")
+        .traits(NOSCRIPT, LOADING, STALE)
+        .runs((client, _) -> Reply.bulk(client.identity.user()));
   }
 
   /** Adds the commands that are also served on the balancer's port that emulates Redis Sentinel. */
-  static void registerHandshake(LocalCommands local) {
-    local.addAsync(
-        "AUTH [username] password",
-        -2,
-        "Authenticates the connection, with a token as the password.",
-        ConnectionCommands::auth,
-        HANDSHAKE_FLAGS);
-    local.addAsync(
-        "HELLO [protover [AUTH username password] [SETNAME clientname]]",
-        -1,
-        "Chooses RESP2 or RESP3, and describes the server.",
-        ConnectionCommands::hello,
-        HANDSHAKE_FLAGS);
-    local.add(
-        "QUIT",
-        -1,
-        "Closes the connection.",
-        (client, _) -> quit(client),
-        NOSCRIPT,
-        LOADING,
-        STALE,
-        FAST,
-        NO_AUTH,
-        NOT_QUEUED_IN_MULTI,
-        RUNS_WHILE_SUBSCRIBED);
-    local.add(
-        "RESET",
-        1,
-        "Resets the connection's state.",
-        (client, _) -> reset(client),
-        NOSCRIPT,
-        LOADING,
-        STALE,
-        FAST,
-        NO_AUTH,
-        CHANGES_CONNECTION,
-        NOT_QUEUED_IN_MULTI,
-        RUNS_WHILE_SUBSCRIBED);
+  static void registerHandshake(LocalCommands api) {
+    api.define(
+            "AUTH [username] password",
+            "Authenticates the connection, with a token as the password.")
+        .traits(HANDSHAKE_FLAGS)
+        .runsAsync(ConnectionCommands::auth);
+    api.define(
+            "HELLO [protover [AUTH username password] [SETNAME clientname]]",
+            "Chooses RESP2 or RESP3, and describes the server.")
+        .traits(HANDSHAKE_FLAGS)
+        .runsAsync(ConnectionCommands::hello);
+    api.define("QUIT", "Closes the connection.")
+        .arity(-1)
+        .traits(NOSCRIPT, LOADING, STALE, FAST, NO_AUTH, NOT_QUEUED_IN_MULTI, RUNS_WHILE_SUBSCRIBED)
+        .runs((client, _) -> quit(client));
+    api.define("RESET", "Resets the connection's state.")
+        .traits(NOSCRIPT, LOADING, STALE, FAST, NO_AUTH)
+        .traits(CHANGES_CONNECTION, NOT_QUEUED_IN_MULTI, RUNS_WHILE_SUBSCRIBED)
+        .runs((client, _) -> reset(client));
   }
 
   static Reply ping(List<ByteString> args) {

@@ -1,13 +1,13 @@
 package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.CommandDefinition;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.CommandTrait;
-import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.Reply;
-import java.util.Arrays;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,23 +45,36 @@ final class LocalCommands {
     return table;
   }
 
-  /** Registers a synchronous command. See {@link CommandTable.Builder#add} for the parameters. */
-  void add(String usage, int arity, String summary, SyncHandler command, CommandTrait... traits) {
-    addAsync(
-        usage,
-        arity,
-        summary,
-        (client, args) -> CompletableFuture.completedFuture(command.run(client, args)),
-        traits);
+  /** Begins a local command, as {@link CommandTable.Builder#define} begins any other. */
+  Definition define(String usage, String summary) {
+    return new Definition(table.define(usage, summary).traits(CommandFlag.RUNS_LOCALLY));
   }
 
-  void addAsync(
-      String usage, int arity, String summary, AsyncHandler command, CommandTrait... traits) {
-    CommandTrait[] all = Arrays.copyOf(traits, traits.length + 1, CommandTrait[].class);
-    // The balancer answers a local command even if the cluster is overloaded.
-    all[traits.length] = CommandFlag.RUNS_LOCALLY;
-    table.add(usage, arity, KeyPositions.NONE, summary, null, all);
-    handlers.put(table.last(), command);
+  /** A {@link CommandDefinition} that ends with a local handler. */
+  final class Definition {
+    private final CommandDefinition command;
+
+    private Definition(CommandDefinition command) {
+      this.command = command;
+    }
+
+    Definition traits(CommandTrait... traits) {
+      command.traits(traits);
+      return this;
+    }
+
+    Definition arity(int arity) {
+      command.arity(arity);
+      return this;
+    }
+
+    void runs(SyncHandler handler) {
+      runsAsync((client, args) -> CompletableFuture.completedFuture(handler.run(client, args)));
+    }
+
+    void runsAsync(AsyncHandler handler) {
+      handlers.put(command.runsInSession(SessionAction.NONE), handler);
+    }
   }
 
   /** Returns the command's handler, or null if it is not a local command. */

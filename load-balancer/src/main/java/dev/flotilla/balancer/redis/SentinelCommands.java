@@ -1,5 +1,8 @@
 package dev.flotilla.balancer.redis;
 
+import static dev.flotilla.redis.command.CommandFlag.ADMIN;
+import static dev.flotilla.redis.command.CommandFlag.RUNS_WHILE_SUBSCRIBED;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.admission.Permit;
@@ -45,7 +48,7 @@ final class SentinelCommands {
 
   private final SentinelReplies replies;
 
-  private final LocalCommands local = new LocalCommands(CommandTable.builder());
+  private final LocalCommands api = new LocalCommands(CommandTable.builder());
 
   private SentinelCommands(RedisClients clients, BalancerMembership membership) {
     this.clients = clients;
@@ -57,10 +60,10 @@ final class SentinelCommands {
   static LocalCommands start(RedisClients clients, BalancerMembership membership) {
     SentinelCommands commands = new SentinelCommands(clients, membership);
     commands.registerConnection();
-    new SentinelEvents(clients, membership).start(commands.local);
+    new SentinelEvents(clients, membership).start(commands.api);
     commands.registerDiscovery();
 
-    return commands.local;
+    return commands.api;
   }
 
   /**
@@ -81,22 +84,16 @@ final class SentinelCommands {
   }
 
   private void registerConnection() {
-    new ClientCommands(clients).registerCommon(local);
-    new TrackingCommands(clients).register(local);
-    ConnectionCommands.registerHandshake(local);
-    local.add(
-        "PING [message]",
-        -1,
-        "Returns PONG, or the message.",
-        SentinelCommands::ping,
-        CommandFlag.RUNS_WHILE_SUBSCRIBED);
-    ConnectionCommands.registerAcl(local);
-    local.add("INFO [section [section ...]]", -1, "Describes this Sentinel.", this::info);
-    local.add(
-        "ROLE",
-        1,
-        "Returns the master names.",
-        (_, _) ->
+    new ClientCommands(clients).registerCommon(api);
+    new TrackingCommands(clients).register(api);
+    ConnectionCommands.registerHandshake(api);
+    api.define("PING [message]", "Returns PONG, or the message.")
+        .traits(RUNS_WHILE_SUBSCRIBED)
+        .runs(SentinelCommands::ping);
+    ConnectionCommands.registerAcl(api);
+    api.define("INFO [section [section ...]]", "Describes this Sentinel.").runs(this::info);
+    api.define("ROLE", "Returns the master names.")
+        .runs((_, _) ->
             Reply.array(Reply.bulk("sentinel"), SentinelReplies.bulkArray(replies.masterNames())));
   }
 
@@ -140,25 +137,21 @@ final class SentinelCommands {
   }
 
   private void registerDiscovery() {
-    local
-        .table()
+    api.table()
         .group(CommandGroup.SERVER)
         .container("SENTINEL", "Finds the balancer for a master name.");
     // Valkey's clients say "primary" where Redis's say "master".
     for (String subcommandName : List.of("MASTER", "PRIMARY")) {
-      local.add(
-          "SENTINEL|GET-" + subcommandName + "-ADDR-BY-NAME name",
-          3,
-          "Returns the host and the port of a master.",
-          this::address);
+      api.define(
+              "SENTINEL|GET-" + subcommandName + "-ADDR-BY-NAME name",
+              "Returns the host and the port of a master.")
+          .runs(this::address);
       addByName(subcommandName, "Describes a master.", replies::master);
     }
     for (String subcommandName : List.of("MASTERS", "PRIMARIES")) {
-      local.add(
-          "SENTINEL|" + subcommandName,
-          2,
-          "Describes all masters.",
-          (_, _) -> Reply.array(replies.masterNames().stream().map(replies::master).toList()));
+      api.define("SENTINEL|" + subcommandName, "Describes all masters.")
+          .runs(
+              (_, _) -> Reply.array(replies.masterNames().stream().map(replies::master).toList()));
     }
     // The balancer's separate port for stale reads is not listed as a replica, because Redisson
     // would silently read from it.
@@ -167,34 +160,23 @@ final class SentinelCommands {
     }
     addByName("SENTINELS", "Describes the other live balancers.", replies::sentinels);
     addByName("CKQUORUM", "Checks that a failover can be decided.", replies::checkQuorum);
-    local.add(
-        "SENTINEL|MYID",
-        2,
-        "Returns the id of this process.",
-        (_, _) -> Reply.bulk(membership.self().getRunId()));
-    local.addAsync(
-        "SENTINEL|FAILOVER name [COORDINATED]",
-        -3,
-        "Moves the name to the next balancer.",
-        this::failOver,
-        CommandFlag.ADMIN);
+    api.define("SENTINEL|MYID", "Returns the id of this process.")
+        .runs((_, _) -> Reply.bulk(membership.self().getRunId()));
+    api.define("SENTINEL|FAILOVER name [COORDINATED]", "Moves the name to the next balancer.")
+        .traits(ADMIN)
+        .runsAsync(this::failOver);
     for (String subcommandName : UNSUPPORTED_SUBCOMMANDS) {
-      local.add(
-          "SENTINEL|" + subcommandName,
-          -2,
-          "Is refused.",
-          (_, _) ->
+      api.define("SENTINEL|" + subcommandName, "Is refused.")
+          .arity(-2)
+          .runs((_, _) ->
               Reply.error(
                   "ERR the cluster file configures this Sentinel; see balancer.sentinel-masters"));
     }
   }
 
   private void addByName(String subcommand, String summary, Function<String, Reply> reply) {
-    local.add(
-        "SENTINEL|" + subcommand + " name",
-        3,
-        summary,
-        (_, args) -> reply.apply(requireKnownMaster(args)));
+    api.define("SENTINEL|" + subcommand + " name", summary)
+        .runs((_, args) -> reply.apply(requireKnownMaster(args)));
   }
 
   private String requireKnownMaster(List<ByteString> args) {

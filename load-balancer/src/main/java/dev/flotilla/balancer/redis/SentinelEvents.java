@@ -1,10 +1,11 @@
 package dev.flotilla.balancer.redis;
 
+import static dev.flotilla.redis.command.CommandFlag.RUNS_WHILE_SUBSCRIBED;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.control.balancers.BalancerMembership.MasterSwitch;
 import dev.flotilla.proto.control.v1.BalancerRecord;
-import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.resp.Reply;
 import java.util.ArrayList;
@@ -30,33 +31,29 @@ final class SentinelEvents {
     this.membership = membership;
   }
 
-  void start(LocalCommands local) {
-    local.table().group(CommandGroup.PUBSUB);
-    register(local, "", /* patterns= */ false);
-    register(local, "P", /* patterns= */ true);
+  void start(LocalCommands api) {
+    api.table().group(CommandGroup.PUBSUB);
+    register(api, "", /* patterns= */ false);
+    register(api, "P", /* patterns= */ true);
     membership.onSwitch(this::onMasterSwitch);
     membership.onJoin(this::onBalancerJoin);
   }
 
-  private void register(LocalCommands local, String prefix, boolean patterns) {
-    local.add(
-        prefix + "SUBSCRIBE event [event ...]",
-        -2,
-        "Receives events.",
-        (client, args) ->
+  private void register(LocalCommands api, String prefix, boolean patterns) {
+    api.define(prefix + "SUBSCRIBE event [event ...]", "Receives events.")
+        .traits(RUNS_WHILE_SUBSCRIBED)
+        .runs((client, args) ->
             send(
                 client,
-                subscribe(client.sentinelSubscriptions(), patterns, args.subList(1, args.size()))),
-        CommandFlag.RUNS_WHILE_SUBSCRIBED);
-    local.add(
-        prefix + "UNSUBSCRIBE [event [event ...]]",
-        -1,
-        "Ends subscriptions.",
-        (client, args) ->
+                subscribe(client.sentinelSubscriptions(), patterns, args.subList(1, args.size()))));
+    api.define(prefix + "UNSUBSCRIBE [event [event ...]]", "Ends subscriptions.")
+        .traits(RUNS_WHILE_SUBSCRIBED)
+        .runs((client, args) ->
             send(
                 client,
-                client.sentinelSubscriptions().unsubscribe(patterns, args.subList(1, args.size()))),
-        CommandFlag.RUNS_WHILE_SUBSCRIBED);
+                client
+                    .sentinelSubscriptions()
+                    .unsubscribe(patterns, args.subList(1, args.size()))));
   }
 
   private List<Reply> subscribe(

@@ -125,56 +125,32 @@ final class ServerInfo {
             : host.membership().self().getRunId();
   }
 
-  void register(LocalCommands local) {
-    local.table().group(CommandGroup.SERVER);
-    local.addAsync(
-        "INFO [section [section ...]]", -1, "Describes this balancer.", this::info, LOADING, STALE);
-    local.addAsync(
-        "CONFIG|RESETSTAT",
-        2,
-        "Resets this balancer's INFO and LATENCY statistics. It needs the privilege `operate`.",
-        (client, _) -> reset(client),
-        ADMIN,
-        NOSCRIPT,
-        LOADING,
-        STALE);
-    local.table().container("LATENCY", "Tells how long commands take.");
-    local.add(
-        "LATENCY|LATEST",
-        2,
-        "Returns no events, as Redis does while its latency monitor is off.",
-        (_, _) -> Reply.EMPTY_ARRAY,
-        ADMIN,
-        NOSCRIPT,
-        LOADING,
-        STALE);
-    local.add(
-        "LATENCY|HISTORY event",
-        3,
-        "Returns no samples, because there are no events.",
-        (_, _) -> Reply.EMPTY_ARRAY,
-        ADMIN,
-        NOSCRIPT,
-        LOADING,
-        STALE);
-    local.add(
-        "LATENCY|RESET [event [event ...]]",
-        -2,
-        "Returns 0, because there are no events.",
-        (_, _) -> Reply.ZERO,
-        ADMIN,
-        NOSCRIPT,
-        LOADING,
-        STALE);
-    local.add(
-        "LATENCY|HISTOGRAM [command [command ...]]",
-        -2,
-        "Returns this balancer's latency histogram for each non-blocking command.",
-        (_, args) -> histograms(args.subList(2, args.size())),
-        ADMIN,
-        NOSCRIPT,
-        LOADING,
-        STALE);
+  void register(LocalCommands api) {
+    api.table().group(CommandGroup.SERVER);
+    api.define("INFO [section [section ...]]", "Describes this balancer.")
+        .traits(LOADING, STALE)
+        .runsAsync(this::info);
+    api.define(
+            "CONFIG|RESETSTAT",
+            "Resets this balancer's INFO and LATENCY statistics. It needs the privilege `operate`.")
+        .traits(ADMIN, NOSCRIPT, LOADING, STALE)
+        .runsAsync((client, _) -> reset(client));
+    api.table().container("LATENCY", "Tells how long commands take.");
+    api.define(
+            "LATENCY|LATEST", "Returns no events, as Redis does while its latency monitor is off.")
+        .traits(ADMIN, NOSCRIPT, LOADING, STALE)
+        .runs((_, _) -> Reply.EMPTY_ARRAY);
+    api.define("LATENCY|HISTORY event", "Returns no samples, because there are no events.")
+        .traits(ADMIN, NOSCRIPT, LOADING, STALE)
+        .runs((_, _) -> Reply.EMPTY_ARRAY);
+    api.define("LATENCY|RESET [event [event ...]]", "Returns 0, because there are no events.")
+        .traits(ADMIN, NOSCRIPT, LOADING, STALE)
+        .runs((_, _) -> Reply.ZERO);
+    api.define(
+            "LATENCY|HISTOGRAM [command [command ...]]",
+            "Returns this balancer's latency histogram for each non-blocking command.")
+        .traits(ADMIN, NOSCRIPT, LOADING, STALE)
+        .runs((_, args) -> histograms(args.subList(2, args.size())));
   }
 
   private CompletableFuture<Reply> reset(RedisClient client) {

@@ -1,8 +1,10 @@
 package dev.flotilla.balancer.redis;
 
 import static dev.flotilla.redis.command.CommandFlag.ADMIN;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
+import static dev.flotilla.redis.command.CommandFlag.RUNS_LOCALLY;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
 import com.google.protobuf.ByteString;
@@ -12,10 +14,8 @@ import dev.flotilla.balancer.info.MemoryInfo;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.redis.command.Arguments;
-import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Pops;
 import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.redis.pubsub.EventFlags;
@@ -77,63 +77,38 @@ final class ServerSettings {
     settings.put("timeout", "0");
   }
 
-  void register(LocalCommands local) {
-    local.table().group(CommandGroup.SERVER).container("CONFIG", "Reads settings.");
-    local.add(
-        "CONFIG|GET parameter [parameter ...]",
-        -3,
-        "Returns the settings that libraries ask for.",
-        (client, args) -> get(client, args.subList(2, args.size())),
-        ADMIN,
-        NOSCRIPT,
-        LOADING,
-        STALE);
-    local.addAsync(
-        "CONFIG|SET parameter value [parameter value ...]",
-        -4,
-        "Changes notify-keyspace-events, tracking-table-max-keys or the settings of the slow log. Other settings accept only their current value.",
-        (client, args) -> set(client, args.subList(2, args.size())),
-        ADMIN,
-        NOSCRIPT,
-        LOADING,
-        STALE);
-    local.add(
-        "ROLE",
-        1,
-        "Reports a master without replicas, because every balancer accepts writes.",
-        (_, _) -> Reply.array(Reply.bulk("master"), Reply.ZERO, Reply.EMPTY_ARRAY),
-        NOSCRIPT,
-        LOADING,
-        STALE,
-        CommandFlag.FAST);
+  void register(LocalCommands api) {
+    api.table().group(CommandGroup.SERVER).container("CONFIG", "Reads settings.");
+    api.define(
+            "CONFIG|GET parameter [parameter ...]", "Returns the settings that libraries ask for.")
+        .traits(ADMIN, NOSCRIPT, LOADING, STALE)
+        .runs((client, args) -> get(client, args.subList(2, args.size())));
+    api.define(
+            "CONFIG|SET parameter value [parameter value ...]",
+            "Changes notify-keyspace-events, tracking-table-max-keys or the settings of the slow log. Other settings accept only their current value.")
+        .traits(ADMIN, NOSCRIPT, LOADING, STALE)
+        .runsAsync((client, args) -> set(client, args.subList(2, args.size())));
+    api.define("ROLE", "Reports a master without replicas, because every balancer accepts writes.")
+        .traits(NOSCRIPT, LOADING, STALE, FAST)
+        .runs((_, _) -> Reply.array(Reply.bulk("master"), Reply.ZERO, Reply.EMPTY_ARRAY));
     // LASTSAVE and WAIT are data commands rather than local ones, so that scripts can call them.
-    local
-        .table()
-        .add(
-            "LASTSAVE",
-            1,
-            KeyPositions.NONE,
-            "Returns the current time, because every acknowledged write is on disk.",
-            (context, _) -> Reply.integer(context.now() / 1_000),
-            LOADING,
-            STALE,
-            CommandFlag.FAST);
-    local.table().group(CommandGroup.GENERIC);
-    local.add(
-        "WAITAOF numlocal numreplicas timeout",
-        4,
-        "Immediately returns 1 and the result of WAIT, because a majority has each acknowledged write on disk.",
-        (_, args) -> waitAofReply(args),
-        NOSCRIPT);
-    local
-        .table()
-        .add(
+    api.table()
+        .define(
+            "LASTSAVE", "Returns the current time, because every acknowledged write is on disk.")
+        .traits(LOADING, STALE, FAST)
+        .runs((context, _) -> Reply.integer(context.now() / 1_000));
+    api.table().group(CommandGroup.GENERIC);
+    api.define(
+            "WAITAOF numlocal numreplicas timeout",
+            "Immediately returns 1 and the result of WAIT, because a majority has each acknowledged write on disk.")
+        .traits(NOSCRIPT)
+        .runs((_, args) -> waitAofReply(args));
+    api.table()
+        .define(
             "WAIT numreplicas timeout",
-            3,
-            KeyPositions.NONE,
-            "Immediately returns the minimum number of followers that have each acknowledged write.",
-            (_, args) -> waitReply(args),
-            CommandFlag.RUNS_LOCALLY);
+            "Immediately returns the minimum number of followers that have each acknowledged write.")
+        .traits(RUNS_LOCALLY)
+        .runs((_, args) -> waitReply(args));
   }
 
   /** Returns the settings that CONFIG SET cannot change. */

@@ -52,29 +52,20 @@ final class SlowLogCommands {
     this.load = load;
   }
 
-  void register(LocalCommands local) {
-    local.table().group(CommandGroup.SERVER).container("SLOWLOG", "Shows slow commands.");
-    local.addAsync(
-        "SLOWLOG|GET [count]",
-        -2,
-        "Returns the newest slow commands of all balancers, with their keys and without values.",
-        this::get,
-        ADMIN,
-        LOADING,
-        STALE,
-        LARGE_LOCAL_REPLY);
-    local.addAsync(
-        "SLOWLOG|LEN",
-        2,
-        "Returns the number of slow commands that are kept.",
-        (client, _) -> entriesFor(client).thenApply(entries -> Reply.integer(entries.size())),
-        FLAGS);
-    local.addAsync(
-        "SLOWLOG|RESET",
-        2,
-        "Empties the slow log of all balancers.",
-        (client, _) -> change(client, "slowlog|reset", load.slowLogSettings()::reset),
-        FLAGS);
+  void register(LocalCommands api) {
+    api.table().group(CommandGroup.SERVER).container("SLOWLOG", "Shows slow commands.");
+    api.define(
+            "SLOWLOG|GET [count]",
+            "Returns the newest slow commands of all balancers, with their keys and without values.")
+        .traits(ADMIN, LOADING, STALE, LARGE_LOCAL_REPLY)
+        .runsAsync(this::get);
+    api.define("SLOWLOG|LEN", "Returns the number of slow commands that are kept.")
+        .traits(FLAGS)
+        .runsAsync(
+            (client, _) -> entriesFor(client).thenApply(entries -> Reply.integer(entries.size())));
+    api.define("SLOWLOG|RESET", "Empties the slow log of all balancers.")
+        .traits(FLAGS)
+        .runsAsync((client, _) -> change(client, "slowlog|reset", load.slowLogSettings()::reset));
   }
 
   private CompletableFuture<Reply> get(RedisClient client, List<ByteString> args) {

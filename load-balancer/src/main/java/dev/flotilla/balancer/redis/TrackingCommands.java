@@ -138,32 +138,25 @@ final class TrackingCommands {
     this.clients = clients;
   }
 
-  void register(LocalCommands local) {
-    local.table().group(CommandGroup.CONNECTION);
-    local.addAsync(
-        "CLIENT|TRACKING (ON | OFF) [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]",
-        -3,
-        "Controls invalidation messages for keys that the connection has read, or that match a prefix.",
-        this::tracking,
-        DEFAULT_FLAGS);
-    local.add(
-        "CLIENT|CACHING (YES | NO)",
-        3,
-        "Makes the next command an exception to OPTIN or OPTOUT.",
-        TrackingCommands::caching,
-        DEFAULT_FLAGS);
-    local.add(
-        "CLIENT|GETREDIR",
-        2,
-        "Returns the id of the connection that gets this one's invalidations.",
-        (client, _) -> Reply.integer(redirectOf(client)),
-        DEFAULT_FLAGS);
-    local.add(
-        "CLIENT|TRACKINGINFO",
-        2,
-        "Describes how the connection tracks keys.",
-        (client, _) -> describe(client),
-        DEFAULT_FLAGS);
+  void register(LocalCommands api) {
+    api.table().group(CommandGroup.CONNECTION);
+    api.define(
+            "CLIENT|TRACKING (ON | OFF) [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]",
+            "Controls invalidation messages for keys that the connection has read, or that match a prefix.")
+        .traits(DEFAULT_FLAGS)
+        .runsAsync(this::tracking);
+    api.define(
+            "CLIENT|CACHING (YES | NO)", "Makes the next command an exception to OPTIN or OPTOUT.")
+        .traits(DEFAULT_FLAGS)
+        .runs(TrackingCommands::caching);
+    api.define(
+            "CLIENT|GETREDIR",
+            "Returns the id of the connection that gets this one's invalidations.")
+        .traits(DEFAULT_FLAGS)
+        .runs((client, _) -> Reply.integer(redirectOf(client)));
+    api.define("CLIENT|TRACKINGINFO", "Describes how the connection tracks keys.")
+        .traits(DEFAULT_FLAGS)
+        .runs((client, _) -> describe(client));
   }
 
   private CompletableFuture<Reply> tracking(RedisClient client, List<ByteString> args) {

@@ -131,7 +131,7 @@ final class CommandDescriptions {
     put(fields, "summary", Reply.bulk(command.summary()));
     put(fields, "group", Reply.bulk(command.group().redisName()));
     if (!command.syntax().isEmpty()) {
-      put(fields, "arguments", SyntaxTree.arguments(command.syntax()));
+      put(fields, "arguments", new SyntaxTree(command.syntax()).reply());
     }
     List<Reply> subcommands = new ArrayList<>();
     for (CommandSpec subcommand : table.subcommands(command)) {

@@ -3,14 +3,12 @@ package dev.flotilla.redis.command;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.view.CommandHandler;
 import dev.flotilla.redis.view.KeyType;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The definition of one Redis command or subcommand in the {@link CommandTable}.
+ * One Redis command or subcommand in the {@link CommandTable}.
  *
  * @param name the name in lower case, such as {@code get} or {@code client|list}
  * @param syntax the syntax that follows the name, such as {@code key [NX | XX]}
@@ -34,56 +32,6 @@ public record CommandSpec(
     @Nullable KeyType awaitedType,
     PlainSet.@Nullable Form plainSet,
     CommandTrait.@Nullable Notifies notifies) {
-
-  static CommandSpec of(
-      String usage,
-      CommandGroup group,
-      int arity,
-      KeyPositions keys,
-      String summary,
-      @Nullable CommandHandler handler,
-      CommandTrait... traits) {
-    Set<CommandFlag> flags = EnumSet.noneOf(CommandFlag.class);
-    SessionAction sessionHandling = SessionAction.NONE;
-    KeyType awaitedType = null;
-    PlainSet.Form plainSet = null;
-    CommandTrait.Notifies notifies = null;
-
-    for (CommandTrait trait : traits) {
-      switch (trait) {
-        case CommandFlag flag -> flags.add(flag);
-        case SessionAction sessionAction -> sessionHandling = sessionAction;
-        case CommandTrait.Notifies event -> notifies = event;
-        case PlainSet.Form form -> plainSet = form;
-
-        case CommandTrait.WaitsFor awaited -> {
-          awaitedType = awaited.type();
-          flags.add(CommandFlag.BLOCKING);
-          flags.add(CommandFlag.BARRIER);
-        }
-      }
-    }
-    if (flags.contains(CommandFlag.WRITE) && !flags.contains(CommandFlag.DENYOOM)) {
-      // Such a write is assumed to free space, so it is allowed on a full disk.
-      flags.add(CommandFlag.ALLOWED_ON_FULL_DISK);
-    }
-    String[] nameAndSyntax = usage.split(" ", 2);
-    String name = nameAndSyntax[0].toLowerCase(Locale.ROOT);
-    String syntax = nameAndSyntax.length > 1 ? nameAndSyntax[1] : "";
-    return new CommandSpec(
-        name,
-        syntax,
-        group,
-        arity,
-        flags,
-        keys,
-        summary,
-        handler,
-        sessionHandling,
-        awaitedType,
-        plainSet,
-        notifies);
-  }
 
   public boolean needsCluster() {
     return !has(CommandFlag.RUNS_LOCALLY);

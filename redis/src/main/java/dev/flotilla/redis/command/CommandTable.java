@@ -2,12 +2,12 @@ package dev.flotilla.redis.command;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.view.CommandHandler;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
-import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -97,9 +97,8 @@ public final class CommandTable {
 
   public static final class Builder {
     private final NavigableMap<String, CommandSpec> added = new TreeMap<>();
+    private final Set<String> parents = new HashSet<>();
     private CommandGroup group = CommandGroup.SERVER;
-
-    private @Nullable CommandSpec last;
 
     private Builder() {}
 
@@ -110,33 +109,30 @@ public final class CommandTable {
     }
 
     /**
-     * Adds a command or a subcommand, whose parent must also be added before the table is built.
+     * Begins a command or a subcommand, whose parent must also be added before the table is built.
      *
      * @param usage the name and the syntax, such as {@code CLIENT|SETNAME name}
+     * @param summary one sentence for COMMAND DOCS and the manual
      */
-    public Builder add(
-        String usage,
-        int arity,
-        KeyPositions keys,
-        String summary,
-        @Nullable CommandHandler handler,
-        CommandTrait... traits) {
-      CommandSpec command = CommandSpec.of(usage, group, arity, keys, summary, handler, traits);
+    public CommandDefinition define(String usage, String summary) {
+      return new CommandDefinition(this, group, usage, summary);
+    }
+
+    void add(CommandSpec command) {
       if (added.put(command.name(), command) != null) {
         throw new IllegalArgumentException("the command " + command.name() + " is defined twice");
       }
-      last = command;
-      return this;
-    }
-
-    /** Returns the most recently added command. */
-    public CommandSpec last() {
-      return Objects.requireNonNull(last);
+      if (command.name().contains("|")) {
+        parents.add(command.name().substring(0, command.name().indexOf('|')));
+      }
     }
 
     /** Adds a command such as CLIENT, which does nothing without a subcommand, and runs locally. */
-    public Builder container(String name, String summary) {
-      return add(name, -2, KeyPositions.NONE, summary, null, CommandFlag.RUNS_LOCALLY);
+    public void container(String name, String summary) {
+      define(name, summary)
+          .arity(-2)
+          .traits(CommandFlag.RUNS_LOCALLY)
+          .runsInSession(SessionAction.NONE);
     }
 
     /** Adds COMMAND and the HELP subcommands, and builds the table. May be called only once. */
@@ -144,10 +140,12 @@ public final class CommandTable {
       CommandTable table = new CommandTable();
       Introspection introspection = new Introspection(table);
       introspection.register(this);
-      for (CommandSpec command : List.copyOf(added.values())) {
-        if (!subcommandsOf(command.name()).isEmpty()) {
-          introspection.registerHelp(this, command);
+      for (String name : List.copyOf(parents)) {
+        CommandSpec parent = added.get(name);
+        if (parent == null) {
+          throw new IllegalStateException("the subcommands of " + name + " have no command");
         }
+        introspection.registerHelp(this, parent);
       }
       for (CommandSpec command : added.values()) {
         String name = command.name();
@@ -155,15 +153,15 @@ public final class CommandTable {
           table.rows[table.findBucket(ByteString.copyFromUtf8(name))] =
               new Row(command, subcommandsOf(name));
           table.commands.add(command);
-        } else if (!added.containsKey(name.substring(0, name.indexOf('|')))) {
-          throw new IllegalStateException("the subcommand " + name + " has no command");
         }
       }
       return table;
     }
 
     private List<CommandSpec> subcommandsOf(String name) {
-      return List.copyOf(added.subMap(name + "|", name + "}").values());
+      return parents.contains(name)
+          ? List.copyOf(added.subMap(name + "|", name + "}").values())
+          : List.of();
     }
   }
 }

@@ -22,6 +22,10 @@ public sealed interface CommandTrait
    */
   record Notifies(KeyEvent event, boolean always) implements CommandTrait {}
 
+  static CommandTrait waitsFor(KeyType type) {
+    return new WaitsFor(type);
+  }
+
   static CommandTrait notifies(KeyEvent event) {
     return new Notifies(event, /* always= */ false);
   }

@@ -2,6 +2,7 @@ package dev.flotilla.redis.command;
 
 import static dev.flotilla.redis.command.CommandFlag.LARGE_LOCAL_REPLY;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
+import static dev.flotilla.redis.command.CommandFlag.RUNS_LOCALLY;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
 import com.google.protobuf.ByteString;
@@ -26,91 +27,43 @@ final class Introspection {
     this.table = table;
   }
 
-  void register(CommandTable.Builder builder) {
-    KeyPositions none = KeyPositions.NONE;
-    builder
-        .group(CommandGroup.SERVER)
-        .add(
-            "COMMAND",
-            -1,
-            none,
-            "Describes all commands.",
-            (_, _) -> info(List.of()),
-            LARGE_LOCAL_REPLY,
-            LOADING,
-            STALE,
-            CommandFlag.RUNS_LOCALLY)
-        .add(
-            "COMMAND|COUNT",
-            2,
-            none,
-            "Counts the commands.",
-            (_, _) -> Reply.integer(table.commands().size()),
-            LOADING,
-            STALE,
-            CommandFlag.RUNS_LOCALLY)
-        .add(
+  void register(CommandTable.Builder api) {
+    api.group(CommandGroup.SERVER);
+    api.define("COMMAND", "Describes all commands.")
+        .arity(-1)
+        .traits(LOADING, STALE, LARGE_LOCAL_REPLY, RUNS_LOCALLY)
+        .runs((_, _) -> info(List.of()));
+    api.define("COMMAND|COUNT", "Counts the commands.")
+        .traits(LOADING, STALE, RUNS_LOCALLY)
+        .runs((_, _) -> Reply.integer(table.commands().size()));
+    api.define(
             "COMMAND|INFO [command-name ...]",
-            -2,
-            none,
-            "Returns the arity, the flags and the key positions of commands.",
-            (_, arguments) -> info(names(arguments)),
-            LARGE_LOCAL_REPLY,
-            LOADING,
-            STALE,
-            CommandFlag.RUNS_LOCALLY)
-        .add(
-            "COMMAND|DOCS [command-name ...]",
-            -2,
-            none,
-            "Returns the summary and the syntax of commands.",
-            (_, arguments) -> docs(names(arguments)),
-            LARGE_LOCAL_REPLY,
-            LOADING,
-            STALE,
-            CommandFlag.RUNS_LOCALLY)
-        .add(
+            "Returns the arity, the flags and the key positions of commands.")
+        .traits(LOADING, STALE, LARGE_LOCAL_REPLY, RUNS_LOCALLY)
+        .runs((_, arguments) -> info(names(arguments)));
+    api.define("COMMAND|DOCS [command-name ...]", "Returns the summary and the syntax of commands.")
+        .traits(LOADING, STALE, LARGE_LOCAL_REPLY, RUNS_LOCALLY)
+        .runs((_, arguments) -> docs(names(arguments)));
+    api.define(
             "COMMAND|LIST [FILTERBY (MODULE module-name | ACLCAT category | PATTERN pattern)]",
-            -2,
-            none,
-            "Lists the names of the commands.",
-            (_, arguments) -> list(arguments),
-            LARGE_LOCAL_REPLY,
-            LOADING,
-            STALE,
-            CommandFlag.RUNS_LOCALLY)
-        .add(
-            "COMMAND|GETKEYS command [arg [arg ...]]",
-            -3,
-            none,
-            "Returns the keys that a command names.",
-            (_, arguments) -> keys(arguments, /* withFlags= */ false),
-            LOADING,
-            STALE,
-            CommandFlag.RUNS_LOCALLY)
-        .add(
+            "Lists the names of the commands.")
+        .traits(LOADING, STALE, LARGE_LOCAL_REPLY, RUNS_LOCALLY)
+        .runs((_, arguments) -> list(arguments));
+    api.define("COMMAND|GETKEYS command [arg [arg ...]]", "Returns the keys that a command names.")
+        .traits(LOADING, STALE, RUNS_LOCALLY)
+        .runs((_, arguments) -> keys(arguments, /* withFlags= */ false));
+    api.define(
             "COMMAND|GETKEYSANDFLAGS command [arg [arg ...]]",
-            -3,
-            none,
-            "Returns a command's keys, each flagged with the broadest access that the command has to any key.",
-            (_, arguments) -> keys(arguments, /* withFlags= */ true),
-            LOADING,
-            STALE,
-            CommandFlag.RUNS_LOCALLY);
+            "Returns a command's keys, each flagged with the broadest access that the command has to any key.")
+        .traits(LOADING, STALE, RUNS_LOCALLY)
+        .runs((_, arguments) -> keys(arguments, /* withFlags= */ true));
   }
 
-  void registerHelp(CommandTable.Builder builder, CommandSpec container) {
-    builder
-        .group(container.group())
-        .add(
-            container.name() + "|HELP",
-            2,
-            KeyPositions.NONE,
-            "Lists the subcommands.",
-            (_, _) -> CommandDescriptions.help(table, container),
-            LOADING,
-            STALE,
-            CommandFlag.RUNS_LOCALLY);
+  void registerHelp(CommandTable.Builder api, CommandSpec container) {
+    api.group(container.group());
+    api.define(container.name() + "|HELP", "Lists the subcommands.")
+        .traits(LOADING, STALE, RUNS_LOCALLY)
+        .runs((_, _) -> CommandDescriptions.help(table, container));
   }
 
   private static List<ByteString> names(List<ByteString> arguments) {

@@ -19,27 +19,8 @@ public sealed interface KeyPositions {
   /** The first two arguments are keys, as in RENAME. */
   KeyPositions FIRST_TWO = new Range(/* first= */ 1, /* last= */ 2, /* step= */ 1);
 
-  /** All arguments are keys, as in DEL. */
-  KeyPositions ALL = new Range(/* first= */ 1, /* last= */ -1, /* step= */ 1);
-
-  /** All arguments but the last are keys, as in BLPOP. */
-  KeyPositions ALL_BUT_LAST = new Range(/* first= */ 1, /* last= */ -2, /* step= */ 1);
-
-  /** The keys follow the STREAMS keyword, as in XREAD. */
-  KeyPositions STREAMS = new Streams(1);
-
   /** Returns the keys among the arguments, or an empty list if the arguments are malformed. */
   List<ByteString> keys(List<ByteString> arguments);
-
-  /** Returns the positions of keys that follow a key count at the given index, as in EVAL. */
-  static KeyPositions numkeys(int index) {
-    return new Numkeys(index, 1);
-  }
-
-  /** Returns the positions of a destination, a key count and sources, as in ZUNIONSTORE. */
-  static KeyPositions firstAndNumkeys(int index) {
-    return new FirstAndNumkeys(new Numkeys(index, 1));
-  }
 
   /** Keys at fixed positions. A negative {@code last} counts from the end. */
   record Range(int first, int last, int step) implements KeyPositions {
@@ -140,6 +121,9 @@ public sealed interface KeyPositions {
 
   /** The positions of sharded Pub/Sub channels, which Redis reports as key positions. */
   record ShardedChannels(Range channels) implements KeyPositions {
+    public static final KeyPositions ONE = new ShardedChannels(new Range(1, /* last= */ 1, 1));
+    public static final KeyPositions ALL = new ShardedChannels(new Range(1, /* last= */ -1, 1));
+
     @Override
     public List<ByteString> keys(List<ByteString> arguments) {
       return List.of();

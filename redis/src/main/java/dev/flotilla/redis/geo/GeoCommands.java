@@ -4,7 +4,6 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
-import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandGroup;
@@ -40,86 +39,52 @@ public final class GeoCommands {
 
   private GeoCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.GEO)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.GEO);
+    api.define(
             "GEOADD key [NX | XX] [CH] longitude latitude member [longitude latitude member ...]",
-            -5,
-            FIRST,
-            "Adds or updates locations in a sorted set.",
-            GeoCommands::add,
-            WRITE,
-            DENYOOM)
-        .add(
-            "GEOPOS key [member ...]",
-            -2,
-            FIRST,
-            "Returns the coordinates of members.",
-            perMemberHandler(GeoPoint::reply, Reply.NULL_ARRAY),
-            READONLY)
-        .add(
-            "GEOHASH key [member ...]",
-            -2,
-            FIRST,
-            "Returns the geohashes of members.",
-            perMemberHandler(point -> Reply.bulk(GeoCell.toGeohashString(point)), Reply.NULL),
-            READONLY)
-        .add(
+            "Adds or updates locations in a sorted set.")
+        .traits(WRITE, DENYOOM)
+        .runs(GeoCommands::add);
+    api.define("GEOPOS key [member ...]", "Returns the coordinates of members.")
+        .traits(READONLY)
+        .runs(perMemberHandler(GeoPoint::reply, Reply.NULL_ARRAY));
+    api.define("GEOHASH key [member ...]", "Returns the geohashes of members.")
+        .traits(READONLY)
+        .runs(perMemberHandler(point -> Reply.bulk(GeoCell.toGeohashString(point)), Reply.NULL));
+    api.define(
             "GEODIST key member1 member2 [M | KM | FT | MI]",
-            -4,
-            FIRST,
-            "Returns the distance between two members.",
-            GeoCommands::distance,
-            READONLY)
-        .add(
-            "GEOSEARCH key" + AREA + WITH_OPTIONS,
-            -7,
-            FIRST,
-            "Returns the members in a circle or a box.",
-            GeoSearch.handler(Form.AREA_IN_OPTIONS, /* mayStore= */ false),
-            READONLY)
-        .add(
+            "Returns the distance between two members.")
+        .traits(READONLY)
+        .runs(GeoCommands::distance);
+    api.define("GEOSEARCH key" + AREA + WITH_OPTIONS, "Returns the members in a circle or a box.")
+        .traits(READONLY)
+        .runs(GeoSearch.handler(Form.AREA_IN_OPTIONS, /* mayStore= */ false));
+    api.define(
             "GEOSEARCHSTORE destination source" + AREA + " [STOREDIST]",
-            -8,
-            KeyPositions.FIRST_TWO,
-            "Stores the members in a circle or a box.",
-            GeoSearch.handler(Form.AREA_IN_OPTIONS, /* mayStore= */ true),
-            WRITE,
-            notifies(KeyEvent.GEOSEARCHSTORE),
-            DENYOOM)
-        .add(
+            "Stores the members in a circle or a box.")
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.GEOSEARCHSTORE))
+        .runs(GeoSearch.handler(Form.AREA_IN_OPTIONS, /* mayStore= */ true));
+    api.define(
             "GEORADIUS" + AROUND_POINT + STORE,
-            -6,
-            keysWithStoreOption(6),
-            "Returns or stores the members within a radius of a point.",
-            GeoSearch.handler(Form.AROUND_POINT, /* mayStore= */ true),
-            WRITE,
-            notifies(KeyEvent.GEORADIUSSTORE),
-            DENYOOM)
-        .add(
-            "GEORADIUS_RO" + AROUND_POINT,
-            -6,
-            FIRST,
-            "Returns the members within a radius of a point.",
-            GeoSearch.handler(Form.AROUND_POINT, /* mayStore= */ false),
-            READONLY)
-        .add(
+            "Returns or stores the members within a radius of a point.")
+        .keys(keysWithStoreOption(6))
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.GEORADIUSSTORE))
+        .runs(GeoSearch.handler(Form.AROUND_POINT, /* mayStore= */ true));
+    api.define("GEORADIUS_RO" + AROUND_POINT, "Returns the members within a radius of a point.")
+        .traits(READONLY)
+        .runs(GeoSearch.handler(Form.AROUND_POINT, /* mayStore= */ false));
+    api.define(
             "GEORADIUSBYMEMBER" + AROUND_MEMBER + STORE,
-            -5,
-            keysWithStoreOption(5),
-            "Returns or stores the members within a radius of a member.",
-            GeoSearch.handler(Form.AROUND_MEMBER, /* mayStore= */ true),
-            WRITE,
-            notifies(KeyEvent.GEORADIUSSTORE),
-            DENYOOM)
-        .add(
+            "Returns or stores the members within a radius of a member.")
+        .keys(keysWithStoreOption(5))
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.GEORADIUSSTORE))
+        .runs(GeoSearch.handler(Form.AROUND_MEMBER, /* mayStore= */ true));
+    api.define(
             "GEORADIUSBYMEMBER_RO" + AROUND_MEMBER,
-            -5,
-            FIRST,
-            "Returns the members within a radius of a member.",
-            GeoSearch.handler(Form.AROUND_MEMBER, /* mayStore= */ false),
-            READONLY);
+            "Returns the members within a radius of a member.")
+        .traits(READONLY)
+        .runs(GeoSearch.handler(Form.AROUND_MEMBER, /* mayStore= */ false));
   }
 
   private static KeyPositions keysWithStoreOption(int firstOption) {

@@ -4,7 +4,6 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
-import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandGroup;
@@ -29,93 +28,63 @@ public final class FieldExpiryCommands {
 
   private FieldExpiryCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    table.group(CommandGroup.HASH);
-    addWrite(table, "HEXPIRE key seconds", "after a number of seconds", TimeScale.SECONDS);
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.HASH);
+    addWrite(api, "HEXPIRE key seconds", "after a number of seconds", TimeScale.SECONDS);
+    addWrite(api, "HPEXPIRE key milliseconds", "after a number of milliseconds", TimeScale.MILLIS);
     addWrite(
-        table, "HPEXPIRE key milliseconds", "after a number of milliseconds", TimeScale.MILLIS);
-    addWrite(
-        table,
+        api,
         "HEXPIREAT key unix-time-seconds",
         "at a Unix time in seconds",
         TimeScale.UNIX_SECONDS);
     addWrite(
-        table,
+        api,
         "HPEXPIREAT key unix-time-milliseconds",
         "at a Unix time in milliseconds",
         TimeScale.UNIX_MILLIS);
-    addRead(table, "HTTL", "the seconds until fields expire", TimeScale.SECONDS);
-    addRead(table, "HPTTL", "the milliseconds until fields expire", TimeScale.MILLIS);
+    addRead(api, "HTTL", "the seconds until fields expire", TimeScale.SECONDS);
+    addRead(api, "HPTTL", "the milliseconds until fields expire", TimeScale.MILLIS);
     addRead(
-        table,
+        api,
         "HEXPIRETIME",
         "when fields expire, as a Unix time in seconds",
         TimeScale.UNIX_SECONDS);
     addRead(
-        table,
+        api,
         "HPEXPIRETIME",
         "when fields expire, as a Unix time in milliseconds",
         TimeScale.UNIX_MILLIS);
-    table
-        .add(
-            "HPERSIST key" + FIELDS,
-            -5,
-            FIRST,
-            "Removes the expiry of fields.",
-            (context, arguments) -> new FieldWrites(context, arguments).hpersist(),
-            WRITE,
-            FAST)
-        .add(
-            "HGETDEL key" + FIELDS,
-            -5,
-            FIRST,
-            "Returns the values of fields, and removes the fields.",
-            (context, arguments) -> new FieldWrites(context, arguments).hgetdel(),
-            WRITE,
-            FAST)
-        .add(
+    api.define("HPERSIST key" + FIELDS, "Removes the expiry of fields.")
+        .traits(WRITE, FAST)
+        .runs((context, arguments) -> new FieldWrites(context, arguments).hpersist());
+    api.define("HGETDEL key" + FIELDS, "Returns the values of fields, and removes the fields.")
+        .traits(WRITE, FAST)
+        .runs((context, arguments) -> new FieldWrites(context, arguments).hgetdel());
+    api.define(
             "HGETEX key [" + EXPIRY_OPTIONS + " | PERSIST]" + FIELDS,
-            -5,
-            FIRST,
-            "Returns the values of fields, and changes their expiry.",
-            (context, arguments) -> new FieldWrites(context, arguments).hgetex(),
-            WRITE,
-            FAST)
-        .add(
+            "Returns the values of fields, and changes their expiry.")
+        .traits(WRITE, FAST)
+        .runs((context, arguments) -> new FieldWrites(context, arguments).hgetex());
+    api.define(
             "HSETEX key [NX | XX] [FNX | FXX] ["
                 + EXPIRY_OPTIONS
                 + " | KEEPTTL] FIELDS numfields field value [field value ...]",
-            -6,
-            FIRST,
-            "Sets fields with an expiry. NX and XX concern the key, and FNX and FXX all the fields.",
-            FieldWrites::hsetex,
-            WRITE,
-            DENYOOM,
-            FAST);
+            "Sets fields with an expiry. NX and XX concern the key, and FNX and FXX all the fields.")
+        .traits(WRITE, DENYOOM, FAST)
+        .runs(FieldWrites::hsetex);
   }
 
   private static void addWrite(
-      CommandTable.Builder table, String usage, String when, TimeScale scale) {
-    table.add(
-        usage + " [NX | XX | GT | LT]" + FIELDS,
-        -6,
-        FIRST,
-        "Sets fields to expire " + when + ".",
-        (context, arguments) -> new FieldWrites(context, arguments).hexpire(scale),
-        WRITE,
-        FAST);
+      CommandTable.Builder api, String usage, String when, TimeScale scale) {
+    api.define(usage + " [NX | XX | GT | LT]" + FIELDS, "Sets fields to expire " + when + ".")
+        .traits(WRITE, FAST)
+        .runs((context, arguments) -> new FieldWrites(context, arguments).hexpire(scale));
   }
 
-  private static void addRead(
-      CommandTable.Builder table, String name, String what, TimeScale scale) {
-    table.add(
-        name + " key" + FIELDS,
-        -5,
-        FIRST,
-        "Returns " + what + ".",
-        (context, arguments) -> readDeadlines(context, arguments, scale),
-        READONLY,
-        FAST);
+  private static void addRead(CommandTable.Builder api, String name, String what, TimeScale scale) {
+    api.define(name + " key" + FIELDS, "Returns " + what + ".")
+        .traits(READONLY, FAST)
+        .runs((context, arguments) -> readDeadlines(context, arguments, scale));
   }
 
   private static Reply readDeadlines(

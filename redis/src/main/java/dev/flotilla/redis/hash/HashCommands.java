@@ -6,7 +6,6 @@ import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.CommandTrait.notifiesEvenIfUnchanged;
-import static dev.flotilla.redis.command.KeyPositions.FIRST;
 import static dev.flotilla.redis.tree.StoredCollection.requireWithinSizeLimit;
 
 import com.google.protobuf.ByteString;
@@ -36,124 +35,52 @@ import org.jspecify.annotations.Nullable;
 public final class HashCommands {
   private HashCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.HASH)
-        .add(
-            "HSET key field value [field value ...]",
-            -4,
-            FIRST,
-            "Sets fields, and counts the new ones.",
-            HashCommands::hset,
-            WRITE,
-            notifiesEvenIfUnchanged(KeyEvent.HSET),
-            DENYOOM,
-            FAST)
-        .add(
-            "HMSET key field value [field value ...]",
-            -4,
-            FIRST,
-            "Sets fields.",
-            HashCommands::hmset,
-            WRITE,
-            notifiesEvenIfUnchanged(KeyEvent.HSET),
-            DENYOOM,
-            FAST)
-        .add(
-            "HSETNX key field value",
-            4,
-            FIRST,
-            "Sets a field if it is absent.",
-            HashCommands::hsetnx,
-            WRITE,
-            notifies(KeyEvent.HSET),
-            DENYOOM,
-            FAST)
-        .add(
-            "HDEL key field [field ...]",
-            -3,
-            FIRST,
-            "Removes fields.",
-            HashCommands::hdel,
-            WRITE,
-            notifies(KeyEvent.HDEL),
-            FAST)
-        .add(
-            "HINCRBY key field increment",
-            4,
-            FIRST,
-            "Adds to a field's integer.",
-            HashCommands::hincrby,
-            WRITE,
-            notifiesEvenIfUnchanged(KeyEvent.HINCRBY),
-            DENYOOM,
-            FAST)
-        .add(
-            "HINCRBYFLOAT key field increment",
-            4,
-            FIRST,
-            "Adds to a field's number.",
-            HashCommands::hincrbyfloat,
-            WRITE,
-            notifiesEvenIfUnchanged(KeyEvent.HINCRBYFLOAT),
-            DENYOOM,
-            FAST)
-        .add(
-            "HGET key field",
-            3,
-            FIRST,
-            "Returns a field's value.",
-            HashCommands::hget,
-            READONLY,
-            FAST)
-        .add(
-            "HMGET key field [field ...]",
-            -3,
-            FIRST,
-            "Returns the values of fields.",
-            HashCommands::hmget,
-            READONLY,
-            FAST)
-        .add(
-            "HEXISTS key field",
-            3,
-            FIRST,
-            "Checks whether a field exists.",
-            HashCommands::hexists,
-            READONLY,
-            FAST)
-        .add(
-            "HSTRLEN key field",
-            3,
-            FIRST,
-            "Returns the length of a field's value.",
-            HashCommands::hstrlen,
-            READONLY,
-            FAST)
-        .add("HLEN key", 2, FIRST, "Counts the fields.", HashCommands::hlen, READONLY, FAST)
-        .add(
-            "HGETALL key",
-            2,
-            FIRST,
-            "Returns all fields and their values.",
-            HashCommands::hgetall,
-            READONLY)
-        .add("HKEYS key", 2, FIRST, "Returns all fields.", HashCommands::hkeys, READONLY)
-        .add("HVALS key", 2, FIRST, "Returns all values.", HashCommands::hvals, READONLY)
-        .add(
-            "HRANDFIELD key [count [WITHVALUES]]",
-            -2,
-            FIRST,
-            "Returns random fields.",
-            HashCommands::hrandfield,
-            READONLY)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.HASH);
+    api.define("HSET key field value [field value ...]", "Sets fields, and counts the new ones.")
+        .traits(WRITE, DENYOOM, FAST, notifiesEvenIfUnchanged(KeyEvent.HSET))
+        .runs(HashCommands::hset);
+    api.define("HMSET key field value [field value ...]", "Sets fields.")
+        .traits(WRITE, DENYOOM, FAST, notifiesEvenIfUnchanged(KeyEvent.HSET))
+        .runs(HashCommands::hmset);
+    api.define("HSETNX key field value", "Sets a field if it is absent.")
+        .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.HSET))
+        .runs(HashCommands::hsetnx);
+    api.define("HDEL key field [field ...]", "Removes fields.")
+        .traits(WRITE, FAST, notifies(KeyEvent.HDEL))
+        .runs(HashCommands::hdel);
+    api.define("HINCRBY key field increment", "Adds to a field's integer.")
+        .traits(WRITE, DENYOOM, FAST, notifiesEvenIfUnchanged(KeyEvent.HINCRBY))
+        .runs(HashCommands::hincrby);
+    api.define("HINCRBYFLOAT key field increment", "Adds to a field's number.")
+        .traits(WRITE, DENYOOM, FAST, notifiesEvenIfUnchanged(KeyEvent.HINCRBYFLOAT))
+        .runs(HashCommands::hincrbyfloat);
+    api.define("HGET key field", "Returns a field's value.")
+        .traits(READONLY, FAST)
+        .runs(HashCommands::hget);
+    api.define("HMGET key field [field ...]", "Returns the values of fields.")
+        .traits(READONLY, FAST)
+        .runs(HashCommands::hmget);
+    api.define("HEXISTS key field", "Checks whether a field exists.")
+        .traits(READONLY, FAST)
+        .runs(HashCommands::hexists);
+    api.define("HSTRLEN key field", "Returns the length of a field's value.")
+        .traits(READONLY, FAST)
+        .runs(HashCommands::hstrlen);
+    api.define("HLEN key", "Counts the fields.").traits(READONLY, FAST).runs(HashCommands::hlen);
+    api.define("HGETALL key", "Returns all fields and their values.")
+        .traits(READONLY)
+        .runs(HashCommands::hgetall);
+    api.define("HKEYS key", "Returns all fields.").traits(READONLY).runs(HashCommands::hkeys);
+    api.define("HVALS key", "Returns all values.").traits(READONLY).runs(HashCommands::hvals);
+    api.define("HRANDFIELD key [count [WITHVALUES]]", "Returns random fields.")
+        .traits(READONLY)
+        .runs(HashCommands::hrandfield);
+    api.define(
             "HSCAN key cursor [MATCH pattern] [COUNT count] [NOVALUES]",
-            -3,
-            FIRST,
-            "Returns the next fields and their values.",
-            HashCommands::hscan,
-            READONLY);
+            "Returns the next fields and their values.")
+        .traits(READONLY)
+        .runs(HashCommands::hscan);
   }
 
   /** Opens the hash, after expiring the fields whose deadline has passed. */

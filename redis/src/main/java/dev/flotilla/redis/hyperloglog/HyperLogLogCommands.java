@@ -14,7 +14,6 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.StoredString;
@@ -38,48 +37,26 @@ public final class HyperLogLogCommands {
 
   private HyperLogLogCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.HYPERLOGLOG)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.HYPERLOGLOG);
+    api.define(
             "PFADD key [element ...]",
-            -2,
-            KeyPositions.FIRST,
-            "Adds elements, and returns whether the estimate may have changed.",
-            HyperLogLogCommands::add,
-            WRITE,
-            notifies(KeyEvent.PFADD),
-            DENYOOM,
-            FAST,
-            READS_STRINGS)
-        .add(
+            "Adds elements, and returns whether the estimate may have changed.")
+        .traits(WRITE, DENYOOM, FAST, READS_STRINGS, notifies(KeyEvent.PFADD))
+        .runs(HyperLogLogCommands::add);
+    api.define(
             "PFCOUNT key [key ...]",
-            -2,
-            KeyPositions.ALL,
-            "Estimates how many different elements were added to any of the keys.",
-            HyperLogLogCommands::count,
-            READONLY,
-            READS_STRINGS)
-        .add(
-            "PFMERGE destination [source ...]",
-            -2,
-            KeyPositions.ALL,
-            "Adds the elements of other HyperLogLogs.",
-            HyperLogLogCommands::merge,
-            WRITE,
-            notifiesEvenIfUnchanged(KeyEvent.PFADD),
-            DENYOOM,
-            READS_STRINGS)
-        .add(
+            "Estimates how many different elements were added to any of the keys.")
+        .traits(READONLY, READS_STRINGS)
+        .runs(HyperLogLogCommands::count);
+    api.define("PFMERGE destination [source ...]", "Adds the elements of other HyperLogLogs.")
+        .traits(WRITE, DENYOOM, READS_STRINGS, notifiesEvenIfUnchanged(KeyEvent.PFADD))
+        .runs(HyperLogLogCommands::merge);
+    api.define(
             "PFDEBUG (GETREG | DECODE | ENCODING | TODENSE) key",
-            3,
-            new KeyPositions.Range(/* first= */ 2, /* last= */ 2, /* step= */ 1),
-            "Shows the registers or their encoding, or makes them dense.",
-            HyperLogLogCommands::debug,
-            WRITE,
-            DENYOOM,
-            ADMIN,
-            READS_STRINGS);
+            "Shows the registers or their encoding, or makes them dense.")
+        .traits(WRITE, DENYOOM, ADMIN, READS_STRINGS)
+        .runs(HyperLogLogCommands::debug);
   }
 
   private static @Nullable HyperLogLogString find(CommandContext context, ByteString key) {

@@ -11,7 +11,6 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.StoredCollection;
@@ -33,93 +32,42 @@ public final class GenericCommands {
 
   private GenericCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.GENERIC)
-        .add(
-            "DEL key [key ...]",
-            -2,
-            KeyPositions.ALL,
-            "Deletes keys.",
-            GenericCommands::delete,
-            WRITE)
-        .add(
-            "UNLINK key [key ...]",
-            -2,
-            KeyPositions.ALL,
-            "Deletes keys, as DEL does.",
-            GenericCommands::delete,
-            WRITE,
-            FAST)
-        .add(
-            "EXISTS key [key ...]",
-            -2,
-            KeyPositions.ALL,
-            "Counts the keys that are present.",
-            GenericCommands::exists,
-            READONLY,
-            FAST)
-        .add(
-            "TOUCH key [key ...]",
-            -2,
-            KeyPositions.ALL,
-            "Counts the keys that are present, as EXISTS does.",
-            GenericCommands::exists,
-            READONLY,
-            FAST)
-        .add(
-            "TYPE key",
-            2,
-            KeyPositions.FIRST,
-            "Returns the type of a key.",
-            GenericCommands::type,
-            READONLY,
-            FAST)
-        .add(
-            "RENAME key newkey",
-            3,
-            KeyPositions.FIRST_TWO,
-            "Renames a key, and overwrites the destination.",
-            GenericCommands::rename,
-            WRITE,
-            notifies(KeyEvent.RENAME_TO))
-        .add(
-            "RENAMENX key newkey",
-            3,
-            KeyPositions.FIRST_TWO,
-            "Renames a key if the new name is free.",
-            GenericCommands::renamenx,
-            WRITE,
-            notifies(KeyEvent.RENAME_TO),
-            FAST)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.GENERIC);
+    api.define("DEL key [key ...]", "Deletes keys.").traits(WRITE).runs(GenericCommands::delete);
+    api.define("UNLINK key [key ...]", "Deletes keys, as DEL does.")
+        .traits(WRITE, FAST)
+        .runs(GenericCommands::delete);
+    api.define("EXISTS key [key ...]", "Counts the keys that are present.")
+        .traits(READONLY, FAST)
+        .runs(GenericCommands::exists);
+    api.define("TOUCH key [key ...]", "Counts the keys that are present, as EXISTS does.")
+        .traits(READONLY, FAST)
+        .runs(GenericCommands::exists);
+    api.define("TYPE key", "Returns the type of a key.")
+        .traits(READONLY, FAST)
+        .runs(GenericCommands::type);
+    api.define("RENAME key newkey", "Renames a key, and overwrites the destination.")
+        .traits(WRITE, notifies(KeyEvent.RENAME_TO))
+        .runs(GenericCommands::rename);
+    api.define("RENAMENX key newkey", "Renames a key if the new name is free.")
+        .traits(WRITE, FAST, notifies(KeyEvent.RENAME_TO))
+        .runs(GenericCommands::renamenx);
+    api.define(
             "COPY source destination [DB destination-db] [REPLACE]",
-            -3,
-            KeyPositions.FIRST_TWO,
-            "Copies a key with its expiry.",
-            GenericCommands::copy,
-            WRITE,
-            notifies(KeyEvent.COPY_TO),
-            DENYOOM)
-        .add(
-            "MOVE key db",
-            3,
-            KeyPositions.FIRST,
-            "Moves a key to another database.",
-            GenericCommands::move,
-            WRITE,
-            notifies(KeyEvent.MOVE_TO),
-            FAST);
-    table
-        .group(CommandGroup.SERVER)
-        .container("MEMORY", "Tells how large keys are.")
-        .add(
+            "Copies a key with its expiry.")
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.COPY_TO))
+        .runs(GenericCommands::copy);
+    api.define("MOVE key db", "Moves a key to another database.")
+        .traits(WRITE, FAST, notifies(KeyEvent.MOVE_TO))
+        .runs(GenericCommands::move);
+    api.group(CommandGroup.SERVER);
+    api.container("MEMORY", "Tells how large keys are.");
+    api.define(
             "MEMORY|USAGE key [SAMPLES count]",
-            -3,
-            new KeyPositions.Range(/* first= */ 2, /* last= */ 2, /* step= */ 1),
-            "Estimates how many bytes a key's name and content take in one replica, before compression.",
-            GenericCommands::memoryUsage,
-            READONLY);
+            "Estimates how many bytes a key's name and content take in one replica, before compression.")
+        .traits(READONLY)
+        .runs(GenericCommands::memoryUsage);
   }
 
   private static Reply delete(CommandContext context, List<ByteString> arguments) {

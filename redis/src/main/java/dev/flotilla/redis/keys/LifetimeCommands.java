@@ -11,7 +11,6 @@ import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.ExpiryCondition;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.PlainSet;
 import dev.flotilla.redis.command.TimeScale;
@@ -33,87 +32,40 @@ public final class LifetimeCommands {
 
   private LifetimeCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    KeyPositions key = KeyPositions.FIRST;
-    table
-        .group(CommandGroup.GENERIC)
-        .add(
-            "EXPIRE key seconds" + CONDITIONS,
-            -3,
-            key,
-            "Sets a key's time to live in seconds.",
-            expire("expire", TimeScale.SECONDS),
-            WRITE,
-            notifies(KeyEvent.EXPIRE),
-            FAST)
-        .add(
-            "PEXPIRE key milliseconds" + CONDITIONS,
-            -3,
-            key,
-            "Sets a key's time to live in milliseconds.",
-            expire("pexpire", TimeScale.MILLIS),
-            WRITE,
-            notifies(KeyEvent.EXPIRE),
-            FAST)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.GENERIC);
+    api.define("EXPIRE key seconds" + CONDITIONS, "Sets a key's time to live in seconds.")
+        .traits(WRITE, FAST, notifies(KeyEvent.EXPIRE))
+        .runs(expire("expire", TimeScale.SECONDS));
+    api.define(
+            "PEXPIRE key milliseconds" + CONDITIONS, "Sets a key's time to live in milliseconds.")
+        .traits(WRITE, FAST, notifies(KeyEvent.EXPIRE))
+        .runs(expire("pexpire", TimeScale.MILLIS));
+    api.define(
             "EXPIREAT key unix-time-seconds" + CONDITIONS,
-            -3,
-            key,
-            "Sets a key's expiry to a Unix time in seconds.",
-            expire("expireat", TimeScale.UNIX_SECONDS),
-            WRITE,
-            notifies(KeyEvent.EXPIRE),
-            FAST)
-        .add(
+            "Sets a key's expiry to a Unix time in seconds.")
+        .traits(WRITE, FAST, notifies(KeyEvent.EXPIRE))
+        .runs(expire("expireat", TimeScale.UNIX_SECONDS));
+    api.define(
             "PEXPIREAT key unix-time-milliseconds" + CONDITIONS,
-            -3,
-            key,
-            "Sets a key's expiry to a Unix time in milliseconds.",
-            expire("pexpireat", TimeScale.UNIX_MILLIS),
-            WRITE,
-            notifies(KeyEvent.EXPIRE),
-            FAST)
-        .add(
-            "TTL key",
-            2,
-            key,
-            "Returns the seconds until a key expires.",
-            read(TimeScale.SECONDS),
-            READONLY,
-            FAST)
-        .add(
-            "PTTL key",
-            2,
-            key,
-            "Returns the milliseconds until a key expires.",
-            read(TimeScale.MILLIS),
-            READONLY,
-            FAST)
-        .add(
-            "EXPIRETIME key",
-            2,
-            key,
-            "Returns when a key expires, as a Unix time in seconds.",
-            read(TimeScale.UNIX_SECONDS),
-            READONLY,
-            FAST)
-        .add(
-            "PEXPIRETIME key",
-            2,
-            key,
-            "Returns when a key expires, as a Unix time in milliseconds.",
-            read(TimeScale.UNIX_MILLIS),
-            READONLY,
-            FAST)
-        .add(
-            "PERSIST key",
-            2,
-            key,
-            "Removes the expiry of a key.",
-            LifetimeCommands::persist,
-            WRITE,
-            notifies(KeyEvent.PERSIST),
-            FAST);
+            "Sets a key's expiry to a Unix time in milliseconds.")
+        .traits(WRITE, FAST, notifies(KeyEvent.EXPIRE))
+        .runs(expire("pexpireat", TimeScale.UNIX_MILLIS));
+    api.define("TTL key", "Returns the seconds until a key expires.")
+        .traits(READONLY, FAST)
+        .runs(read(TimeScale.SECONDS));
+    api.define("PTTL key", "Returns the milliseconds until a key expires.")
+        .traits(READONLY, FAST)
+        .runs(read(TimeScale.MILLIS));
+    api.define("EXPIRETIME key", "Returns when a key expires, as a Unix time in seconds.")
+        .traits(READONLY, FAST)
+        .runs(read(TimeScale.UNIX_SECONDS));
+    api.define("PEXPIRETIME key", "Returns when a key expires, as a Unix time in milliseconds.")
+        .traits(READONLY, FAST)
+        .runs(read(TimeScale.UNIX_MILLIS));
+    api.define("PERSIST key", "Removes the expiry of a key.")
+        .traits(WRITE, FAST, notifies(KeyEvent.PERSIST))
+        .runs(LifetimeCommands::persist);
   }
 
   private static CommandHandler expire(String command, TimeScale scale) {

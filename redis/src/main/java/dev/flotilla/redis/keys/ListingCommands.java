@@ -11,7 +11,6 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.Reply;
@@ -46,66 +45,32 @@ public final class ListingCommands {
 
   private ListingCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.GENERIC)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.GENERIC);
+    api.define(
             "SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]",
-            -2,
-            KeyPositions.NONE,
-            "Lists the next keys of the database.",
-            ListingCommands::scan,
-            READONLY,
-            BARRIER)
-        .add(
-            "KEYS pattern",
-            2,
-            KeyPositions.NONE,
-            "Lists all keys that match a pattern.",
-            ListingCommands::keys,
-            READONLY,
-            BARRIER)
-        .add(
-            "RANDOMKEY",
-            1,
-            KeyPositions.NONE,
-            "Returns a random key of the database.",
-            (context, _) ->
-                Reply.bulk(
-                    new RandomKey(context.keyspace(context.database())::first, context.random())
-                        .pick()),
-            READONLY,
-            BARRIER)
-        .group(CommandGroup.SERVER)
-        .add(
-            "DBSIZE",
-            1,
-            KeyPositions.NONE,
-            "Counts the keys of the database.",
-            ListingCommands::dbsize,
-            READONLY,
-            FAST,
-            BARRIER)
-        .add(
-            "FLUSHDB [ASYNC | SYNC]",
-            -1,
-            KeyPositions.NONE,
-            "Deletes the keys of the database.",
-            (context, arguments) -> flush(/* all= */ false, context, arguments),
-            WRITE,
-            BARRIER,
-            MASS_DELETION,
-            SessionAction.FLUSH_DATABASE)
-        .add(
-            "FLUSHALL [ASYNC | SYNC]",
-            -1,
-            KeyPositions.NONE,
-            "Deletes the keys of all 16 databases.",
-            (context, arguments) -> flush(/* all= */ true, context, arguments),
-            WRITE,
-            BARRIER,
-            MASS_DELETION,
-            SessionAction.FLUSH_ALL_DATABASES);
+            "Lists the next keys of the database.")
+        .traits(READONLY, BARRIER)
+        .runs(ListingCommands::scan);
+    api.define("KEYS pattern", "Lists all keys that match a pattern.")
+        .traits(READONLY, BARRIER)
+        .runs(ListingCommands::keys);
+    api.define("RANDOMKEY", "Returns a random key of the database.")
+        .traits(READONLY, BARRIER)
+        .runs((context, _) ->
+            Reply.bulk(
+                new RandomKey(context.keyspace(context.database())::first, context.random())
+                    .pick()));
+    api.group(CommandGroup.SERVER);
+    api.define("DBSIZE", "Counts the keys of the database.")
+        .traits(READONLY, FAST, BARRIER)
+        .runs(ListingCommands::dbsize);
+    api.define("FLUSHDB [ASYNC | SYNC]", "Deletes the keys of the database.")
+        .traits(WRITE, BARRIER, MASS_DELETION, SessionAction.FLUSH_DATABASE)
+        .runs((context, arguments) -> flush(/* all= */ false, context, arguments));
+    api.define("FLUSHALL [ASYNC | SYNC]", "Deletes the keys of all 16 databases.")
+        .traits(WRITE, BARRIER, MASS_DELETION, SessionAction.FLUSH_ALL_DATABASES)
+        .runs((context, arguments) -> flush(/* all= */ true, context, arguments));
   }
 
   private static Reply scan(CommandContext context, List<ByteString> arguments) {

@@ -5,7 +5,6 @@ import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.tree.LazyFieldExpiry;
@@ -43,42 +42,29 @@ public final class ObjectCommands {
 
   private ObjectCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    KeyPositions key = new KeyPositions.Range(/* first= */ 2, /* last= */ 2, /* step= */ 1);
-    table
-        .group(CommandGroup.GENERIC)
-        .container("OBJECT", "Describes keys.")
-        .add(
-            "OBJECT|ENCODING key",
-            3,
-            key,
-            "Returns the encoding that Redis 7.4 would use for the value.",
-            ObjectCommands::encoding,
-            READONLY)
-        .add(
-            "OBJECT|REFCOUNT key",
-            3,
-            key,
-            "Returns 1 for an existing key, because keys share no values.",
-            ifPresent(Reply.ONE),
-            READONLY)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.GENERIC);
+    api.container("OBJECT", "Describes keys.");
+    api.define(
+            "OBJECT|ENCODING key", "Returns the encoding that Redis 7.4 would use for the value.")
+        .traits(READONLY)
+        .runs(ObjectCommands::encoding);
+    api.define(
+            "OBJECT|REFCOUNT key", "Returns 1 for an existing key, because keys share no values.")
+        .traits(READONLY)
+        .runs(ifPresent(Reply.ONE));
+    api.define(
             "OBJECT|IDLETIME key",
-            3,
-            key,
-            "Fails for an existing key, because the time of its last use is not stored.",
-            ifPresent(Reply.error("ERR idle time not tracked in Flotilla")),
-            READONLY)
-        .add(
-            "OBJECT|FREQ key",
-            3,
-            key,
-            "Fails for an existing key, as in Redis without an LFU policy.",
+            "Fails for an existing key, because the time of its last use is not stored.")
+        .traits(READONLY)
+        .runs(ifPresent(Reply.error("ERR idle time not tracked in Flotilla")));
+    api.define("OBJECT|FREQ key", "Fails for an existing key, as in Redis without an LFU policy.")
+        .traits(READONLY)
+        .runs(
             ifPresent(
                 Reply.error(
                     "ERR An LFU maxmemory policy is not selected, access frequency not tracked."
-                        + " To find hot keys in Flotilla, run flotilla top.")),
-            READONLY);
+                        + " To find hot keys in Flotilla, run flotilla top.")));
   }
 
   private static CommandHandler ifPresent(Reply reply) {

@@ -1,5 +1,7 @@
 package dev.flotilla.redis.lane;
 
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -9,11 +11,9 @@ import dev.flotilla.proto.kv.v1.ListDueKeys;
 import dev.flotilla.proto.task.WarningLimit;
 import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.command.Arguments;
-import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobSource;
@@ -61,17 +61,12 @@ public final class FieldReclaimer {
   private static final CommandSpec RECLAIM =
       CommandTable.builder()
           .group(CommandGroup.HASH)
-          .add(
-              "RECLAIM key count",
-              3,
-              KeyPositions.FIRST,
-              "Removes expired fields, and tells whether more are left.",
-              (context, arguments) ->
-                  Reply.flag(
-                      LazyFieldExpiry.reclaim(
-                          context, arguments.get(1), (int) Arguments.integer(arguments.get(2)))),
-              CommandFlag.WRITE)
-          .last();
+          .define("RECLAIM key count", "Removes expired fields, and tells whether more are left.")
+          .traits(WRITE)
+          .runs((context, arguments) ->
+              Reply.flag(
+                  LazyFieldExpiry.reclaim(
+                      context, arguments.get(1), (int) Arguments.integer(arguments.get(2)))));
 
   private static final Logger LOG = LoggerFactory.getLogger(FieldReclaimer.class);
 

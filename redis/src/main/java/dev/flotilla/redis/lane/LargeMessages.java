@@ -1,11 +1,11 @@
 package dev.flotilla.redis.lane;
 
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobResult;
@@ -27,15 +27,10 @@ public final class LargeMessages {
   private static final CommandSpec READ =
       CommandTable.builder()
           .group(CommandGroup.STRING)
-          .add(
-              "MESSAGE name",
-              2,
-              KeyPositions.NONE,
-              "Returns the text of a large message.",
-              (context, arguments) ->
-                  Reply.bulk(StoredString.get(context.internalKeys(), arguments.get(1))),
-              CommandFlag.READONLY)
-          .last();
+          .define("MESSAGE name", "Returns the text of a large message.")
+          .traits(READONLY)
+          .runs((context, arguments) ->
+              Reply.bulk(StoredString.get(context.internalKeys(), arguments.get(1))));
 
   private LargeMessages() {}
 

@@ -6,7 +6,6 @@ import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.CommandTrait.notifiesEvenIfUnchanged;
-import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -27,86 +26,41 @@ import java.util.List;
 public final class ListCommands {
   private ListCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.LIST)
-        .add(
-            "LPUSH key element [element ...]",
-            -3,
-            FIRST,
-            "Adds elements at the start.",
-            (context, arguments) ->
-                push(context, arguments, /* atEnd= */ false, /* create= */ true),
-            WRITE,
-            notifies(KeyEvent.LPUSH),
-            DENYOOM,
-            FAST)
-        .add(
-            "RPUSH key element [element ...]",
-            -3,
-            FIRST,
-            "Adds elements at the end.",
-            (context, arguments) -> push(context, arguments, /* atEnd= */ true, /* create= */ true),
-            WRITE,
-            notifies(KeyEvent.RPUSH),
-            DENYOOM,
-            FAST)
-        .add(
-            "LPUSHX key element [element ...]",
-            -3,
-            FIRST,
-            "Adds elements at the start of a list that exists.",
-            (context, arguments) ->
-                push(context, arguments, /* atEnd= */ false, /* create= */ false),
-            WRITE,
-            notifies(KeyEvent.LPUSH),
-            DENYOOM,
-            FAST)
-        .add(
-            "RPUSHX key element [element ...]",
-            -3,
-            FIRST,
-            "Adds elements at the end of a list that exists.",
-            (context, arguments) ->
-                push(context, arguments, /* atEnd= */ true, /* create= */ false),
-            WRITE,
-            notifies(KeyEvent.RPUSH),
-            DENYOOM,
-            FAST)
-        .add("LLEN key", 2, FIRST, "Counts the elements.", ListCommands::llen, READONLY, FAST)
-        .add(
-            "LINDEX key index",
-            3,
-            FIRST,
-            "Returns the element at a position.",
-            ListCommands::lindex,
-            READONLY)
-        .add(
-            "LSET key index element",
-            4,
-            FIRST,
-            "Replaces the element at a position.",
-            ListCommands::lset,
-            WRITE,
-            notifiesEvenIfUnchanged(KeyEvent.LSET),
-            DENYOOM)
-        .add(
-            "LRANGE key start stop",
-            4,
-            FIRST,
-            "Returns the elements between two positions.",
-            ListCommands::lrange,
-            READONLY)
-        .add(
-            "LTRIM key start stop",
-            4,
-            FIRST,
-            "Keeps only the elements between two positions.",
-            ListCommands::ltrim,
-            WRITE,
-            notifiesEvenIfUnchanged(KeyEvent.LTRIM));
-    ListSearches.register(table);
-    ListPops.register(table);
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.LIST);
+    api.define("LPUSH key element [element ...]", "Adds elements at the start.")
+        .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.LPUSH))
+        .runs((context, arguments) ->
+            push(context, arguments, /* atEnd= */ false, /* create= */ true));
+    api.define("RPUSH key element [element ...]", "Adds elements at the end.")
+        .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.RPUSH))
+        .runs((context, arguments) ->
+            push(context, arguments, /* atEnd= */ true, /* create= */ true));
+    api.define(
+            "LPUSHX key element [element ...]", "Adds elements at the start of a list that exists.")
+        .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.LPUSH))
+        .runs((context, arguments) ->
+            push(context, arguments, /* atEnd= */ false, /* create= */ false));
+    api.define(
+            "RPUSHX key element [element ...]", "Adds elements at the end of a list that exists.")
+        .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.RPUSH))
+        .runs((context, arguments) ->
+            push(context, arguments, /* atEnd= */ true, /* create= */ false));
+    api.define("LLEN key", "Counts the elements.").traits(READONLY, FAST).runs(ListCommands::llen);
+    api.define("LINDEX key index", "Returns the element at a position.")
+        .traits(READONLY)
+        .runs(ListCommands::lindex);
+    api.define("LSET key index element", "Replaces the element at a position.")
+        .traits(WRITE, DENYOOM, notifiesEvenIfUnchanged(KeyEvent.LSET))
+        .runs(ListCommands::lset);
+    api.define("LRANGE key start stop", "Returns the elements between two positions.")
+        .traits(READONLY)
+        .runs(ListCommands::lrange);
+    api.define("LTRIM key start stop", "Keeps only the elements between two positions.")
+        .traits(WRITE, notifiesEvenIfUnchanged(KeyEvent.LTRIM))
+        .runs(ListCommands::ltrim);
+    ListSearches.register(api);
+    ListPops.register(api);
   }
 
   private static Reply push(

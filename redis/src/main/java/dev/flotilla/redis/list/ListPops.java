@@ -5,15 +5,11 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
-import static dev.flotilla.redis.command.KeyPositions.ALL_BUT_LAST;
-import static dev.flotilla.redis.command.KeyPositions.FIRST;
-import static dev.flotilla.redis.command.KeyPositions.FIRST_TWO;
-import static dev.flotilla.redis.command.KeyPositions.numkeys;
+import static dev.flotilla.redis.command.CommandTrait.waitsFor;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.IndexRange;
 import dev.flotilla.redis.command.Pops;
@@ -32,97 +28,52 @@ final class ListPops {
 
   private ListPops() {}
 
-  static void register(CommandTable.Builder table) {
-    table
-        .add(
-            "LPOP key [count]",
-            -2,
-            FIRST,
-            "Removes and returns the first elements.",
-            (context, arguments) -> pop(context, arguments, /* fromEnd= */ false),
-            WRITE,
-            notifies(KeyEvent.LPOP),
-            FAST)
-        .add(
-            "RPOP key [count]",
-            -2,
-            FIRST,
-            "Removes and returns the last elements.",
-            (context, arguments) -> pop(context, arguments, /* fromEnd= */ true),
-            WRITE,
-            notifies(KeyEvent.RPOP),
-            FAST)
-        .add(
+  static void register(CommandTable.Builder api) {
+    api.define("LPOP key [count]", "Removes and returns the first elements.")
+        .traits(WRITE, FAST, notifies(KeyEvent.LPOP))
+        .runs((context, arguments) -> pop(context, arguments, /* fromEnd= */ false));
+    api.define("RPOP key [count]", "Removes and returns the last elements.")
+        .traits(WRITE, FAST, notifies(KeyEvent.RPOP))
+        .runs((context, arguments) -> pop(context, arguments, /* fromEnd= */ true));
+    api.define(
             "BLPOP key [key ...] timeout",
-            -3,
-            ALL_BUT_LAST,
-            "Blocks until a list is non-empty, and pops its first element.",
-            (context, arguments) -> blockingPop(context, arguments, /* fromEnd= */ false),
-            WRITE,
-            notifies(KeyEvent.LPOP),
-            new CommandTrait.WaitsFor(KeyType.LIST))
-        .add(
+            "Blocks until a list is non-empty, and pops its first element.")
+        .traits(WRITE, notifies(KeyEvent.LPOP), waitsFor(KeyType.LIST))
+        .runs((context, arguments) -> blockingPop(context, arguments, /* fromEnd= */ false));
+    api.define(
             "BRPOP key [key ...] timeout",
-            -3,
-            ALL_BUT_LAST,
-            "Blocks until a list is non-empty, and pops its last element.",
-            (context, arguments) -> blockingPop(context, arguments, /* fromEnd= */ true),
-            WRITE,
-            notifies(KeyEvent.RPOP),
-            new CommandTrait.WaitsFor(KeyType.LIST))
-        .add(
+            "Blocks until a list is non-empty, and pops its last element.")
+        .traits(WRITE, notifies(KeyEvent.RPOP), waitsFor(KeyType.LIST))
+        .runs((context, arguments) -> blockingPop(context, arguments, /* fromEnd= */ true));
+    api.define(
             "LMPOP numkeys key [key ...] (LEFT | RIGHT) [COUNT count]",
-            -4,
-            numkeys(1),
-            "Pops elements from the first non-empty list.",
-            ListPops::lmpop,
-            WRITE)
-        .add(
+            "Pops elements from the first non-empty list.")
+        .traits(WRITE)
+        .runs(ListPops::lmpop);
+    api.define(
             "BLMPOP timeout numkeys key [key ...] (LEFT | RIGHT) [COUNT count]",
-            -5,
-            numkeys(2),
-            "Blocks until a list is non-empty, and pops elements from it.",
-            ListPops::blmpop,
-            WRITE,
-            new CommandTrait.WaitsFor(KeyType.LIST))
-        .add(
+            "Blocks until a list is non-empty, and pops elements from it.")
+        .traits(WRITE, waitsFor(KeyType.LIST))
+        .runs(ListPops::blmpop);
+    api.define(
             "LMOVE source destination (LEFT | RIGHT) (LEFT | RIGHT)",
-            5,
-            FIRST_TWO,
-            "Moves an element from one list to another.",
-            (context, arguments) -> move(context, arguments, Ends.parse(arguments)),
-            WRITE,
-            DENYOOM,
-            ALLOWED_ON_FULL_DISK)
-        .add(
+            "Moves an element from one list to another.")
+        .traits(WRITE, DENYOOM, ALLOWED_ON_FULL_DISK)
+        .runs((context, arguments) -> move(context, arguments, Ends.parse(arguments)));
+    api.define(
             "BLMOVE source destination (LEFT | RIGHT) (LEFT | RIGHT) timeout",
-            6,
-            FIRST_TWO,
-            "Waits for an element, and moves it to another list.",
-            (context, arguments) -> blockingMove(context, arguments, Ends.parse(arguments)),
-            WRITE,
-            DENYOOM,
-            new CommandTrait.WaitsFor(KeyType.LIST),
-            ALLOWED_ON_FULL_DISK)
-        .add(
-            "RPOPLPUSH source destination",
-            3,
-            FIRST_TWO,
-            "Moves the last element to the start of another list.",
-            (context, arguments) -> move(context, arguments, Ends.RIGHT_TO_LEFT),
-            WRITE,
-            DENYOOM,
-            ALLOWED_ON_FULL_DISK)
-        .add(
+            "Waits for an element, and moves it to another list.")
+        .traits(WRITE, DENYOOM, ALLOWED_ON_FULL_DISK, waitsFor(KeyType.LIST))
+        .runs((context, arguments) -> blockingMove(context, arguments, Ends.parse(arguments)));
+    api.define(
+            "RPOPLPUSH source destination", "Moves the last element to the start of another list.")
+        .traits(WRITE, DENYOOM, ALLOWED_ON_FULL_DISK)
+        .runs((context, arguments) -> move(context, arguments, Ends.RIGHT_TO_LEFT));
+    api.define(
             "BRPOPLPUSH source destination timeout",
-            4,
-            FIRST_TWO,
-            "Blocks until a list is non-empty, and moves its last element to the start of another.",
-            (context, arguments) -> blockingMove(context, arguments, Ends.RIGHT_TO_LEFT),
-            WRITE,
-            DENYOOM,
-            new CommandTrait.WaitsFor(KeyType.LIST),
-            ALLOWED_ON_FULL_DISK);
+            "Blocks until a list is non-empty, and moves its last element to the start of another.")
+        .traits(WRITE, DENYOOM, ALLOWED_ON_FULL_DISK, waitsFor(KeyType.LIST))
+        .runs((context, arguments) -> blockingMove(context, arguments, Ends.RIGHT_TO_LEFT));
   }
 
   /** Whether a move pops from, and pushes to, the tail (RIGHT) rather than the head (LEFT). */

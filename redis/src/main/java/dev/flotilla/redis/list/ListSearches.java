@@ -4,7 +4,6 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
-import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -29,32 +28,18 @@ final class ListSearches {
 
   private ListSearches() {}
 
-  static void register(CommandTable.Builder table) {
-    table
-        .add(
-            "LINSERT key (BEFORE | AFTER) pivot element",
-            5,
-            FIRST,
-            "Adds an element next to another.",
-            ListSearches::linsert,
-            WRITE,
-            notifies(KeyEvent.LINSERT),
-            DENYOOM)
-        .add(
-            "LREM key count element",
-            4,
-            FIRST,
-            "Removes the elements that equal the given one.",
-            ListSearches::lrem,
-            WRITE,
-            notifies(KeyEvent.LREM))
-        .add(
+  static void register(CommandTable.Builder api) {
+    api.define("LINSERT key (BEFORE | AFTER) pivot element", "Adds an element next to another.")
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.LINSERT))
+        .runs(ListSearches::linsert);
+    api.define("LREM key count element", "Removes the elements that equal the given one.")
+        .traits(WRITE, notifies(KeyEvent.LREM))
+        .runs(ListSearches::lrem);
+    api.define(
             "LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len]",
-            -3,
-            FIRST,
-            "Returns the positions of an element.",
-            ListSearches::lpos,
-            READONLY);
+            "Returns the positions of an element.")
+        .traits(READONLY)
+        .runs(ListSearches::lpos);
   }
 
   private static Reply linsert(CommandContext context, List<ByteString> arguments) {

@@ -9,14 +9,12 @@ import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.RUNS_SCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
-import static dev.flotilla.redis.command.KeyPositions.NONE;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.lua.FunctionCatalog.Library;
 import dev.flotilla.redis.lua.library.ScriptText;
@@ -55,102 +53,48 @@ public final class FunctionCommands {
   }
 
   /** Registers the commands. Each call creates a separate cache of compiled libraries. */
-  public static void register(CommandTable.Builder table, MemoryPool memory, Executor loop) {
+  public static void register(CommandTable.Builder api, MemoryPool memory, Executor loop) {
     FunctionCommands functions = new FunctionCommands(memory, loop);
-    table
-        .group(CommandGroup.SCRIPTING)
-        .add(
-            "FCALL function" + ScriptCommands.KEYS_AND_ARGS,
-            -3,
-            KeyPositions.numkeys(2),
-            "Runs a function atomically.",
-            (context, arguments) -> functions.call(context, arguments, /* readOnly= */ false),
-            NOSCRIPT,
-            STALE,
-            RUNS_SCRIPT,
-            CALLS_FUNCTION,
-            MAY_WRITE)
-        .add(
+    api.group(CommandGroup.SCRIPTING);
+    api.define("FCALL function" + ScriptCommands.KEYS_AND_ARGS, "Runs a function atomically.")
+        .traits(NOSCRIPT, STALE, RUNS_SCRIPT, CALLS_FUNCTION, MAY_WRITE)
+        .runs((context, arguments) -> functions.call(context, arguments, /* readOnly= */ false));
+    api.define(
             "FCALL_RO function" + ScriptCommands.KEYS_AND_ARGS,
-            -3,
-            KeyPositions.numkeys(2),
-            "Runs a function that has the flag `no-writes`.",
-            (context, arguments) -> functions.call(context, arguments, /* readOnly= */ true),
-            READONLY,
-            NOSCRIPT,
-            STALE,
-            RUNS_SCRIPT,
-            CALLS_FUNCTION)
-        .container("FUNCTION", "Manages the libraries of functions.")
-        .add(
+            "Runs a function that has the flag `no-writes`.")
+        .traits(READONLY, NOSCRIPT, STALE, RUNS_SCRIPT, CALLS_FUNCTION)
+        .runs((context, arguments) -> functions.call(context, arguments, /* readOnly= */ true));
+    api.container("FUNCTION", "Manages the libraries of functions.");
+    api.define(
             "FUNCTION|LOAD [REPLACE] function-code",
-            -3,
-            NONE,
-            "Stores a library for all balancers, and returns its name.",
-            functions::load,
-            WRITE,
-            DENYOOM,
-            NOSCRIPT,
-            RUNS_SCRIPT)
-        .add(
-            "FUNCTION|DELETE library-name",
-            3,
-            NONE,
-            "Deletes a library.",
-            FunctionCommands::delete,
-            WRITE,
-            NOSCRIPT,
-            RUNS_SCRIPT)
-        .add(
-            "FUNCTION|FLUSH [ASYNC | SYNC]",
-            -2,
-            NONE,
-            "Deletes all libraries.",
-            FunctionCommands::flush,
-            WRITE,
-            MASS_DELETION,
-            NOSCRIPT)
-        .add(
+            "Stores a library for all balancers, and returns its name.")
+        .traits(WRITE, DENYOOM, NOSCRIPT, RUNS_SCRIPT)
+        .runs(functions::load);
+    api.define("FUNCTION|DELETE library-name", "Deletes a library.")
+        .traits(WRITE, NOSCRIPT, RUNS_SCRIPT)
+        .runs(FunctionCommands::delete);
+    api.define("FUNCTION|FLUSH [ASYNC | SYNC]", "Deletes all libraries.")
+        .traits(WRITE, NOSCRIPT, MASS_DELETION)
+        .runs(FunctionCommands::flush);
+    api.define(
             "FUNCTION|LIST [LIBRARYNAME library-name-pattern] [WITHCODE]",
-            -2,
-            NONE,
-            "Describes the libraries and their functions.",
-            FunctionListing::list,
-            NOSCRIPT,
-            RUNS_SCRIPT)
-        .add(
-            "FUNCTION|DUMP",
-            2,
-            NONE,
-            "Returns all libraries in Redis's format.",
-            (context, _) -> dump(context),
-            NOSCRIPT,
-            RUNS_SCRIPT)
-        .add(
+            "Describes the libraries and their functions.")
+        .traits(NOSCRIPT, RUNS_SCRIPT)
+        .runs(FunctionListing::list);
+    api.define("FUNCTION|DUMP", "Returns all libraries in Redis's format.")
+        .traits(NOSCRIPT, RUNS_SCRIPT)
+        .runs((context, _) -> dump(context));
+    api.define(
             "FUNCTION|RESTORE serialized-value [FLUSH | APPEND | REPLACE]",
-            -3,
-            NONE,
-            "Stores the libraries of a FUNCTION DUMP.",
-            functions::restore,
-            WRITE,
-            DENYOOM,
-            NOSCRIPT,
-            RUNS_SCRIPT)
-        .add(
-            "FUNCTION|STATS",
-            2,
-            NONE,
-            "Counts the libraries and their functions.",
-            (context, _) -> FunctionListing.stats(context),
-            NOSCRIPT,
-            RUNS_SCRIPT)
-        .add(
-            "FUNCTION|KILL",
-            2,
-            NONE,
-            "Returns NOTBUSY, as SCRIPT KILL does.",
-            (_, _) -> ScriptCommands.NOT_BUSY,
-            NOSCRIPT);
+            "Stores the libraries of a FUNCTION DUMP.")
+        .traits(WRITE, DENYOOM, NOSCRIPT, RUNS_SCRIPT)
+        .runs(functions::restore);
+    api.define("FUNCTION|STATS", "Counts the libraries and their functions.")
+        .traits(NOSCRIPT, RUNS_SCRIPT)
+        .runs((context, _) -> FunctionListing.stats(context));
+    api.define("FUNCTION|KILL", "Returns NOTBUSY, as SCRIPT KILL does.")
+        .traits(NOSCRIPT)
+        .runs((_, _) -> ScriptCommands.NOT_BUSY);
   }
 
   /** Runs a function, which executes its Redis commands through a {@link CommandScriptHost}. */

@@ -12,7 +12,6 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
@@ -42,84 +41,36 @@ public final class ScriptCommands {
   }
 
   /** Registers the commands. Each call creates a separate cache of compiled scripts. */
-  public static void register(CommandTable.Builder table, MemoryPool memory, Executor loop) {
+  public static void register(CommandTable.Builder api, MemoryPool memory, Executor loop) {
     ScriptCommands scripts = new ScriptCommands(memory, loop);
-    KeyPositions keys = KeyPositions.numkeys(2);
-    table
-        .group(CommandGroup.SCRIPTING)
-        .add(
-            "EVAL script" + KEYS_AND_ARGS,
-            -3,
-            keys,
-            "Runs a Lua script atomically.",
-            (context, arguments) -> scripts.eval(context, arguments, /* readOnly= */ false),
-            NOSCRIPT,
-            STALE,
-            RUNS_SCRIPT,
-            MAY_WRITE)
-        .add(
-            "EVAL_RO script" + KEYS_AND_ARGS,
-            -3,
-            keys,
-            "Runs a Lua script that may not write.",
-            (context, arguments) -> scripts.eval(context, arguments, /* readOnly= */ true),
-            READONLY,
-            NOSCRIPT,
-            STALE,
-            RUNS_SCRIPT)
-        .add(
-            "EVALSHA sha1" + KEYS_AND_ARGS,
-            -3,
-            keys,
-            "Runs a stored script atomically.",
-            (context, arguments) -> scripts.evalSha(context, arguments, /* readOnly= */ false),
-            NOSCRIPT,
-            STALE,
-            RUNS_SCRIPT,
-            MAY_WRITE)
-        .add(
-            "EVALSHA_RO sha1" + KEYS_AND_ARGS,
-            -3,
-            keys,
-            "Runs a stored script that may not write.",
-            (context, arguments) -> scripts.evalSha(context, arguments, /* readOnly= */ true),
-            READONLY,
-            NOSCRIPT,
-            STALE,
-            RUNS_SCRIPT)
-        .container("SCRIPT", "Manages the stored scripts.")
-        .add(
-            "SCRIPT|LOAD script",
-            3,
-            KeyPositions.NONE,
-            "Stores a script for all balancers, and returns its hash.",
-            (context, arguments) -> Reply.bulk(scripts.store.load(context, arguments.get(2))),
-            NOSCRIPT,
-            STALE,
-            RUNS_SCRIPT,
-            MAY_WRITE)
-        .add(
-            "SCRIPT|EXISTS sha1 [sha1 ...]",
-            -3,
-            KeyPositions.NONE,
-            "Checks which scripts are stored.",
-            scripts::exists,
-            NOSCRIPT)
-        .add(
-            "SCRIPT|FLUSH [ASYNC | SYNC]",
-            -2,
-            KeyPositions.NONE,
-            "Deletes all scripts.",
-            scripts::flush,
-            NOSCRIPT,
-            MAY_WRITE)
-        .add(
+    api.group(CommandGroup.SCRIPTING);
+    api.define("EVAL script" + KEYS_AND_ARGS, "Runs a Lua script atomically.")
+        .traits(NOSCRIPT, STALE, RUNS_SCRIPT, MAY_WRITE)
+        .runs((context, arguments) -> scripts.eval(context, arguments, /* readOnly= */ false));
+    api.define("EVAL_RO script" + KEYS_AND_ARGS, "Runs a Lua script that may not write.")
+        .traits(READONLY, NOSCRIPT, STALE, RUNS_SCRIPT)
+        .runs((context, arguments) -> scripts.eval(context, arguments, /* readOnly= */ true));
+    api.define("EVALSHA sha1" + KEYS_AND_ARGS, "Runs a stored script atomically.")
+        .traits(NOSCRIPT, STALE, RUNS_SCRIPT, MAY_WRITE)
+        .runs((context, arguments) -> scripts.evalSha(context, arguments, /* readOnly= */ false));
+    api.define("EVALSHA_RO sha1" + KEYS_AND_ARGS, "Runs a stored script that may not write.")
+        .traits(READONLY, NOSCRIPT, STALE, RUNS_SCRIPT)
+        .runs((context, arguments) -> scripts.evalSha(context, arguments, /* readOnly= */ true));
+    api.container("SCRIPT", "Manages the stored scripts.");
+    api.define("SCRIPT|LOAD script", "Stores a script for all balancers, and returns its hash.")
+        .traits(NOSCRIPT, STALE, RUNS_SCRIPT, MAY_WRITE)
+        .runs((context, arguments) -> Reply.bulk(scripts.store.load(context, arguments.get(2))));
+    api.define("SCRIPT|EXISTS sha1 [sha1 ...]", "Checks which scripts are stored.")
+        .traits(NOSCRIPT)
+        .runs(scripts::exists);
+    api.define("SCRIPT|FLUSH [ASYNC | SYNC]", "Deletes all scripts.")
+        .traits(NOSCRIPT, MAY_WRITE)
+        .runs(scripts::flush);
+    api.define(
             "SCRIPT|KILL",
-            2,
-            KeyPositions.NONE,
-            "Returns NOTBUSY, because a long script is stopped at a limit and does not block other clients.",
-            (_, _) -> NOT_BUSY,
-            NOSCRIPT);
+            "Returns NOTBUSY, because a long script is stopped at a limit and does not block other clients.")
+        .traits(NOSCRIPT)
+        .runs((_, _) -> NOT_BUSY);
   }
 
   private Reply eval(CommandContext context, List<ByteString> arguments, boolean readOnly) {

@@ -8,7 +8,6 @@ import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.PUBSUB;
 import static dev.flotilla.redis.command.CommandFlag.RUNS_WHILE_SUBSCRIBED;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
-import static dev.flotilla.redis.command.KeyPositions.NONE;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandGroup;
@@ -36,162 +35,70 @@ public final class PubSubCommands {
 
   private PubSubCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.PUBSUB)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.PUBSUB);
+    api.define(
             "PUBLISH channel message",
-            3,
-            NONE,
-            "Sends a message to a channel's subscribers at all balancers.",
-            (context, arguments) -> publish(context, arguments, /* isSharded= */ false),
-            PUBSUB,
-            LOADING,
-            STALE,
-            FAST,
-            MAY_WRITE,
-            SessionAction.PUBLISH)
-        .add(
-            "SUBSCRIBE channel [channel ...]",
-            -2,
-            NONE,
-            "Receives the messages of channels.",
-            null,
-            PUBSUB,
-            NOSCRIPT,
-            LOADING,
-            STALE,
-            BARRIER,
-            RUNS_WHILE_SUBSCRIBED,
-            SessionAction.SUBSCRIBE)
-        .add(
+            "Sends a message to a channel's subscribers at all balancers.")
+        .traits(PUBSUB, LOADING, STALE, FAST, MAY_WRITE, SessionAction.PUBLISH)
+        .runs((context, arguments) -> publish(context, arguments, /* isSharded= */ false));
+    api.define("SUBSCRIBE channel [channel ...]", "Receives the messages of channels.")
+        .traits(PUBSUB, NOSCRIPT, LOADING, STALE, BARRIER, RUNS_WHILE_SUBSCRIBED)
+        .runsInSession(SessionAction.SUBSCRIBE);
+    api.define(
             "PSUBSCRIBE pattern [pattern ...]",
-            -2,
-            NONE,
-            "Receives the messages of the channels that match patterns.",
-            null,
-            PUBSUB,
-            NOSCRIPT,
-            LOADING,
-            STALE,
-            BARRIER,
-            RUNS_WHILE_SUBSCRIBED,
-            SessionAction.SUBSCRIBE_TO_PATTERNS)
-        .add(
-            "UNSUBSCRIBE [channel [channel ...]]",
-            -1,
-            NONE,
-            "Ends subscriptions to channels.",
-            null,
-            PUBSUB,
-            NOSCRIPT,
-            LOADING,
-            STALE,
-            BARRIER,
-            RUNS_WHILE_SUBSCRIBED,
-            SessionAction.UNSUBSCRIBE)
-        .add(
-            "PUNSUBSCRIBE [pattern [pattern ...]]",
-            -1,
-            NONE,
-            "Ends subscriptions to patterns.",
-            null,
-            PUBSUB,
-            NOSCRIPT,
-            LOADING,
-            STALE,
-            BARRIER,
-            RUNS_WHILE_SUBSCRIBED,
-            SessionAction.UNSUBSCRIBE_FROM_PATTERNS)
-        .add(
+            "Receives the messages of the channels that match patterns.")
+        .traits(PUBSUB, NOSCRIPT, LOADING, STALE, BARRIER, RUNS_WHILE_SUBSCRIBED)
+        .runsInSession(SessionAction.SUBSCRIBE_TO_PATTERNS);
+    api.define("UNSUBSCRIBE [channel [channel ...]]", "Ends subscriptions to channels.")
+        .traits(PUBSUB, NOSCRIPT, LOADING, STALE, BARRIER, RUNS_WHILE_SUBSCRIBED)
+        .runsInSession(SessionAction.UNSUBSCRIBE);
+    api.define("PUNSUBSCRIBE [pattern [pattern ...]]", "Ends subscriptions to patterns.")
+        .traits(PUBSUB, NOSCRIPT, LOADING, STALE, BARRIER, RUNS_WHILE_SUBSCRIBED)
+        .runsInSession(SessionAction.UNSUBSCRIBE_FROM_PATTERNS);
+    api.define(
             "SPUBLISH shardchannel message",
-            3,
-            new KeyPositions.ShardedChannels(
-                new KeyPositions.Range(/* first= */ 1, /* last= */ 1, /* step= */ 1)),
-            "Sends a message to a sharded channel's subscribers at all balancers.",
-            (context, arguments) -> publish(context, arguments, /* isSharded= */ true),
-            PUBSUB,
-            LOADING,
-            STALE,
-            FAST,
-            MAY_WRITE,
-            SessionAction.PUBLISH)
-        .add(
+            "Sends a message to a sharded channel's subscribers at all balancers.")
+        .keys(KeyPositions.ShardedChannels.ONE)
+        .traits(PUBSUB, LOADING, STALE, FAST, MAY_WRITE, SessionAction.PUBLISH)
+        .runs((context, arguments) -> publish(context, arguments, /* isSharded= */ true));
+    api.define(
             "SSUBSCRIBE shardchannel [shardchannel ...]",
-            -2,
-            new KeyPositions.ShardedChannels(
-                new KeyPositions.Range(/* first= */ 1, /* last= */ -1, /* step= */ 1)),
-            "Receives the messages of sharded channels.",
-            null,
-            PUBSUB,
-            NOSCRIPT,
-            LOADING,
-            STALE,
-            BARRIER,
-            RUNS_WHILE_SUBSCRIBED,
-            SessionAction.SUBSCRIBE_TO_SHARDED)
-        .add(
+            "Receives the messages of sharded channels.")
+        .keys(KeyPositions.ShardedChannels.ALL)
+        .traits(PUBSUB, NOSCRIPT, LOADING, STALE, BARRIER, RUNS_WHILE_SUBSCRIBED)
+        .runsInSession(SessionAction.SUBSCRIBE_TO_SHARDED);
+    api.define(
             "SUNSUBSCRIBE [shardchannel [shardchannel ...]]",
-            -1,
-            new KeyPositions.ShardedChannels(
-                new KeyPositions.Range(/* first= */ 1, /* last= */ -1, /* step= */ 1)),
-            "Ends subscriptions to sharded channels.",
-            null,
-            PUBSUB,
-            NOSCRIPT,
-            LOADING,
-            STALE,
-            BARRIER,
-            RUNS_WHILE_SUBSCRIBED,
-            SessionAction.UNSUBSCRIBE_FROM_SHARDED)
-        .container("PUBSUB", "Describes subscriptions.")
-        .add(
+            "Ends subscriptions to sharded channels.")
+        .keys(KeyPositions.ShardedChannels.ALL)
+        .traits(PUBSUB, NOSCRIPT, LOADING, STALE, BARRIER, RUNS_WHILE_SUBSCRIBED)
+        .runsInSession(SessionAction.UNSUBSCRIBE_FROM_SHARDED);
+    api.container("PUBSUB", "Describes subscriptions.");
+    api.define(
             "PUBSUB|SHARDCHANNELS [pattern]",
-            -2,
-            NONE,
-            "Lists the sharded channels that have subscribers at this balancer.",
-            (context, arguments) -> channels(context, arguments, context.channels().shardedNames()),
-            PUBSUB,
-            LOADING,
-            STALE)
-        .add(
+            "Lists the sharded channels that have subscribers at this balancer.")
+        .traits(PUBSUB, LOADING, STALE)
+        .runs((context, arguments) ->
+            channels(context, arguments, context.channels().shardedNames()));
+    api.define(
             "PUBSUB|SHARDNUMSUB [shardchannel [shardchannel ...]]",
-            -2,
-            NONE,
-            "Counts the subscribers of sharded channels at all balancers.",
-            (context, arguments) -> numsub(context, arguments, /* isSharded= */ true),
-            SessionAction.COUNT_SUBSCRIBERS,
-            PUBSUB,
-            LOADING,
-            STALE)
-        .add(
+            "Counts the subscribers of sharded channels at all balancers.")
+        .traits(PUBSUB, LOADING, STALE, SessionAction.COUNT_SUBSCRIBERS)
+        .runs((context, arguments) -> numsub(context, arguments, /* isSharded= */ true));
+    api.define(
             "PUBSUB|CHANNELS [pattern]",
-            -2,
-            NONE,
-            "Lists the channels that have subscribers at this balancer.",
-            (context, arguments) -> channels(context, arguments, context.channels().names()),
-            PUBSUB,
-            LOADING,
-            STALE)
-        .add(
+            "Lists the channels that have subscribers at this balancer.")
+        .traits(PUBSUB, LOADING, STALE)
+        .runs((context, arguments) -> channels(context, arguments, context.channels().names()));
+    api.define(
             "PUBSUB|NUMSUB [channel [channel ...]]",
-            -2,
-            NONE,
-            "Counts the subscribers of channels at all balancers.",
-            (context, arguments) -> numsub(context, arguments, /* isSharded= */ false),
-            SessionAction.COUNT_SUBSCRIBERS,
-            PUBSUB,
-            LOADING,
-            STALE)
-        .add(
-            "PUBSUB|NUMPAT",
-            2,
-            NONE,
-            "Counts the different patterns at this balancer.",
-            (context, _) -> Reply.integer(context.channels().patterns()),
-            PUBSUB,
-            LOADING,
-            STALE);
+            "Counts the subscribers of channels at all balancers.")
+        .traits(PUBSUB, LOADING, STALE, SessionAction.COUNT_SUBSCRIBERS)
+        .runs((context, arguments) -> numsub(context, arguments, /* isSharded= */ false));
+    api.define("PUBSUB|NUMPAT", "Counts the different patterns at this balancer.")
+        .traits(PUBSUB, LOADING, STALE)
+        .runs((context, _) -> Reply.integer(context.channels().patterns()));
   }
 
   /**

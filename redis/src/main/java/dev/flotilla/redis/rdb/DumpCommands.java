@@ -1,13 +1,15 @@
 package dev.flotilla.redis.rdb;
 
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
-import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.Element;
@@ -41,25 +43,18 @@ public final class DumpCommands {
 
   private DumpCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.GENERIC)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.GENERIC);
+    api.define(
             "DUMP key",
-            2,
-            KeyPositions.FIRST,
-            "Serializes a key's value for RESTORE, here and in Redis 7.0 or later. Fields that expire need Redis 7.4.",
-            DumpCommands::dump,
-            CommandFlag.READONLY)
-        .add(
+            "Serializes a key's value for RESTORE, here and in Redis 7.0 or later. Fields that expire need Redis 7.4.")
+        .traits(READONLY)
+        .runs(DumpCommands::dump);
+    api.define(
             "RESTORE key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]",
-            -4,
-            KeyPositions.FIRST,
-            "Creates a key from what DUMP has returned, here or in Redis. IDLETIME and FREQ have no effect.",
-            DumpCommands::restore,
-            CommandFlag.WRITE,
-            CommandTrait.notifies(KeyEvent.RESTORE),
-            CommandFlag.DENYOOM);
+            "Creates a key from what DUMP has returned, here or in Redis. IDLETIME and FREQ have no effect.")
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.RESTORE))
+        .runs(DumpCommands::restore);
   }
 
   private static RdbLimits limits(CommandContext context) {

@@ -13,7 +13,6 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
@@ -28,89 +27,32 @@ import java.util.List;
 public final class SessionCommands {
   private SessionCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.CONNECTION)
-        .add(
-            "SELECT index",
-            2,
-            KeyPositions.NONE,
-            "Selects one of the databases 0 to 15.",
-            SessionCommands::select,
-            LOADING,
-            STALE,
-            FAST,
-            CHANGES_CONNECTION,
-            RUNS_LOCALLY,
-            SessionAction.SELECT)
-        .group(CommandGroup.TRANSACTIONS)
-        .add(
-            "MULTI",
-            1,
-            KeyPositions.NONE,
-            "Starts a transaction.",
-            null,
-            NOSCRIPT,
-            LOADING,
-            STALE,
-            FAST,
-            CHANGES_CONNECTION,
-            NOT_QUEUED_IN_MULTI,
-            RUNS_LOCALLY,
-            SessionAction.BEGIN_MULTI)
-        .add(
-            "EXEC",
-            1,
-            KeyPositions.NONE,
-            "Runs the queued commands atomically.",
-            null,
-            NOSCRIPT,
-            LOADING,
-            STALE,
-            CHANGES_CONNECTION,
-            NOT_QUEUED_IN_MULTI,
-            SessionAction.EXEC)
-        .add(
-            "DISCARD",
-            1,
-            KeyPositions.NONE,
-            "Drops the queued commands.",
-            null,
-            NOSCRIPT,
-            LOADING,
-            STALE,
-            FAST,
-            CHANGES_CONNECTION,
-            NOT_QUEUED_IN_MULTI,
-            RUNS_LOCALLY,
-            SessionAction.DISCARD)
-        .add(
-            "WATCH key [key ...]",
-            -2,
-            KeyPositions.ALL,
-            "Makes the next EXEC fail if one of the keys has changed.",
-            SessionCommands::watch,
-            NOSCRIPT,
-            LOADING,
-            STALE,
-            FAST,
-            CHANGES_CONNECTION,
-            NOT_QUEUED_IN_MULTI,
-            BARRIER,
-            SessionAction.WATCH)
-        .add(
-            "UNWATCH",
-            1,
-            KeyPositions.NONE,
-            "Stops watching all keys.",
-            (context, arguments) -> Reply.OK, // runs only in a MULTI, and EXEC unwatches anyway
-            NOSCRIPT,
-            LOADING,
-            STALE,
-            FAST,
-            CHANGES_CONNECTION,
-            RUNS_LOCALLY,
-            SessionAction.UNWATCH);
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.CONNECTION);
+    api.define("SELECT index", "Selects one of the databases 0 to 15.")
+        .traits(LOADING, STALE, FAST, CHANGES_CONNECTION, RUNS_LOCALLY, SessionAction.SELECT)
+        .runs(SessionCommands::select);
+    api.group(CommandGroup.TRANSACTIONS);
+    api.define("MULTI", "Starts a transaction.")
+        .traits(NOSCRIPT, LOADING, STALE, FAST)
+        .traits(CHANGES_CONNECTION, NOT_QUEUED_IN_MULTI, RUNS_LOCALLY)
+        .runsInSession(SessionAction.BEGIN_MULTI);
+    api.define("EXEC", "Runs the queued commands atomically.")
+        .traits(NOSCRIPT, LOADING, STALE, CHANGES_CONNECTION, NOT_QUEUED_IN_MULTI)
+        .runsInSession(SessionAction.EXEC);
+    api.define("DISCARD", "Drops the queued commands.")
+        .traits(NOSCRIPT, LOADING, STALE, FAST)
+        .traits(CHANGES_CONNECTION, NOT_QUEUED_IN_MULTI, RUNS_LOCALLY)
+        .runsInSession(SessionAction.DISCARD);
+    api.define("WATCH key [key ...]", "Makes the next EXEC fail if one of the keys has changed.")
+        .traits(NOSCRIPT, LOADING, STALE, FAST)
+        .traits(CHANGES_CONNECTION, NOT_QUEUED_IN_MULTI, BARRIER, SessionAction.WATCH)
+        .runs(SessionCommands::watch);
+    // The handler runs only in a MULTI, and EXEC unwatches anyway.
+    api.define("UNWATCH", "Stops watching all keys.")
+        .traits(NOSCRIPT, LOADING, STALE, FAST)
+        .traits(CHANGES_CONNECTION, RUNS_LOCALLY, SessionAction.UNWATCH)
+        .runs((context, arguments) -> Reply.OK);
   }
 
   private static Reply select(CommandContext context, List<ByteString> arguments) {

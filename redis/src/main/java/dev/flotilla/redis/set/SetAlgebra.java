@@ -4,12 +4,10 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
-import static dev.flotilla.redis.command.KeyPositions.ALL;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.TreeMembers;
@@ -40,64 +38,33 @@ final class SetAlgebra {
 
   private SetAlgebra() {}
 
-  static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.SET)
-        .add(
-            "SUNION key [key ...]",
-            -2,
-            ALL,
-            "Returns the members of any of the sets.",
-            returning(SetAlgebra::union),
-            READONLY)
-        .add(
-            "SINTER key [key ...]",
-            -2,
-            ALL,
-            "Returns the members that all sets have.",
-            returning(SetAlgebra::intersection),
-            READONLY)
-        .add(
-            "SDIFF key [key ...]",
-            -2,
-            ALL,
-            "Returns the members that only the first set has.",
-            returning(SetAlgebra::difference),
-            READONLY)
-        .add(
-            "SUNIONSTORE destination key [key ...]",
-            -3,
-            ALL,
-            "Stores the members of any of the sets.",
-            storing(SetAlgebra::union),
-            WRITE,
-            notifies(KeyEvent.SUNIONSTORE),
-            DENYOOM)
-        .add(
-            "SINTERSTORE destination key [key ...]",
-            -3,
-            ALL,
-            "Stores the members that all sets have.",
-            storing(SetAlgebra::intersection),
-            WRITE,
-            notifies(KeyEvent.SINTERSTORE),
-            DENYOOM)
-        .add(
+  static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.SET);
+    api.define("SUNION key [key ...]", "Returns the members of any of the sets.")
+        .traits(READONLY)
+        .runs(returning(SetAlgebra::union));
+    api.define("SINTER key [key ...]", "Returns the members that all sets have.")
+        .traits(READONLY)
+        .runs(returning(SetAlgebra::intersection));
+    api.define("SDIFF key [key ...]", "Returns the members that only the first set has.")
+        .traits(READONLY)
+        .runs(returning(SetAlgebra::difference));
+    api.define("SUNIONSTORE destination key [key ...]", "Stores the members of any of the sets.")
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.SUNIONSTORE))
+        .runs(storing(SetAlgebra::union));
+    api.define("SINTERSTORE destination key [key ...]", "Stores the members that all sets have.")
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.SINTERSTORE))
+        .runs(storing(SetAlgebra::intersection));
+    api.define(
             "SDIFFSTORE destination key [key ...]",
-            -3,
-            ALL,
-            "Stores the members that only the first set has.",
-            storing(SetAlgebra::difference),
-            WRITE,
-            notifies(KeyEvent.SDIFFSTORE),
-            DENYOOM)
-        .add(
+            "Stores the members that only the first set has.")
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.SDIFFSTORE))
+        .runs(storing(SetAlgebra::difference));
+    api.define(
             "SINTERCARD numkeys key [key ...] [LIMIT limit]",
-            -3,
-            KeyPositions.numkeys(1),
-            "Counts the members that all sets have.",
-            SetAlgebra::sintercard,
-            READONLY);
+            "Counts the members that all sets have.")
+        .traits(READONLY)
+        .runs(SetAlgebra::sintercard);
   }
 
   private static CommandHandler returning(Operation operation) {

@@ -5,8 +5,6 @@ import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
-import static dev.flotilla.redis.command.KeyPositions.FIRST;
-import static dev.flotilla.redis.command.KeyPositions.FIRST_TWO;
 import static dev.flotilla.redis.tree.StoredCollection.requireWithinSizeLimit;
 
 import com.google.protobuf.ByteString;
@@ -28,79 +26,39 @@ import java.util.function.Function;
 public final class SetMemberCommands {
   private SetMemberCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.SET)
-        .add(
-            "SADD key member [member ...]",
-            -3,
-            FIRST,
-            "Adds members.",
-            SetMemberCommands::sadd,
-            WRITE,
-            notifies(KeyEvent.SADD),
-            DENYOOM,
-            FAST)
-        .add(
-            "SREM key member [member ...]",
-            -3,
-            FIRST,
-            "Removes members.",
-            SetMemberCommands::srem,
-            WRITE,
-            notifies(KeyEvent.SREM),
-            FAST)
-        .add(
-            "SPOP key [count]",
-            -2,
-            FIRST,
-            "Removes and returns random members.",
-            SetMemberCommands::spop,
-            WRITE,
-            notifies(KeyEvent.SPOP),
-            FAST)
-        .add(
-            "SMOVE source destination member",
-            4,
-            FIRST_TWO,
-            "Moves a member to another set.",
-            SetMemberCommands::smove,
-            WRITE,
-            FAST)
-        .add("SCARD key", 2, FIRST, "Counts the members.", SetMemberCommands::scard, READONLY, FAST)
-        .add(
-            "SISMEMBER key member",
-            3,
-            FIRST,
-            "Checks whether a member exists.",
-            SetMemberCommands::sismember,
-            READONLY,
-            FAST)
-        .add(
-            "SMISMEMBER key member [member ...]",
-            -3,
-            FIRST,
-            "Checks which members exist.",
-            SetMemberCommands::smismember,
-            READONLY,
-            FAST)
-        .add(
-            "SMEMBERS key", 2, FIRST, "Returns all members.", SetMemberCommands::smembers, READONLY)
-        .add(
-            "SRANDMEMBER key [count]",
-            -2,
-            FIRST,
-            "Returns random members.",
-            SetMemberCommands::srandmember,
-            READONLY)
-        .add(
-            "SSCAN key cursor [MATCH pattern] [COUNT count]",
-            -3,
-            FIRST,
-            "Returns the next members.",
-            SetMemberCommands::sscan,
-            READONLY);
-    SetAlgebra.register(table);
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.SET);
+    api.define("SADD key member [member ...]", "Adds members.")
+        .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.SADD))
+        .runs(SetMemberCommands::sadd);
+    api.define("SREM key member [member ...]", "Removes members.")
+        .traits(WRITE, FAST, notifies(KeyEvent.SREM))
+        .runs(SetMemberCommands::srem);
+    api.define("SPOP key [count]", "Removes and returns random members.")
+        .traits(WRITE, FAST, notifies(KeyEvent.SPOP))
+        .runs(SetMemberCommands::spop);
+    api.define("SMOVE source destination member", "Moves a member to another set.")
+        .traits(WRITE, FAST)
+        .runs(SetMemberCommands::smove);
+    api.define("SCARD key", "Counts the members.")
+        .traits(READONLY, FAST)
+        .runs(SetMemberCommands::scard);
+    api.define("SISMEMBER key member", "Checks whether a member exists.")
+        .traits(READONLY, FAST)
+        .runs(SetMemberCommands::sismember);
+    api.define("SMISMEMBER key member [member ...]", "Checks which members exist.")
+        .traits(READONLY, FAST)
+        .runs(SetMemberCommands::smismember);
+    api.define("SMEMBERS key", "Returns all members.")
+        .traits(READONLY)
+        .runs(SetMemberCommands::smembers);
+    api.define("SRANDMEMBER key [count]", "Returns random members.")
+        .traits(READONLY)
+        .runs(SetMemberCommands::srandmember);
+    api.define("SSCAN key cursor [MATCH pattern] [COUNT count]", "Returns the next members.")
+        .traits(READONLY)
+        .runs(SetMemberCommands::sscan);
+    SetAlgebra.register(api);
   }
 
   private static TreeMembers open(CommandContext context, List<ByteString> arguments) {

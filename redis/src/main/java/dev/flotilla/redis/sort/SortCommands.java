@@ -18,26 +18,20 @@ public final class SortCommands {
 
   private SortCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.GENERIC)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.GENERIC);
+    api.define(
             "SORT" + SYNTAX + " [STORE destination]",
-            -2,
+            "Returns or stores the sorted elements of a list, a set or a sorted set.")
+        .keys(
             new KeyPositions.FirstAndStoreOption(
-                2, List.of("STORE"), SortCommands::optionArgumentCount),
-            "Returns or stores the sorted elements of a list, a set or a sorted set.",
-            (context, arguments) -> Sorting.run(context, arguments, /* mayStore= */ true),
-            WRITE,
-            notifies(KeyEvent.SORTSTORE),
-            DENYOOM)
-        .add(
-            "SORT_RO" + SYNTAX,
-            -2,
-            new KeyPositions.FirstAndStoreOption(2, List.of(), SortCommands::optionArgumentCount),
-            "Returns the sorted elements of a list, a set or a sorted set.",
-            (context, arguments) -> Sorting.run(context, arguments, /* mayStore= */ false),
-            READONLY);
+                2, List.of("STORE"), SortCommands::optionArgumentCount))
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.SORTSTORE))
+        .runs((context, arguments) -> Sorting.run(context, arguments, /* mayStore= */ true));
+    api.define("SORT_RO" + SYNTAX, "Returns the sorted elements of a list, a set or a sorted set.")
+        .keys(new KeyPositions.FirstAndStoreOption(2, List.of(), SortCommands::optionArgumentCount))
+        .traits(READONLY)
+        .runs((context, arguments) -> Sorting.run(context, arguments, /* mayStore= */ false));
   }
 
   private static int optionArgumentCount(String option) {

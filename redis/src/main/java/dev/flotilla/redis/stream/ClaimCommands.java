@@ -2,7 +2,6 @@ package dev.flotilla.redis.stream;
 
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
-import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -30,25 +29,18 @@ final class ClaimCommands {
 
   private ClaimCommands() {}
 
-  static void register(CommandTable.Builder table) {
-    table
-        .add(
+  static void register(CommandTable.Builder api) {
+    api.define(
             "XCLAIM key group consumer min-idle-time id [id ...] [IDLE milliseconds]"
                 + " [TIME unix-time-milliseconds] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id]",
-            -6,
-            FIRST,
-            "Transfers these pending entries to a consumer, if they are idle.",
-            ClaimCommands::xclaim,
-            WRITE,
-            FAST)
-        .add(
+            "Transfers these pending entries to a consumer, if they are idle.")
+        .traits(WRITE, FAST)
+        .runs(ClaimCommands::xclaim);
+    api.define(
             "XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID]",
-            -6,
-            FIRST,
-            "Transfers the next idle pending entries to a consumer.",
-            ClaimCommands::xautoclaim,
-            WRITE,
-            FAST);
+            "Transfers the next idle pending entries to a consumer.")
+        .traits(WRITE, FAST)
+        .runs(ClaimCommands::xautoclaim);
   }
 
   /** The options of one claiming command, and the entries that it has claimed so far. */

@@ -4,7 +4,6 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.CommandTrait.notifiesEvenIfUnchanged;
-import static dev.flotilla.redis.stream.StreamInfo.KEY_AFTER_SUBCOMMAND;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandTable;
@@ -28,50 +27,30 @@ import java.util.List;
 final class ConsumerGroupCommands {
   private ConsumerGroupCommands() {}
 
-  static void register(CommandTable.Builder table) {
-    table
-        .container("XGROUP", "Manages a stream's consumer groups.")
-        .add(
+  static void register(CommandTable.Builder api) {
+    api.container("XGROUP", "Manages a stream's consumer groups.");
+    api.define(
             "XGROUP|CREATE key group (id | $) [MKSTREAM] [ENTRIESREAD entries-read]",
-            -5,
-            KEY_AFTER_SUBCOMMAND,
-            "Creates a consumer group, which gets the entries after an id.",
-            ConsumerGroupCommands::create,
-            WRITE,
-            notifies(KeyEvent.XGROUP_CREATE),
-            DENYOOM)
-        .add(
+            "Creates a consumer group, which gets the entries after an id.")
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.XGROUP_CREATE))
+        .runs(ConsumerGroupCommands::create);
+    api.define(
             "XGROUP|SETID key group (id | $) [ENTRIESREAD entries-read]",
-            -5,
-            KEY_AFTER_SUBCOMMAND,
-            "Sets the id after which a group gets entries.",
-            ConsumerGroupCommands::setId,
-            WRITE,
-            notifiesEvenIfUnchanged(KeyEvent.XGROUP_SETID))
-        .add(
-            "XGROUP|DESTROY key group",
-            4,
-            KEY_AFTER_SUBCOMMAND,
-            "Removes a group with its consumers and pending entries.",
-            ConsumerGroupCommands::destroy,
-            WRITE,
-            notifies(KeyEvent.XGROUP_DESTROY))
-        .add(
-            "XGROUP|CREATECONSUMER key group consumer",
-            5,
-            KEY_AFTER_SUBCOMMAND,
-            "Adds a consumer to a group.",
-            ConsumerGroupCommands::createConsumer,
-            WRITE,
-            notifies(KeyEvent.XGROUP_CREATECONSUMER),
-            DENYOOM)
-        .add(
+            "Sets the id after which a group gets entries.")
+        .traits(WRITE, notifiesEvenIfUnchanged(KeyEvent.XGROUP_SETID))
+        .runs(ConsumerGroupCommands::setId);
+    api.define(
+            "XGROUP|DESTROY key group", "Removes a group with its consumers and pending entries.")
+        .traits(WRITE, notifies(KeyEvent.XGROUP_DESTROY))
+        .runs(ConsumerGroupCommands::destroy);
+    api.define("XGROUP|CREATECONSUMER key group consumer", "Adds a consumer to a group.")
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.XGROUP_CREATECONSUMER))
+        .runs(ConsumerGroupCommands::createConsumer);
+    api.define(
             "XGROUP|DELCONSUMER key group consumer",
-            5,
-            KEY_AFTER_SUBCOMMAND,
-            "Removes a consumer, and discards its pending entries.",
-            ConsumerGroupCommands::deleteConsumer,
-            WRITE);
+            "Removes a consumer, and discards its pending entries.")
+        .traits(WRITE)
+        .runs(ConsumerGroupCommands::deleteConsumer);
   }
 
   private record GroupOptions(boolean createsStream, long entriesRead) {

@@ -2,7 +2,6 @@ package dev.flotilla.redis.stream;
 
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
-import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandTable;
@@ -67,32 +66,19 @@ final class EntryDeletions {
     this.stream = TreeStream.open(context, key);
   }
 
-  static void register(CommandTable.Builder table) {
-    table
-        .add(
-            "XDEL key id [id ...]",
-            -3,
-            FIRST,
-            "Removes entries.",
-            (context, arguments) -> new EntryDeletions(context, arguments).xdel(arguments),
-            WRITE,
-            FAST)
-        .add(
+  static void register(CommandTable.Builder api) {
+    api.define("XDEL key id [id ...]", "Removes entries.")
+        .traits(WRITE, FAST)
+        .runs((context, arguments) -> new EntryDeletions(context, arguments).xdel(arguments));
+    api.define(
             "XDELEX key " + SYNTAX,
-            -5,
-            FIRST,
-            "Removes entries. DELREF also ends their pending state, and ACKED keeps those that a group still needs.",
-            (context, arguments) -> new EntryDeletions(context, arguments).xdelex(arguments),
-            WRITE,
-            FAST)
-        .add(
-            "XACKDEL key group " + SYNTAX,
-            -6,
-            FIRST,
-            "Acknowledges entries, and removes them as XDELEX does.",
-            (context, arguments) -> new EntryDeletions(context, arguments).xackdel(arguments),
-            WRITE,
-            FAST);
+            "Removes entries. DELREF also ends their pending state, and ACKED keeps those that a group still needs.")
+        .traits(WRITE, FAST)
+        .runs((context, arguments) -> new EntryDeletions(context, arguments).xdelex(arguments));
+    api.define(
+            "XACKDEL key group " + SYNTAX, "Acknowledges entries, and removes them as XDELEX does.")
+        .traits(WRITE, FAST)
+        .runs((context, arguments) -> new EntryDeletions(context, arguments).xackdel(arguments));
   }
 
   /** Executes XDEL. As in the other two commands, a missing sequence number is 0. */

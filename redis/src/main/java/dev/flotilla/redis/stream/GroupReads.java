@@ -1,11 +1,10 @@
 package dev.flotilla.redis.stream;
 
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.waitsFor;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.CommandTrait;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.stream.OpenConsumerGroup.Delivery;
 import dev.flotilla.redis.tree.GroupConsumers.Consumer;
@@ -35,17 +34,13 @@ final class GroupReads {
     this.member = member;
   }
 
-  static void register(CommandTable.Builder table) {
-    table.add(
-        "XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key"
-            + " [key ...] id [id ...]",
-        -7,
-        // The keys follow the STREAMS keyword, which is at index 4 or later.
-        new KeyPositions.Streams(4),
-        "Gives a consumer its group's next entries, or its own pending ones, and may wait.",
-        GroupReads::xreadgroup,
-        WRITE,
-        new CommandTrait.WaitsFor(KeyType.STREAM));
+  static void register(CommandTable.Builder api) {
+    api.define(
+            "XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key"
+                + " [key ...] id [id ...]",
+            "Gives a consumer its group's next entries, or its own pending ones, and may wait.")
+        .traits(WRITE, waitsFor(KeyType.STREAM))
+        .runs(GroupReads::xreadgroup);
   }
 
   private static Reply xreadgroup(CommandContext context, List<ByteString> arguments) {

@@ -3,7 +3,6 @@ package dev.flotilla.redis.stream;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
-import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandTable;
@@ -28,23 +27,17 @@ final class PendingCommands {
 
   private PendingCommands() {}
 
-  static void register(CommandTable.Builder table) {
-    table
-        .add(
+  static void register(CommandTable.Builder api) {
+    api.define(
             "XACK key group id [id ...]",
-            -4,
-            FIRST,
-            "Acknowledges entries, so that they are no longer pending.",
-            PendingCommands::xack,
-            WRITE,
-            FAST)
-        .add(
+            "Acknowledges entries, so that they are no longer pending.")
+        .traits(WRITE, FAST)
+        .runs(PendingCommands::xack);
+    api.define(
             "XPENDING key group [[IDLE min-idle-time] start end count [consumer]]",
-            -3,
-            FIRST,
-            "Counts or lists the entries that a group has not acknowledged.",
-            PendingCommands::xpending,
-            READONLY);
+            "Counts or lists the entries that a group has not acknowledged.")
+        .traits(READONLY)
+        .runs(PendingCommands::xpending);
   }
 
   private static Reply xack(CommandContext context, List<ByteString> arguments) {

@@ -5,7 +5,6 @@ import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.CommandTrait.notifiesEvenIfUnchanged;
-import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandGroup;
@@ -35,44 +34,28 @@ public final class StreamCommands {
 
   private StreamCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.STREAM)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.STREAM);
+    api.define(
             "XADD key [NOMKSTREAM] [" + TRIM_SYNTAX + "] (* | id) field value [field value ...]",
-            -5,
-            FIRST,
-            "Appends an entry, and may remove the oldest ones.",
-            StreamCommands::xadd,
-            WRITE,
-            notifies(KeyEvent.XADD),
-            DENYOOM,
-            FAST)
-        .add(
-            "XTRIM key " + TRIM_SYNTAX,
-            -4,
-            FIRST,
-            "Removes the oldest entries.",
-            StreamCommands::xtrim,
-            WRITE,
-            notifies(KeyEvent.XTRIM))
-        .add(
+            "Appends an entry, and may remove the oldest ones.")
+        .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.XADD))
+        .runs(StreamCommands::xadd);
+    api.define("XTRIM key " + TRIM_SYNTAX, "Removes the oldest entries.")
+        .traits(WRITE, notifies(KeyEvent.XTRIM))
+        .runs(StreamCommands::xtrim);
+    api.define(
             "XSETID key last-id [ENTRIESADDED entries-added] [MAXDELETEDID max-deleted-id]",
-            -3,
-            FIRST,
-            "Sets the stream's last id, which new ids must exceed.",
-            StreamCommands::xsetid,
-            WRITE,
-            notifiesEvenIfUnchanged(KeyEvent.XSETID),
-            DENYOOM,
-            FAST);
-    EntryDeletions.register(table);
-    StreamReads.register(table);
-    StreamInfo.register(table);
-    ConsumerGroupCommands.register(table);
-    GroupReads.register(table);
-    PendingCommands.register(table);
-    ClaimCommands.register(table);
+            "Sets the stream's last id, which new ids must exceed.")
+        .traits(WRITE, DENYOOM, FAST, notifiesEvenIfUnchanged(KeyEvent.XSETID))
+        .runs(StreamCommands::xsetid);
+    EntryDeletions.register(api);
+    StreamReads.register(api);
+    StreamInfo.register(api);
+    ConsumerGroupCommands.register(api);
+    GroupReads.register(api);
+    PendingCommands.register(api);
+    ClaimCommands.register(api);
   }
 
   /**

@@ -5,7 +5,6 @@ import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.TreeStream;
@@ -18,37 +17,26 @@ import java.util.function.Function;
 
 /** The subcommands of XINFO, which describe a stream, its groups and their consumers. */
 final class StreamInfo {
-  static final KeyPositions KEY_AFTER_SUBCOMMAND =
-      new KeyPositions.Range(/* first= */ 2, /* last= */ 2, /* step= */ 1);
 
   private static final long DEFAULT_COUNT = 10;
 
   private StreamInfo() {}
 
-  static void register(CommandTable.Builder table) {
-    table
-        .container("XINFO", "Describes a stream.")
-        .add(
+  static void register(CommandTable.Builder api) {
+    api.container("XINFO", "Describes a stream.");
+    api.define(
             "XINFO|STREAM key [FULL [COUNT count]]",
-            -3,
-            KEY_AFTER_SUBCOMMAND,
-            "Returns a stream's length, ids and some entries.",
-            StreamInfo::stream,
-            READONLY)
-        .add(
-            "XINFO|GROUPS key",
-            3,
-            KEY_AFTER_SUBCOMMAND,
-            "Lists a stream's consumer groups, with how far each has read.",
-            StreamInfo::groups,
-            READONLY)
-        .add(
+            "Returns a stream's length, ids and some entries.")
+        .traits(READONLY)
+        .runs(StreamInfo::stream);
+    api.define("XINFO|GROUPS key", "Lists a stream's consumer groups, with how far each has read.")
+        .traits(READONLY)
+        .runs(StreamInfo::groups);
+    api.define(
             "XINFO|CONSUMERS key group",
-            4,
-            KEY_AFTER_SUBCOMMAND,
-            "Lists a group's consumers, with their pending entries and idle times.",
-            StreamInfo::consumers,
-            READONLY);
+            "Lists a group's consumers, with their pending entries and idle times.")
+        .traits(READONLY)
+        .runs(StreamInfo::consumers);
   }
 
   private static Reply groups(CommandContext context, List<ByteString> arguments) {

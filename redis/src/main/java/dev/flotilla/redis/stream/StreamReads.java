@@ -2,12 +2,10 @@ package dev.flotilla.redis.stream;
 
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
-import static dev.flotilla.redis.command.KeyPositions.FIRST;
-import static dev.flotilla.redis.command.KeyPositions.STREAMS;
+import static dev.flotilla.redis.command.CommandTrait.waitsFor;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.IndexRange;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.Pops;
@@ -29,31 +27,21 @@ final class StreamReads {
 
   private StreamReads() {}
 
-  static void register(CommandTable.Builder table) {
-    table
-        .add("XLEN key", 2, FIRST, "Counts the entries.", StreamReads::xlen, READONLY, FAST)
-        .add(
-            "XRANGE key start end [COUNT count]",
-            -4,
-            FIRST,
-            "Returns the entries between two ids.",
-            (context, arguments) -> range(context, arguments, /* reverse= */ false),
-            READONLY)
-        .add(
+  static void register(CommandTable.Builder api) {
+    api.define("XLEN key", "Counts the entries.").traits(READONLY, FAST).runs(StreamReads::xlen);
+    api.define("XRANGE key start end [COUNT count]", "Returns the entries between two ids.")
+        .traits(READONLY)
+        .runs((context, arguments) -> range(context, arguments, /* reverse= */ false));
+    api.define(
             "XREVRANGE key end start [COUNT count]",
-            -4,
-            FIRST,
-            "Returns the entries between two ids, from the newest.",
-            (context, arguments) -> range(context, arguments, /* reverse= */ true),
-            READONLY)
-        .add(
+            "Returns the entries between two ids, from the newest.")
+        .traits(READONLY)
+        .runs((context, arguments) -> range(context, arguments, /* reverse= */ true));
+    api.define(
             "XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]",
-            -4,
-            STREAMS,
-            "Returns the entries after the given ids, or the last entry for `+`, and may wait for one.",
-            StreamReads::xread,
-            READONLY,
-            new CommandTrait.WaitsFor(KeyType.STREAM));
+            "Returns the entries after the given ids, or the last entry for `+`, and may wait for one.")
+        .traits(READONLY, waitsFor(KeyType.STREAM))
+        .runs(StreamReads::xread);
   }
 
   private static Reply xlen(CommandContext context, List<ByteString> arguments) {

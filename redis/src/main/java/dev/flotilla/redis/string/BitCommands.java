@@ -13,7 +13,6 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.StoredString;
@@ -35,64 +34,31 @@ public final class BitCommands {
 
   private BitCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    KeyPositions key = KeyPositions.FIRST;
-    table
-        .group(CommandGroup.BITMAP)
-        .add(
-            "GETBIT key offset",
-            3,
-            key,
-            "Returns one bit of a string.",
-            BitCommands::getbit,
-            READONLY,
-            FAST,
-            READS_STRINGS)
-        .add(
-            "SETBIT key offset value",
-            4,
-            key,
-            "Sets or clears one bit, and returns the old one.",
-            BitCommands::setbit,
-            WRITE,
-            notifies(KeyEvent.SETBIT),
-            DENYOOM,
-            READS_STRINGS)
-        .add(
-            "BITCOUNT key [start end [BYTE | BIT]]",
-            -2,
-            key,
-            "Counts the bits that are set.",
-            BitCommands::bitcount,
-            READONLY,
-            READS_STRINGS)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.BITMAP);
+    api.define("GETBIT key offset", "Returns one bit of a string.")
+        .traits(READONLY, FAST, READS_STRINGS)
+        .runs(BitCommands::getbit);
+    api.define("SETBIT key offset value", "Sets or clears one bit, and returns the old one.")
+        .traits(WRITE, DENYOOM, READS_STRINGS, notifies(KeyEvent.SETBIT))
+        .runs(BitCommands::setbit);
+    api.define("BITCOUNT key [start end [BYTE | BIT]]", "Counts the bits that are set.")
+        .traits(READONLY, READS_STRINGS)
+        .runs(BitCommands::bitcount);
+    api.define(
             "BITPOS key bit [start [end [BYTE | BIT]]]",
-            -3,
-            key,
-            "Finds the first bit that is set, or the first that is clear.",
-            BitCommands::bitpos,
-            READONLY,
-            READS_STRINGS)
-        .add(
+            "Finds the first bit that is set, or the first that is clear.")
+        .traits(READONLY, READS_STRINGS)
+        .runs(BitCommands::bitpos);
+    api.define(
             "BITFIELD key [(GET encoding offset | SET encoding offset value | INCRBY encoding offset increment | OVERFLOW (WRAP | SAT | FAIL)) ...]",
-            -2,
-            key,
-            "Reads, writes and adds to integers of any width in a string.",
-            (context, arguments) -> BitFields.run(context, arguments, /* readOnly= */ false),
-            WRITE,
-            notifies(KeyEvent.SETBIT),
-            DENYOOM,
-            READS_STRINGS)
-        .add(
-            "BITFIELD_RO key [GET encoding offset ...]",
-            -2,
-            key,
-            "Reads integers of any width in a string.",
-            (context, arguments) -> BitFields.run(context, arguments, /* readOnly= */ true),
-            READONLY,
-            FAST,
-            READS_STRINGS);
+            "Reads, writes and adds to integers of any width in a string.")
+        .traits(WRITE, DENYOOM, READS_STRINGS, notifies(KeyEvent.SETBIT))
+        .runs((context, arguments) -> BitFields.run(context, arguments, /* readOnly= */ false));
+    api.define(
+            "BITFIELD_RO key [GET encoding offset ...]", "Reads integers of any width in a string.")
+        .traits(READONLY, FAST, READS_STRINGS)
+        .runs((context, arguments) -> BitFields.run(context, arguments, /* readOnly= */ true));
   }
 
   /** Parses an offset given in multiples of {@code unit} bits, and returns it in bits. */

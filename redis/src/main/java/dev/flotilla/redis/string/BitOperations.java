@@ -10,7 +10,6 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.StoredString;
@@ -37,19 +36,13 @@ public final class BitOperations {
 
   private BitOperations() {}
 
-  public static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.BITMAP)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.BITMAP);
+    api.define(
             "BITOP (AND | OR | XOR | NOT) destination key [key ...]",
-            -4,
-            new KeyPositions.Range(/* first= */ 2, /* last= */ -1, /* step= */ 1),
-            "Combines the bits of strings, and stores the result.",
-            BitOperations::run,
-            WRITE,
-            notifies(KeyEvent.SET),
-            DENYOOM,
-            READS_STRINGS);
+            "Combines the bits of strings, and stores the result.")
+        .traits(WRITE, DENYOOM, READS_STRINGS, notifies(KeyEvent.SET))
+        .runs(BitOperations::run);
   }
 
   private static Reply run(CommandContext context, List<ByteString> arguments) {

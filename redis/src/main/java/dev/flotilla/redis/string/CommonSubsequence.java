@@ -65,17 +65,14 @@ public final class CommonSubsequence {
     fill();
   }
 
-  public static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.STRING)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.STRING);
+    api.define(
             "LCS key1 key2 [LEN] [IDX] [MINMATCHLEN min-match-len] [WITHMATCHLEN]",
-            -3,
-            KeyPositions.FIRST_TWO,
-            "Finds the longest common subsequence of two strings.",
-            CommonSubsequence::run,
-            READONLY,
-            READS_STRINGS);
+            "Finds the longest common subsequence of two strings.")
+        .keys(KeyPositions.FIRST_TWO)
+        .traits(READONLY, READS_STRINGS)
+        .runs(CommonSubsequence::run);
   }
 
   private static Reply run(CommandContext context, List<ByteString> arguments) {

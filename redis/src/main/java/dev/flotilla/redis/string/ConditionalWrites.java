@@ -5,13 +5,11 @@ import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
-import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.StoredString;
@@ -29,45 +27,26 @@ import java.util.List;
 public final class ConditionalWrites {
   private ConditionalWrites() {}
 
-  public static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.STRING)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.STRING);
+    api.define(
             "DELEX key [" + ValueComparison.SYNTAX + "]",
-            -2,
-            FIRST,
-            "Deletes a key if its string meets the condition.",
-            ConditionalWrites::delex,
-            WRITE,
-            FAST)
-        .add(
-            "DELIFEQ key value",
-            3,
-            FIRST,
-            "Deletes a key if it holds this string.",
-            ConditionalWrites::delifeq,
-            WRITE,
-            FAST,
-            READS_STRINGS)
-        .add(
-            "DIGEST key",
-            2,
-            FIRST,
-            "Returns the hash of a string, for IFDEQ and IFDNE.",
-            ConditionalWrites::digest,
-            READONLY,
-            FAST,
-            READS_STRINGS)
-        .add(
+            "Deletes a key if its string meets the condition.")
+        .traits(WRITE, FAST)
+        .runs(ConditionalWrites::delex);
+    api.define("DELIFEQ key value", "Deletes a key if it holds this string.")
+        .traits(WRITE, FAST, READS_STRINGS)
+        .runs(ConditionalWrites::delifeq);
+    api.define("DIGEST key", "Returns the hash of a string, for IFDEQ and IFDNE.")
+        .traits(READONLY, FAST, READS_STRINGS)
+        .runs(ConditionalWrites::digest);
+    api.define(
             "MSETEX numkeys key value [key value ...] [NX | XX] ["
                 + StringCommands.EXPIRY_SYNTAX
                 + " | KEEPTTL]",
-            -4,
-            new KeyPositions.Numkeys(1, 2),
-            "Stores several strings with one expiry, if all their keys meet the condition.",
-            ConditionalWrites::msetex,
-            WRITE,
-            DENYOOM);
+            "Stores several strings with one expiry, if all their keys meet the condition.")
+        .traits(WRITE, DENYOOM)
+        .runs(ConditionalWrites::msetex);
   }
 
   private static Reply delex(CommandContext context, List<ByteString> arguments) {

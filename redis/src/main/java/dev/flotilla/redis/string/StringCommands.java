@@ -15,7 +15,6 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.PlainSet;
 import dev.flotilla.redis.resp.Reply;
@@ -37,222 +36,88 @@ import java.util.List;
 public final class StringCommands {
   static final String EXPIRY_SYNTAX =
       "EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds";
-  private static final KeyPositions KEY_VALUE_PAIRS =
-      new KeyPositions.Range(/* first= */ 1, /* last= */ -1, /* step= */ 2);
 
   /** A length that no valid number has, so that a longer string need not be read to its end. */
   private static final int MAX_NUMBER_BYTES = 8 << 10;
 
   private StringCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    KeyPositions key = KeyPositions.FIRST;
-    table
-        .group(CommandGroup.STRING)
-        .add(
-            "GET key",
-            2,
-            key,
-            "Returns a string.",
-            StringCommands::get,
-            READONLY,
-            FAST,
-            PLAIN_GET,
-            READS_STRINGS)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.STRING);
+    api.define("GET key", "Returns a string.")
+        .traits(READONLY, FAST, PLAIN_GET, READS_STRINGS)
+        .runs(StringCommands::get);
+    api.define(
             "SET key value [NX | XX | "
                 + ValueComparison.SYNTAX
                 + "] [GET] ["
                 + EXPIRY_SYNTAX
                 + " | KEEPTTL]",
-            -3,
-            key,
-            "Stores a string, overwriting a value of any type.",
-            StringCommands::set,
-            WRITE,
-            notifies(KeyEvent.SET),
-            DENYOOM,
-            PlainSet.Form.WITH_OPTIONS)
-        .add(
-            "SETNX key value",
-            3,
-            key,
-            "Stores a string if the key is absent.",
-            StringCommands::msetnx,
-            WRITE,
-            DENYOOM,
-            FAST)
-        .add(
-            "SETEX key seconds value",
-            4,
-            key,
-            "Stores a string with a time to live in seconds.",
-            (context, arguments) -> setWithTtl(context, arguments, Expiry.EX, "setex"),
-            WRITE,
-            notifies(KeyEvent.SET),
-            DENYOOM,
-            PlainSet.Form.SECONDS_FIRST)
-        .add(
-            "PSETEX key milliseconds value",
-            4,
-            key,
-            "Stores a string with a time to live in milliseconds.",
-            (context, arguments) -> setWithTtl(context, arguments, Expiry.PX, "psetex"),
-            WRITE,
-            notifies(KeyEvent.SET),
-            DENYOOM,
-            PlainSet.Form.MILLISECONDS_FIRST)
-        .add(
-            "GETSET key value",
-            3,
-            key,
-            "Stores a string and returns the old one.",
-            StringCommands::getset,
-            WRITE,
-            notifies(KeyEvent.SET),
-            DENYOOM,
-            FAST,
-            READS_STRINGS)
-        .add(
-            "GETDEL key",
-            2,
-            key,
-            "Returns a string and deletes its key.",
-            StringCommands::getdel,
-            WRITE,
-            FAST,
-            READS_STRINGS)
-        .add(
+            "Stores a string, overwriting a value of any type.")
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.SET), PlainSet.Form.WITH_OPTIONS)
+        .runs(StringCommands::set);
+    api.define("SETNX key value", "Stores a string if the key is absent.")
+        .traits(WRITE, DENYOOM, FAST)
+        .runs(StringCommands::msetnx);
+    api.define("SETEX key seconds value", "Stores a string with a time to live in seconds.")
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.SET), PlainSet.Form.SECONDS_FIRST)
+        .runs((context, arguments) -> setWithTtl(context, arguments, Expiry.EX, "setex"));
+    api.define(
+            "PSETEX key milliseconds value", "Stores a string with a time to live in milliseconds.")
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.SET), PlainSet.Form.MILLISECONDS_FIRST)
+        .runs((context, arguments) -> setWithTtl(context, arguments, Expiry.PX, "psetex"));
+    api.define("GETSET key value", "Stores a string and returns the old one.")
+        .traits(WRITE, DENYOOM, FAST, READS_STRINGS, notifies(KeyEvent.SET))
+        .runs(StringCommands::getset);
+    api.define("GETDEL key", "Returns a string and deletes its key.")
+        .traits(WRITE, FAST, READS_STRINGS)
+        .runs(StringCommands::getdel);
+    api.define(
             "GETEX key [" + EXPIRY_SYNTAX + " | PERSIST]",
-            -2,
-            key,
-            "Returns a string and changes its expiry.",
-            StringCommands::getex,
-            WRITE,
-            notifies(KeyEvent.EXPIRE),
-            FAST,
-            READS_STRINGS)
-        .add(
-            "MGET key [key ...]",
-            -2,
-            KeyPositions.ALL,
-            "Returns several strings.",
-            StringCommands::mget,
-            READONLY,
-            FAST,
-            READS_STRINGS)
-        .add(
-            "MSET key value [key value ...]",
-            -3,
-            KEY_VALUE_PAIRS,
-            "Stores several strings atomically.",
-            StringCommands::mset,
-            WRITE,
-            DENYOOM,
-            BLIND_WRITE)
-        .add(
+            "Returns a string and changes its expiry.")
+        .traits(WRITE, FAST, READS_STRINGS, notifies(KeyEvent.EXPIRE))
+        .runs(StringCommands::getex);
+    api.define("MGET key [key ...]", "Returns several strings.")
+        .traits(READONLY, FAST, READS_STRINGS)
+        .runs(StringCommands::mget);
+    api.define("MSET key value [key value ...]", "Stores several strings atomically.")
+        .traits(WRITE, DENYOOM, BLIND_WRITE)
+        .runs(StringCommands::mset);
+    api.define(
             "MSETNX key value [key value ...]",
-            -3,
-            KEY_VALUE_PAIRS,
-            "Stores several strings if all their keys are absent.",
-            StringCommands::msetnx,
-            WRITE,
-            DENYOOM)
-        .add(
-            "INCR key",
-            2,
-            key,
-            "Adds one to an integer.",
-            (context, arguments) -> incrementBy(context, arguments.get(1), 1),
-            WRITE,
-            notifies(KeyEvent.INCRBY),
-            DENYOOM,
-            FAST)
-        .add(
-            "DECR key",
-            2,
-            key,
-            "Subtracts one from an integer.",
-            (context, arguments) -> incrementBy(context, arguments.get(1), -1),
-            WRITE,
-            notifies(KeyEvent.INCRBY),
-            DENYOOM,
-            FAST)
-        .add(
-            "INCRBY key increment",
-            3,
-            key,
-            "Adds to an integer.",
-            StringCommands::incrby,
-            WRITE,
-            notifies(KeyEvent.INCRBY),
-            DENYOOM,
-            FAST)
-        .add(
-            "DECRBY key decrement",
-            3,
-            key,
-            "Subtracts from an integer.",
-            StringCommands::decrby,
-            WRITE,
-            notifies(KeyEvent.INCRBY),
-            DENYOOM,
-            FAST)
-        .add(
-            "INCRBYFLOAT key increment",
-            3,
-            key,
-            "Adds to a floating-point number.",
-            StringCommands::incrbyfloat,
-            WRITE,
-            notifies(KeyEvent.INCRBYFLOAT),
-            DENYOOM,
-            FAST)
-        .add(
-            "APPEND key value",
-            3,
-            key,
-            "Appends to a string.",
-            StringCommands::append,
-            WRITE,
-            notifiesEvenIfUnchanged(KeyEvent.APPEND),
-            DENYOOM,
-            FAST,
-            READS_STRINGS)
-        .add(
-            "STRLEN key",
-            2,
-            key,
-            "Returns the length of a string.",
-            StringCommands::strlen,
-            READONLY,
-            FAST)
-        .add(
-            "GETRANGE key start end",
-            4,
-            key,
-            "Returns a part of a string.",
-            StringCommands::getrange,
-            READONLY,
-            READS_STRINGS)
-        .add(
-            "SUBSTR key start end",
-            4,
-            key,
-            "Returns a part of a string; the old name of GETRANGE.",
-            StringCommands::getrange,
-            READONLY,
-            READS_STRINGS)
-        .add(
-            "SETRANGE key offset value",
-            4,
-            key,
-            "Overwrites a part of a string.",
-            StringCommands::setrange,
-            WRITE,
-            notifies(KeyEvent.SETRANGE),
-            DENYOOM,
-            READS_STRINGS);
+            "Stores several strings if all their keys are absent.")
+        .traits(WRITE, DENYOOM)
+        .runs(StringCommands::msetnx);
+    api.define("INCR key", "Adds one to an integer.")
+        .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.INCRBY))
+        .runs((context, arguments) -> incrementBy(context, arguments.get(1), 1));
+    api.define("DECR key", "Subtracts one from an integer.")
+        .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.INCRBY))
+        .runs((context, arguments) -> incrementBy(context, arguments.get(1), -1));
+    api.define("INCRBY key increment", "Adds to an integer.")
+        .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.INCRBY))
+        .runs(StringCommands::incrby);
+    api.define("DECRBY key decrement", "Subtracts from an integer.")
+        .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.INCRBY))
+        .runs(StringCommands::decrby);
+    api.define("INCRBYFLOAT key increment", "Adds to a floating-point number.")
+        .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.INCRBYFLOAT))
+        .runs(StringCommands::incrbyfloat);
+    api.define("APPEND key value", "Appends to a string.")
+        .traits(WRITE, DENYOOM, FAST, READS_STRINGS, notifiesEvenIfUnchanged(KeyEvent.APPEND))
+        .runs(StringCommands::append);
+    api.define("STRLEN key", "Returns the length of a string.")
+        .traits(READONLY, FAST)
+        .runs(StringCommands::strlen);
+    api.define("GETRANGE key start end", "Returns a part of a string.")
+        .traits(READONLY, READS_STRINGS)
+        .runs(StringCommands::getrange);
+    api.define("SUBSTR key start end", "Returns a part of a string; the old name of GETRANGE.")
+        .traits(READONLY, READS_STRINGS)
+        .runs(StringCommands::getrange);
+    api.define("SETRANGE key offset value", "Overwrites a part of a string.")
+        .traits(WRITE, DENYOOM, READS_STRINGS, notifies(KeyEvent.SETRANGE))
+        .runs(StringCommands::setrange);
   }
 
   private static Reply get(CommandContext context, List<ByteString> arguments) {

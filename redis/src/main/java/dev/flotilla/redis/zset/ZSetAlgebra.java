@@ -4,8 +4,6 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
-import static dev.flotilla.redis.command.KeyPositions.firstAndNumkeys;
-import static dev.flotilla.redis.command.KeyPositions.numkeys;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandTable;
@@ -38,63 +36,42 @@ final class ZSetAlgebra {
 
   private ZSetAlgebra() {}
 
-  static void register(CommandTable.Builder table) {
-    table
-        .add(
+  static void register(CommandTable.Builder api) {
+    api.define(
             "ZUNION" + WEIGHTED_SYNTAX + " [WITHSCORES]",
-            -3,
-            numkeys(1),
-            "Returns the members that are in any of the sets.",
-            handler(Operation.UNION, Output.REPLY),
-            READONLY)
-        .add(
+            "Returns the members that are in any of the sets.")
+        .traits(READONLY)
+        .runs(handler(Operation.UNION, Output.REPLY));
+    api.define(
             "ZINTER" + WEIGHTED_SYNTAX + " [WITHSCORES]",
-            -3,
-            numkeys(1),
-            "Returns the members that are in all of the sets.",
-            handler(Operation.INTER, Output.REPLY),
-            READONLY)
-        .add(
+            "Returns the members that are in all of the sets.")
+        .traits(READONLY)
+        .runs(handler(Operation.INTER, Output.REPLY));
+    api.define(
             "ZDIFF numkeys key [key ...] [WITHSCORES]",
-            -3,
-            numkeys(1),
-            "Returns the members that are only in the first set.",
-            handler(Operation.DIFF, Output.REPLY),
-            READONLY)
-        .add(
+            "Returns the members that are only in the first set.")
+        .traits(READONLY)
+        .runs(handler(Operation.DIFF, Output.REPLY));
+    api.define(
             "ZUNIONSTORE destination" + WEIGHTED_SYNTAX,
-            -4,
-            firstAndNumkeys(2),
-            "Stores the members that are in any of the sets.",
-            handler(Operation.UNION, Output.STORE),
-            WRITE,
-            notifies(KeyEvent.ZUNIONSTORE),
-            DENYOOM)
-        .add(
+            "Stores the members that are in any of the sets.")
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.ZUNIONSTORE))
+        .runs(handler(Operation.UNION, Output.STORE));
+    api.define(
             "ZINTERSTORE destination" + WEIGHTED_SYNTAX,
-            -4,
-            firstAndNumkeys(2),
-            "Stores the members that are in all of the sets.",
-            handler(Operation.INTER, Output.STORE),
-            WRITE,
-            notifies(KeyEvent.ZINTERSTORE),
-            DENYOOM)
-        .add(
+            "Stores the members that are in all of the sets.")
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.ZINTERSTORE))
+        .runs(handler(Operation.INTER, Output.STORE));
+    api.define(
             "ZDIFFSTORE destination numkeys key [key ...]",
-            -4,
-            firstAndNumkeys(2),
-            "Stores the members that are only in the first set.",
-            handler(Operation.DIFF, Output.STORE),
-            WRITE,
-            notifies(KeyEvent.ZDIFFSTORE),
-            DENYOOM)
-        .add(
+            "Stores the members that are only in the first set.")
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.ZDIFFSTORE))
+        .runs(handler(Operation.DIFF, Output.STORE));
+    api.define(
             "ZINTERCARD numkeys key [key ...] [LIMIT limit]",
-            -3,
-            numkeys(1),
-            "Counts the members that are in all of the sets.",
-            handler(Operation.INTER, Output.COUNT),
-            READONLY);
+            "Counts the members that are in all of the sets.")
+        .traits(READONLY)
+        .runs(handler(Operation.INTER, Output.COUNT));
   }
 
   private static CommandHandler handler(Operation operation, Output output) {

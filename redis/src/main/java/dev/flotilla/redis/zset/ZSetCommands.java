@@ -5,7 +5,6 @@ import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
-import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandGroup;
@@ -27,86 +26,44 @@ import java.util.List;
 public final class ZSetCommands {
   private ZSetCommands() {}
 
-  public static void register(CommandTable.Builder table) {
-    table
-        .group(CommandGroup.SORTED_SET)
-        .add(
+  public static void register(CommandTable.Builder api) {
+    api.group(CommandGroup.SORTED_SET);
+    api.define(
             "ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member [score member ...]",
-            -4,
-            FIRST,
-            "Adds members, or changes their scores.",
-            (context, arguments) -> ScoreUpdate.run(context, arguments, /* increments= */ false),
-            WRITE,
-            DENYOOM,
-            FAST)
-        .add(
-            "ZINCRBY key increment member",
-            4,
-            FIRST,
-            "Adds to a member's score.",
-            (context, arguments) -> ScoreUpdate.run(context, arguments, /* increments= */ true),
-            WRITE,
-            DENYOOM,
-            FAST)
-        .add(
-            "ZREM key member [member ...]",
-            -3,
-            FIRST,
-            "Removes members.",
-            ZSetCommands::zrem,
-            WRITE,
-            notifies(KeyEvent.ZREM),
-            FAST)
-        .add("ZCARD key", 2, FIRST, "Counts the members.", ZSetCommands::zcard, READONLY, FAST)
-        .add(
-            "ZSCORE key member",
-            3,
-            FIRST,
-            "Returns a member's score.",
-            ZSetCommands::zscore,
-            READONLY,
-            FAST)
-        .add(
-            "ZMSCORE key member [member ...]",
-            -3,
-            FIRST,
-            "Returns the scores of members.",
-            ZSetCommands::zmscore,
-            READONLY,
-            FAST)
-        .add(
-            "ZRANK key member [WITHSCORE]",
-            -3,
-            FIRST,
-            "Returns a member's rank, from the lowest score.",
-            (context, arguments) -> rank(context, arguments, /* reverse= */ false),
-            READONLY,
-            FAST)
-        .add(
-            "ZREVRANK key member [WITHSCORE]",
-            -3,
-            FIRST,
-            "Returns a member's rank, from the highest score.",
-            (context, arguments) -> rank(context, arguments, /* reverse= */ true),
-            READONLY,
-            FAST)
-        .add(
-            "ZRANDMEMBER key [count [WITHSCORES]]",
-            -2,
-            FIRST,
-            "Returns random members.",
-            ZSetCommands::zrandmember,
-            READONLY)
-        .add(
+            "Adds members, or changes their scores.")
+        .traits(WRITE, DENYOOM, FAST)
+        .runs((context, arguments) -> ScoreUpdate.run(context, arguments, /* increments= */ false));
+    api.define("ZINCRBY key increment member", "Adds to a member's score.")
+        .traits(WRITE, DENYOOM, FAST)
+        .runs((context, arguments) -> ScoreUpdate.run(context, arguments, /* increments= */ true));
+    api.define("ZREM key member [member ...]", "Removes members.")
+        .traits(WRITE, FAST, notifies(KeyEvent.ZREM))
+        .runs(ZSetCommands::zrem);
+    api.define("ZCARD key", "Counts the members.").traits(READONLY, FAST).runs(ZSetCommands::zcard);
+    api.define("ZSCORE key member", "Returns a member's score.")
+        .traits(READONLY, FAST)
+        .runs(ZSetCommands::zscore);
+    api.define("ZMSCORE key member [member ...]", "Returns the scores of members.")
+        .traits(READONLY, FAST)
+        .runs(ZSetCommands::zmscore);
+    api.define("ZRANK key member [WITHSCORE]", "Returns a member's rank, from the lowest score.")
+        .traits(READONLY, FAST)
+        .runs((context, arguments) -> rank(context, arguments, /* reverse= */ false));
+    api.define(
+            "ZREVRANK key member [WITHSCORE]", "Returns a member's rank, from the highest score.")
+        .traits(READONLY, FAST)
+        .runs((context, arguments) -> rank(context, arguments, /* reverse= */ true));
+    api.define("ZRANDMEMBER key [count [WITHSCORES]]", "Returns random members.")
+        .traits(READONLY)
+        .runs(ZSetCommands::zrandmember);
+    api.define(
             "ZSCAN key cursor [MATCH pattern] [COUNT count]",
-            -3,
-            FIRST,
-            "Returns the next members and their scores.",
-            ZSetCommands::zscan,
-            READONLY);
-    ZSetRanges.register(table);
-    ZSetPops.register(table);
-    ZSetAlgebra.register(table);
+            "Returns the next members and their scores.")
+        .traits(READONLY)
+        .runs(ZSetCommands::zscan);
+    ZSetRanges.register(api);
+    ZSetPops.register(api);
+    ZSetAlgebra.register(api);
   }
 
   private static Reply zrem(CommandContext context, List<ByteString> arguments) {

@@ -3,14 +3,11 @@ package dev.flotilla.redis.zset;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
-import static dev.flotilla.redis.command.KeyPositions.ALL_BUT_LAST;
-import static dev.flotilla.redis.command.KeyPositions.FIRST;
-import static dev.flotilla.redis.command.KeyPositions.numkeys;
+import static dev.flotilla.redis.command.CommandTrait.waitsFor;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.IndexRange;
 import dev.flotilla.redis.command.Pops;
@@ -28,61 +25,33 @@ import org.jspecify.annotations.Nullable;
 final class ZSetPops {
   private ZSetPops() {}
 
-  static void register(CommandTable.Builder table) {
-    table
-        .add(
-            "ZPOPMIN key [count]",
-            -2,
-            FIRST,
-            "Removes and returns the members with the lowest scores.",
-            (context, arguments) -> pop(context, arguments, /* highest= */ false),
-            WRITE,
-            notifies(KeyEvent.ZPOPMIN),
-            FAST)
-        .add(
-            "ZPOPMAX key [count]",
-            -2,
-            FIRST,
-            "Removes and returns the members with the highest scores.",
-            (context, arguments) -> pop(context, arguments, /* highest= */ true),
-            WRITE,
-            notifies(KeyEvent.ZPOPMAX),
-            FAST)
-        .add(
+  static void register(CommandTable.Builder api) {
+    api.define("ZPOPMIN key [count]", "Removes and returns the members with the lowest scores.")
+        .traits(WRITE, FAST, notifies(KeyEvent.ZPOPMIN))
+        .runs((context, arguments) -> pop(context, arguments, /* highest= */ false));
+    api.define("ZPOPMAX key [count]", "Removes and returns the members with the highest scores.")
+        .traits(WRITE, FAST, notifies(KeyEvent.ZPOPMAX))
+        .runs((context, arguments) -> pop(context, arguments, /* highest= */ true));
+    api.define(
             "BZPOPMIN key [key ...] timeout",
-            -3,
-            ALL_BUT_LAST,
-            "Blocks until a sorted set is non-empty, and pops its lowest member.",
-            (context, arguments) -> blockingPop(context, arguments, /* highest= */ false),
-            WRITE,
-            notifies(KeyEvent.ZPOPMIN),
-            FAST,
-            new CommandTrait.WaitsFor(KeyType.ZSET))
-        .add(
+            "Blocks until a sorted set is non-empty, and pops its lowest member.")
+        .traits(WRITE, FAST, notifies(KeyEvent.ZPOPMIN), waitsFor(KeyType.ZSET))
+        .runs((context, arguments) -> blockingPop(context, arguments, /* highest= */ false));
+    api.define(
             "BZPOPMAX key [key ...] timeout",
-            -3,
-            ALL_BUT_LAST,
-            "Blocks until a sorted set is non-empty, and pops its highest member.",
-            (context, arguments) -> blockingPop(context, arguments, /* highest= */ true),
-            WRITE,
-            notifies(KeyEvent.ZPOPMAX),
-            FAST,
-            new CommandTrait.WaitsFor(KeyType.ZSET))
-        .add(
+            "Blocks until a sorted set is non-empty, and pops its highest member.")
+        .traits(WRITE, FAST, notifies(KeyEvent.ZPOPMAX), waitsFor(KeyType.ZSET))
+        .runs((context, arguments) -> blockingPop(context, arguments, /* highest= */ true));
+    api.define(
             "ZMPOP numkeys key [key ...] (MIN | MAX) [COUNT count]",
-            -4,
-            numkeys(1),
-            "Pops members from the first non-empty sorted set.",
-            ZSetPops::zmpop,
-            WRITE)
-        .add(
+            "Pops members from the first non-empty sorted set.")
+        .traits(WRITE)
+        .runs(ZSetPops::zmpop);
+    api.define(
             "BZMPOP timeout numkeys key [key ...] (MIN | MAX) [COUNT count]",
-            -5,
-            numkeys(2),
-            "Blocks until a sorted set is non-empty, and pops members from it.",
-            ZSetPops::bzmpop,
-            WRITE,
-            new CommandTrait.WaitsFor(KeyType.ZSET));
+            "Blocks until a sorted set is non-empty, and pops members from it.")
+        .traits(WRITE, waitsFor(KeyType.ZSET))
+        .runs(ZSetPops::bzmpop);
   }
 
   private static Reply pop(CommandContext context, List<ByteString> arguments, boolean highest) {

@@ -5,7 +5,6 @@ import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
-import static dev.flotilla.redis.command.KeyPositions.FIRST;
 import static dev.flotilla.redis.command.KeyPositions.FIRST_TWO;
 
 import com.google.protobuf.ByteString;
@@ -28,99 +27,58 @@ import org.jspecify.annotations.Nullable;
 final class ZSetRanges {
   private ZSetRanges() {}
 
-  static void register(CommandTable.Builder table) {
-    table
-        .add(
+  static void register(CommandTable.Builder api) {
+    api.define(
             "ZRANGE key start stop [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES]",
-            -4,
-            FIRST,
-            "Returns a range of members.",
-            range(null, /* reverse= */ false),
-            READONLY)
-        .add(
+            "Returns a range of members.")
+        .traits(READONLY)
+        .runs(range(null, /* reverse= */ false));
+    api.define(
             "ZRANGESTORE dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count]",
-            -5,
-            FIRST_TWO,
-            "Stores a range of members.",
-            ZSetRanges::zrangestore,
-            WRITE,
-            notifies(KeyEvent.ZRANGESTORE),
-            DENYOOM)
-        .add(
+            "Stores a range of members.")
+        .keys(FIRST_TWO)
+        .traits(WRITE, DENYOOM, notifies(KeyEvent.ZRANGESTORE))
+        .runs(ZSetRanges::zrangestore);
+    api.define(
             "ZREVRANGE key start stop [WITHSCORES]",
-            -4,
-            FIRST,
-            "Returns the members between two ranks, from the highest score.",
-            range(By.RANK, /* reverse= */ true),
-            READONLY)
-        .add(
+            "Returns the members between two ranks, from the highest score.")
+        .traits(READONLY)
+        .runs(range(By.RANK, /* reverse= */ true));
+    api.define(
             "ZRANGEBYSCORE key min max [WITHSCORES] [LIMIT offset count]",
-            -4,
-            FIRST,
-            "Returns the members between two scores.",
-            range(By.SCORE, /* reverse= */ false),
-            READONLY)
-        .add(
+            "Returns the members between two scores.")
+        .traits(READONLY)
+        .runs(range(By.SCORE, /* reverse= */ false));
+    api.define(
             "ZREVRANGEBYSCORE key max min [WITHSCORES] [LIMIT offset count]",
-            -4,
-            FIRST,
-            "Returns the members between two scores, from the highest.",
-            range(By.SCORE, /* reverse= */ true),
-            READONLY)
-        .add(
+            "Returns the members between two scores, from the highest.")
+        .traits(READONLY)
+        .runs(range(By.SCORE, /* reverse= */ true));
+    api.define(
             "ZRANGEBYLEX key min max [LIMIT offset count]",
-            -4,
-            FIRST,
-            "Returns the members in a lexicographical range.",
-            range(By.LEX, /* reverse= */ false),
-            READONLY)
-        .add(
+            "Returns the members in a lexicographical range.")
+        .traits(READONLY)
+        .runs(range(By.LEX, /* reverse= */ false));
+    api.define(
             "ZREVRANGEBYLEX key max min [LIMIT offset count]",
-            -4,
-            FIRST,
-            "Returns the members in a lexicographical range, in reverse order.",
-            range(By.LEX, /* reverse= */ true),
-            READONLY)
-        .add(
-            "ZCOUNT key min max",
-            4,
-            FIRST,
-            "Counts the members between two scores.",
-            count(By.SCORE),
-            READONLY,
-            FAST)
-        .add(
-            "ZLEXCOUNT key min max",
-            4,
-            FIRST,
-            "Counts the members in a lexicographical range.",
-            count(By.LEX),
-            READONLY,
-            FAST)
-        .add(
-            "ZREMRANGEBYRANK key start stop",
-            4,
-            FIRST,
-            "Removes the members between two ranks.",
-            remove(By.RANK),
-            WRITE,
-            notifies(KeyEvent.ZREMRANGEBYRANK))
-        .add(
-            "ZREMRANGEBYSCORE key min max",
-            4,
-            FIRST,
-            "Removes the members between two scores.",
-            remove(By.SCORE),
-            WRITE,
-            notifies(KeyEvent.ZREMRANGEBYSCORE))
-        .add(
-            "ZREMRANGEBYLEX key min max",
-            4,
-            FIRST,
-            "Removes the members in a lexicographical range.",
-            remove(By.LEX),
-            WRITE,
-            notifies(KeyEvent.ZREMRANGEBYLEX));
+            "Returns the members in a lexicographical range, in reverse order.")
+        .traits(READONLY)
+        .runs(range(By.LEX, /* reverse= */ true));
+    api.define("ZCOUNT key min max", "Counts the members between two scores.")
+        .traits(READONLY, FAST)
+        .runs(count(By.SCORE));
+    api.define("ZLEXCOUNT key min max", "Counts the members in a lexicographical range.")
+        .traits(READONLY, FAST)
+        .runs(count(By.LEX));
+    api.define("ZREMRANGEBYRANK key start stop", "Removes the members between two ranks.")
+        .traits(WRITE, notifies(KeyEvent.ZREMRANGEBYRANK))
+        .runs(remove(By.RANK));
+    api.define("ZREMRANGEBYSCORE key min max", "Removes the members between two scores.")
+        .traits(WRITE, notifies(KeyEvent.ZREMRANGEBYSCORE))
+        .runs(remove(By.SCORE));
+    api.define("ZREMRANGEBYLEX key min max", "Removes the members in a lexicographical range.")
+        .traits(WRITE, notifies(KeyEvent.ZREMRANGEBYLEX))
+        .runs(remove(By.LEX));
   }
 
   private static CommandHandler range(@Nullable By by, boolean reverse) {

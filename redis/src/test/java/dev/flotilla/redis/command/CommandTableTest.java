@@ -1,17 +1,18 @@
 package dev.flotilla.redis.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
-import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CommandTableTest {
   private final RedisFixture redis = new RedisFixture();
@@ -41,21 +42,49 @@ class CommandTableTest {
             Reply.error("ERR unknown command '" + x + "', with args beginning with: '" + x + "' "));
   }
 
-  @Test
-  void keysAreFoundAtEveryKindOfPosition() {
-    assertThat(keys(new KeyPositions.Range(1, -1, 2), "MSET a 1 b 2")).containsExactly("a", "b");
-    assertThat(keys(KeyPositions.ALL_BUT_LAST, "BLPOP a b 0")).containsExactly("a", "b");
-    assertThat(keys(KeyPositions.numkeys(2), "EVAL s 1 a b")).containsExactly("a");
-    assertThat(keys(KeyPositions.numkeys(2), "EVAL s 3 a b")).isEmpty();
-    assertThat(keys(KeyPositions.firstAndNumkeys(2), "ZUNIONSTORE d 1 a"))
-        .containsExactly("d", "a");
-    assertThat(keys(KeyPositions.STREAMS, "XREAD COUNT 1 streams a b 0 0"))
-        .containsExactly("a", "b");
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      textBlock =
+          """
+          C; 1; C; ''
+          C key (A x | B y); 4; C a A 1; a
+          C key (A | B y); -3; C a A; a
+          C|SUB key [A]; -3; C SUB a; a
+          C (A | B) destination [source ...]; -3; C A a b c; a b c
+          C key value [key value ...]; -3; C a 1 b 2; a b
+          C key [key ...] timeout; -3; C a b 0; a b
+          C script numkeys [key [key ...]] [arg ...]; -3; C s 1 a b; a
+          C script numkeys [key [key ...]] [arg ...]; -3; C s 3 a b; ''
+          C numkeys key value [key value ...] [A]; -4; C 2 a 1 b 2 A; a b
+          C destination numkeys key [key ...]; -4; C d 1 a; d a
+          C [COUNT n] STREAMS key [key ...] id [id ...]; -4; C COUNT 1 streams a b 0 0; a b
+          """)
+  void theArityAndTheKeysFollowFromTheSyntax(String usage, int arity, String line, String keys) {
+    CommandSpec command = define(usage);
+    assertThat(command.arity()).isEqualTo(arity);
+    assertThat(
+            command.keys(Stream.of(line.split(" ")).map(ByteString::copyFromUtf8).toList()).stream()
+                .map(ByteString::toStringUtf8)
+                .collect(Collectors.joining(" ")))
+        .isEqualTo(keys);
   }
 
-  private static List<String> keys(KeyPositions positions, String line) {
-    List<ByteString> arguments = Stream.of(line.split(" ")).map(ByteString::copyFromUtf8).toList();
-    return positions.keys(arguments).stream().map(ByteString::toStringUtf8).toList();
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "C key [STORE destination]",
+        "C [A] key",
+        "C source count destination",
+        "C key [key ...] [A]",
+        "C [key]"
+      })
+  void keysWhosePositionsDoNotFollowMustBeDeclared(String usage) {
+    assertThatIllegalArgumentException().isThrownBy(() -> define(usage));
+  }
+
+  private static CommandSpec define(String usage) {
+    return CommandTable.builder().define(usage, "").runs((_, _) -> Reply.OK);
   }
 
   @Test
@@ -82,7 +111,7 @@ class CommandTableTest {
 
   @Test
   void theSyntaxBecomesTheArgumentsOfTheDocs() {
-    assertThat(words(SyntaxTree.arguments("key [NX | XX] field value [field value ...]")))
+    assertThat(words(new SyntaxTree("key [NX | XX] field value [field value ...]").reply()))
         .isEqualTo(
             "((name key type key)"
                 + " (name nx_xx type oneof flags (optional) arguments"

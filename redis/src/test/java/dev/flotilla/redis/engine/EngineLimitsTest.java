@@ -12,7 +12,6 @@ import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -155,12 +154,9 @@ class EngineLimitsTest {
   void aMultiOfSlowCommandsIsStopped() {
     List<TestLoop> clock = new ArrayList<>();
     CommandTable.Builder table = RedisCommands.builder();
-    table.add(
-        "SLOW",
-        1,
-        KeyPositions.NONE,
-        "Takes a second.",
-        (context, arguments) -> {
+    table
+        .define("SLOW", "Takes a second.")
+        .runs((context, arguments) -> {
           clock.getFirst().advance(Duration.ofSeconds(1));
           return OK;
         });

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.engine;
 
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
+import static dev.flotilla.redis.command.CommandFlag.RUNS_SCRIPT;
 import static dev.flotilla.redis.resp.Reply.OK;
 import static dev.flotilla.redis.resp.Reply.array;
 import static dev.flotilla.redis.resp.Reply.bulk;
@@ -9,9 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.Arguments;
-import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.InlineCommand;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Integers;
@@ -62,12 +62,12 @@ final class ScriptedCommands {
           context.put(arguments.get(1), KeyType.STRING, ByteString.EMPTY, 0);
           throw new IllegalStateException("a bug that the test has put here");
         });
-    table.add("OWN", -1, KeyPositions.NONE, "For the connection to run.", null);
+    table.define("OWN", "For the connection to run.").arity(-1).runsInSession(SessionAction.NONE);
     return new RedisFixture(table.build());
   }
 
   private static void add(CommandTable.Builder table, String name, CommandHandler handler) {
-    table.add(name, -2, KeyPositions.NONE, "A test.", handler, CommandFlag.RUNS_SCRIPT, NOSCRIPT);
+    table.define(name, "A test.").arity(-2).traits(NOSCRIPT, RUNS_SCRIPT).runs(handler);
   }
 
   private static Reply calls(CommandContext context, List<ByteString> arguments, boolean readOnly) {

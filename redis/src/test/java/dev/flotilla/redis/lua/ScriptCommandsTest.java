@@ -9,7 +9,6 @@ import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.lua.library.ScriptText;
 import dev.flotilla.redis.resp.Reply;
@@ -252,21 +251,18 @@ final class ScriptCommandsTest {
    * Returns the command table plus RECORD, a test command that reads or replaces a stored script.
    */
   private static CommandTable table() {
-    return RedisCommands.builder()
-        .add(
-            "RECORD sha [text]",
-            -2,
-            KeyPositions.NONE,
-            "",
-            (context, arguments) -> {
-              ByteString key = ByteString.copyFromUtf8("scripts/").concat(arguments.get(1));
-              if (arguments.size() == 3) {
-                context.internalKeys().put(key, KeyType.STRING, arguments.get(2), 0);
-              }
-              Item item = context.internalKeys().get(key);
-              return Reply.bulk(item == null ? null : item.value());
-            })
-        .build();
+    CommandTable.Builder table = RedisCommands.builder();
+    table
+        .define("RECORD sha [text]", "")
+        .runs((context, arguments) -> {
+          ByteString key = ByteString.copyFromUtf8("scripts/").concat(arguments.get(1));
+          if (arguments.size() == 3) {
+            context.internalKeys().put(key, KeyType.STRING, arguments.get(2), 0);
+          }
+          Item item = context.internalKeys().get(key);
+          return Reply.bulk(item == null ? null : item.value());
+        });
+    return table.build();
   }
 
   private static ScriptCache.Entry entry(String source) {
