@@ -24,6 +24,11 @@
       <groupId>org.luaj</groupId>
       <artifactId>luaj-jse</artifactId>
     </dependency>
+    <!-- Caffeine is the bounded cache of compiled scripts. -->
+    <dependency>
+      <groupId>com.github.ben-manes.caffeine</groupId>
+      <artifactId>caffeine</artifactId>
+    </dependency>
     <!-- hash4j's XXH3-64 orders the fields of hashes and sets. -->
     <dependency>
       <groupId>com.dynatrace.hash4j</groupId>

@@ -1,19 +1,19 @@
 package dev.flotilla.redis.lua;
 
-import static java.util.Objects.requireNonNull;
-
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.Policy;
 import com.google.protobuf.ByteString;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.Caches;
 import dev.flotilla.memory.MemoryPool;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** A size-bounded LRU cache of compiled scripts or function libraries, keyed by SHA-1 hash. */
+/** A size-bounded cache of compiled scripts or function libraries, keyed by SHA-1 hash. */
 final class ScriptCache<T> {
   /**
    * A compiled script. Scripts are also stored in the cluster, so that every balancer can run them,
@@ -42,31 +42,32 @@ final class ScriptCache<T> {
   }
 
   private final Caches.Share share;
-  private final ToLongFunction<T> weigher;
-  private final LinkedHashMap<String, T> entries = new LinkedHashMap<>(16, 0.75f, true);
-  private long bytes;
+  private final Cache<String, T> entries;
 
   /** Creates a cache that shrinks, on the executor, when the pool is short of memory. */
   ScriptCache(MemoryPool memory, Executor executor, ToLongFunction<T> weigher) {
-    this.weigher = weigher;
-    this.share = memory.caches().open(Account.SCRIPT_CACHE, executor, this::trim);
+    // Maintenance runs on the calling thread, so that simulations stay deterministic.
+    entries =
+        Caffeine.newBuilder()
+            .maximumWeight(memory.plan().limit(Account.SCRIPT_CACHE))
+            .<String, T>weigher((_, entry) -> Math.toIntExact(weigher.applyAsLong(entry)))
+            .executor(Runnable::run)
+            .build();
+    share = memory.caches().open(Account.SCRIPT_CACHE, executor, this::trim);
   }
 
-  synchronized @Nullable T get(String sha) {
-    return entries.get(sha);
+  @Nullable T get(String sha) {
+    return entries.getIfPresent(sha);
   }
 
-  synchronized void put(String sha, T entry) {
-    T replaced = entries.put(sha, entry);
-    bytes += weigher.applyAsLong(entry) - (replaced == null ? 0 : weigher.applyAsLong(replaced));
+  void put(String sha, T entry) {
+    entries.put(sha, entry);
     trim();
   }
 
   private synchronized void trim() {
-    long maxBytes = share.limit();
-    while (bytes > maxBytes) {
-      bytes -= weigher.applyAsLong(requireNonNull(entries.pollFirstEntry()).getValue());
-    }
-    share.setBytes(bytes);
+    Policy.Eviction<String, T> eviction = entries.policy().eviction().orElseThrow();
+    eviction.setMaximum(share.limit());
+    share.setBytes(eviction.weightedSize().orElseThrow());
   }
 }

@@ -17,6 +17,7 @@ import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.KeyType;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -226,20 +227,18 @@ final class ScriptCommandsTest {
   }
 
   @Test
-  void theCacheDropsWhatWasUsedLongestAgo() {
-    ScriptCache<ScriptCache.Entry> cache =
-        new ScriptCache<>(
-            new MemoryPool(MemoryPlan.SMALLEST),
-            Runnable::run,
-            _ -> MemoryPlan.SMALLEST.limit(Account.SCRIPT_CACHE) / 3);
-    for (String source : new String[] {"return 1", "return 2", "return 3"}) {
-      cache.put(entry(source).sha, entry(source));
+  void theCacheStaysWithinItsShareAndKeepsWhatIsUsed() {
+    MemoryPool memory = new MemoryPool(MemoryPlan.SMALLEST);
+    long bytes = MemoryPlan.SMALLEST.limit(Account.SCRIPT_CACHE) / 10;
+    ScriptCache<Integer> cache = new ScriptCache<>(memory, Runnable::run, _ -> bytes);
+    cache.put("used", 0);
+    for (int i = 0; i < 100; i++) {
+      assertThat(cache.get("used")).isNotNull();
+      cache.put("once " + i, i);
     }
-    cache.get(sha("return 1"));
-    cache.put(entry("return 4").sha, entry("return 4"));
-    assertThat(cache.get(sha("return 2"))).isNull();
-    assertThat(cache.get(sha("return 1"))).isNotNull();
-    assertThat(cache.get(sha("return 3"))).isNotNull();
+    long kept = 1 + IntStream.range(0, 100).filter(i -> cache.get("once " + i) != null).count();
+    assertThat(kept).isBetween(2L, 10L);
+    assertThat(memory.usedBytes(Account.SCRIPT_CACHE)).isEqualTo(kept * bytes);
   }
 
   /** Connects to a new balancer, which shares the groups but has an empty script cache. */
@@ -263,11 +262,6 @@ final class ScriptCommandsTest {
           return Reply.bulk(item == null ? null : item.value());
         });
     return table.build();
-  }
-
-  private static ScriptCache.Entry entry(String source) {
-    ByteString bytes = ByteString.copyFromUtf8(source);
-    return new ScriptCache.Entry(sha(source), bytes, LuaScript.compile(sha(source), bytes));
   }
 
   private static String sha(String source) {
