@@ -79,6 +79,7 @@
     <protobuf.version>4.35.1</protobuf.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <hash4j.version>0.31.0</hash4j.version>
+    <snakeyaml-engine.version>3.0.1</snakeyaml-engine.version>
     <luaj.version>3.0.1</luaj.version>
     <resilience4j.version>2.4.0</resilience4j.version>
     <bouncycastle.version>1.87</bouncycastle.version>
@@ -288,6 +289,12 @@
         <groupId>org.rocksdb</groupId>
         <artifactId>rocksdbjni</artifactId>
         <version>${rocksdb.version}</version>
+      </dependency>
+      <!-- The version that Jackson's YAML parser uses. -->
+      <dependency>
+        <groupId>org.snakeyaml</groupId>
+        <artifactId>snakeyaml-engine</artifactId>
+        <version>${snakeyaml-engine.version}</version>
       </dependency>
       <!-- hash4j has a fast, allocation-free XXH3-64 that is stable across versions and platforms. -->
       <dependency>

@@ -57,6 +57,11 @@
       <classifier>linux-aarch_64</classifier>
       <scope>runtime</scope>
     </dependency>
+    <!-- SnakeYAML Engine tells a text's encoding from its byte order mark. -->
+    <dependency>
+      <groupId>org.snakeyaml</groupId>
+      <artifactId>snakeyaml-engine</artifactId>
+    </dependency>
     <!-- SLF4J lets the embedding program choose where log lines go. -->
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -79,6 +79,7 @@
                   <include>com.google.protobuf:*</include>
                   <include>com.google.guava:*</include>
                   <include>com.google.code.gson:*</include>
+                  <include>org.snakeyaml:*</include>
                 </includes>
                 <excludes>
                   <exclude>io.netty:netty-transport-native-epoll</exclude>
@@ -116,6 +117,12 @@
                     <exclude>com/google/protobuf/UnsafeUtil$1.class</exclude>
                   </excludes>
                 </filter>
+                <filter>
+                  <artifact>org.snakeyaml:snakeyaml-engine</artifact>
+                  <includes>
+                    <include>org/snakeyaml/engine/v2/api/YamlUnicodeReader.class</include>
+                  </includes>
+                </filter>
               </filters>
               <relocations>
                 <relocation>
@@ -145,6 +152,10 @@
                 <relocation>
                   <pattern>dev.flotilla.proto</pattern>
                   <shadedPattern>dev.flotilla.shaded.proto</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>org.snakeyaml</pattern>
+                  <shadedPattern>dev.flotilla.shaded.snakeyaml</shadedPattern>
                 </relocation>
               </relocations>
               <transformers>

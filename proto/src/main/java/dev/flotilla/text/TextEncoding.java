@@ -1,118 +1,48 @@
 package dev.flotilla.text;
 
-import java.io.BufferedInputStream;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.InputStreamReader;
-import java.io.Reader;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.Optional;
+import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 
-/** Detects the Unicode encoding of a text from its first bytes, and converts the text to UTF-8. */
+/** The encoding of a user's text: the one that its byte order mark names, and otherwise UTF-8. */
 public final class TextEncoding {
-  private static final int MAX_BOM_BYTES = 4;
+  static final String BYTE_ORDER_MARK = "\ufeff";
+  static final int MAX_MARK_BYTES = 4;
 
   private TextEncoding() {}
 
-  /**
-   * Returns the text as UTF-8, without its byte order mark. Input that looks like neither UTF-16
-   * nor UTF-32 is passed through unchanged. Input in one of the {@link ForeignFormats} fails.
-   */
-  public static InputStream toUtf8(InputStream bytes) throws IOException {
-    PeekingStream in = new PeekingStream(bytes);
-    byte[] head = in.head();
+  /** Returns the encoding for a text's first bytes. Fails for one of the {@link ForeignFormats}. */
+  static Charset of(byte[] head) throws IOException {
     Optional<String> foreign = ForeignFormats.describe(head);
     if (foreign.isPresent()) {
       throw new IOException("it is " + foreign.get());
     }
-    String start = HexFormat.of().formatHex(head, 0, Math.min(head.length, MAX_BOM_BYTES));
-    if (start.startsWith("efbbbf")) {
-      in.skipNBytes(3);
-      return in;
+    // The library would fill a short text with zeros, and take UTF-16's mark for UTF-32's.
+    byte[] mark = {' ', ' ', ' ', ' '};
+    System.arraycopy(head, 0, mark, 0, Math.min(head.length, MAX_MARK_BYTES));
+    YamlUnicodeReader reader = new YamlUnicodeReader(new ByteArrayInputStream(mark));
+    var unused = reader.read(new char[0]);
+    if (reader.getEncoding().equals(UTF_8) && (mark[0] == 0 || mark[1] == 0)) {
+      throw new IOException(
+          "it is binary data, or UTF-16 or UTF-32 without a byte order mark; save it as UTF-8");
     }
-    // Without a byte order mark, the zero bytes of the first character reveal the encoding.
-    if (start.matches("fffe0000|(?!00)..000000")) {
-      return new TranscodingStream(in, Charset.forName("UTF-32LE"));
-    }
-    if (start.matches("0000feff|000000(?!00)..")) {
-      return new TranscodingStream(in, Charset.forName("UTF-32BE"));
-    }
-    if (start.matches("(fffe|feff).*")) {
-      return new TranscodingStream(in, StandardCharsets.UTF_16);
-    }
-    if (start.matches("(?!00)..00.*")) {
-      return new TranscodingStream(in, StandardCharsets.UTF_16LE);
-    }
-    return start.matches("00(?!00)..+") ? new TranscodingStream(in, StandardCharsets.UTF_16BE) : in;
+    return reader.getEncoding();
   }
 
-  private static final class PeekingStream extends BufferedInputStream {
-    PeekingStream(InputStream in) {
-      super(in);
-    }
-
-    /**
-     * Returns the leading bytes that have already arrived. Waiting for more could deadlock, because
-     * the writer of a pipe may be waiting for a response to its first line.
-     */
-    byte[] head() throws IOException {
-      mark(MAX_BOM_BYTES);
-      var unused = readNBytes(MAX_BOM_BYTES);
-      reset();
-      return Arrays.copyOf(buf, Math.min(count, ForeignFormats.HEAD_BYTES));
-    }
-  }
-
-  private static final class TranscodingStream extends InputStream {
-    private final Reader reader;
-    private final Charset charset;
-    private final char[] chars = new char[4_096];
-    private InputStream converted = InputStream.nullInputStream();
-
-    TranscodingStream(InputStream in, Charset charset) {
-      this.reader = new InputStreamReader(in, charset.newDecoder());
-      this.charset = charset;
-    }
-
-    @Override
-    public int read() throws IOException {
-      return fill() ? converted.read() : -1;
-    }
-
-    @Override
-    public int read(byte[] into, int offset, int length) throws IOException {
-      return fill() ? converted.read(into, offset, length) : -1;
-    }
-
-    private boolean fill() throws IOException {
-      if (converted.available() > 0) {
-        return true;
-      }
-      try {
-        int count = reader.read(chars, 0, chars.length - 1);
-        if (count < 0) {
-          return false;
-        }
-        if (Character.isHighSurrogate(chars[count - 1])) {
-          chars[count] = (char) reader.read();
-          count++;
-        }
-        converted =
-            new ByteArrayInputStream(new String(chars, 0, count).getBytes(StandardCharsets.UTF_8));
-        return true;
-      } catch (CharacterCodingException e) {
-        throw new IOException("it begins as " + charset + " text, but is damaged or cut off", e);
-      }
-    }
-
-    @Override
-    public void close() throws IOException {
-      reader.close();
-    }
+  /**
+   * Converts a file with a byte order mark to UTF-8 without one. Any other file stays as it is,
+   * because a certificate may also be binary.
+   */
+  public static byte[] toUtf8(byte[] file) throws IOException {
+    Charset charset = of(Arrays.copyOf(file, Math.min(file.length, ForeignFormats.HEAD_BYTES)));
+    String text = new String(file, charset);
+    return charset.equals(UTF_8) && !text.startsWith(BYTE_ORDER_MARK)
+        ? file
+        : text.replace(BYTE_ORDER_MARK, "").getBytes(UTF_8);
   }
 }

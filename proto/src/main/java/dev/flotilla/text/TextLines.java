@@ -1,31 +1,32 @@
 package dev.flotilla.text;
 
-import java.io.ByteArrayOutputStream;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.io.Reader;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
+import java.nio.charset.Charset;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Reads the lines of a text in any encoding that {@link TextEncoding} detects. A line ends with LF
- * or CR LF. A bare CR ends lines only if the first line ends with one.
+ * Reads the lines of a text in its {@link TextEncoding}. A line ends with LF or CR LF. A bare CR
+ * ends lines only if the first line ends with one.
  */
 public final class TextLines {
-  private static final String BYTE_ORDER_MARK = "\ufeff";
-
-  /** What lenient decoding, which is many times faster, substitutes for an invalid byte. */
-  private static final char REPLACEMENT_CHARACTER = '\ufffd';
+  /** Stands for invalid bytes. Valid text has a low surrogate only after a high one. */
+  private static final String INVALID = "\udc00";
 
   /** Control characters that no encoding of text uses. */
   private static final Pattern BINARY = Pattern.compile("[\\x00-\\x08\\x0e-\\x19\\x1c-\\x1f]");
 
-  private final InputStream in;
+  private final Charset charset;
+  private final Reader in;
   private final int maxLineBytes;
-  private final byte[] buffer = new byte[8_192];
+  private final char[] buffer = new char[8_192];
   private int position;
   private int limit;
   private long lineNumber;
@@ -50,7 +51,16 @@ public final class TextLines {
 
   /** Creates a reader. The caller is responsible for closing the stream. */
   public TextLines(InputStream in, int maxLineBytes) throws IOException {
-    this.in = TextEncoding.toUtf8(in);
+    BufferedInputStream bytes = new BufferedInputStream(in);
+    bytes.mark(ForeignFormats.HEAD_BYTES);
+    // Waiting for more could deadlock: a pipe's writer may wait for the response to its first line.
+    long arrived = bytes.readNBytes(TextEncoding.MAX_MARK_BYTES).length + (long) bytes.available();
+    bytes.reset();
+    charset = TextEncoding.of(bytes.readNBytes((int) Math.min(arrived, ForeignFormats.HEAD_BYTES)));
+    bytes.reset();
+    CharsetDecoder decoder =
+        charset.newDecoder().onMalformedInput(CodingErrorAction.REPLACE).replaceWith(INVALID);
+    this.in = new InputStreamReader(bytes, decoder);
     this.maxLineBytes = maxLineBytes;
   }
 
@@ -62,36 +72,40 @@ public final class TextLines {
   /**
    * Returns the next line without its terminator, or empty at the end of the text.
    *
-   * @throws BadLineException if the line is too long or is not UTF-8
+   * @throws BadLineException if the line is too long or has invalid bytes
    */
   public Optional<String> next() throws IOException {
     if (peek() < 0) {
       return Optional.empty();
     }
-    ByteArrayOutputStream line = new ByteArrayOutputStream();
+    StringBuilder line = new StringBuilder();
     while (peek() >= 0) {
       int from = position;
       position = lineEnd(from);
-      if (line.size() <= maxLineBytes) {
-        line.write(buffer, from, position - from);
+      if (line.length() <= maxLineBytes) {
+        line.append(buffer, from, position - from);
       }
       if (position < limit) {
         if (readLineEnd()) {
           break;
         }
-        if (line.size() <= maxLineBytes) {
-          line.write('\r');
+        if (line.length() <= maxLineBytes) {
+          line.append('\r');
         }
       }
     }
     lineNumber++;
-    if (line.size() > maxLineBytes) {
+    String text = line.toString();
+    // In UTF-8, a char takes at most three bytes.
+    if (text.length() > maxLineBytes / 3
+        && text.getBytes(StandardCharsets.UTF_8).length > maxLineBytes) {
       throw new BadLineException(
           lineNumber, "is too long: it has more than " + maxLineBytes + " bytes");
     }
-    String text = decode(line.toByteArray());
-    // Concatenated files have byte order marks at the start of later lines.
-    return Optional.of(text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text);
+    // Concatenated files also have byte order marks at the start of later lines.
+    text = text.startsWith(TextEncoding.BYTE_ORDER_MARK) ? text.substring(1) : text;
+    requireValid(text);
+    return Optional.of(text);
   }
 
   /** Returns the position of the next CR or LF, or the end of the buffer. */
@@ -121,29 +135,22 @@ public final class TextLines {
       position = 0;
       limit = Math.max(0, in.read(buffer));
     }
-    return position < limit ? buffer[position] & 0xff : -1;
+    return position < limit ? buffer[position] : -1;
   }
 
-  private String decode(byte[] line) throws BadLineException {
-    String lenient = new String(line, StandardCharsets.UTF_8);
-    if (lenient.indexOf(REPLACEMENT_CHARACTER) < 0) {
-      return lenient;
-    }
-    ByteBuffer bytes = ByteBuffer.wrap(line);
-    CharBuffer text = CharBuffer.allocate(line.length);
-    if (StandardCharsets.UTF_8.newDecoder().decode(bytes, text, true).isError()) {
-      // A single line may be too short to identify as binary, so check the bytes around it too.
-      if (BINARY.matcher(new String(buffer, 0, limit, StandardCharsets.ISO_8859_1)).find()
-          || BINARY.matcher(lenient).find()) {
-        throw new BadLineException(lineNumber, "is binary data, not text");
+  private void requireValid(String line) throws BadLineException {
+    for (int at = line.indexOf(INVALID); at >= 0; at = line.indexOf(INVALID, at + 1)) {
+      if (at == 0 || !Character.isHighSurrogate(line.charAt(at - 1))) {
+        // A single line may be too short to identify as binary, so check the text around it too.
+        throw new BadLineException(
+            lineNumber,
+            BINARY.matcher(line + new String(buffer, 0, limit)).find()
+                ? "is binary data, not text"
+                : ("is not %s text: it has an invalid byte in column %d. If the file is in another"
+                        + " encoding, such as Windows-1252, save it as UTF-8")
+                    .formatted(charset, at + 1));
       }
-      throw new BadLineException(
-          lineNumber,
-          ("is not UTF-8 text: it has the byte 0x%02X in column %d. If the file is in another"
-                  + " encoding, such as Windows-1252, save it as UTF-8")
-              .formatted(line[bytes.position()], text.position() + 1));
     }
-    return text.flip().toString();
   }
 
   /** Returns a reader of the remaining lines, each with an LF. No read passes a line's end. */

@@ -81,7 +81,7 @@ public final class Pem {
 
   private static ByteArrayInputStream read(Path file) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
-      return new ByteArrayInputStream(TextEncoding.toUtf8(in).readAllBytes());
+      return new ByteArrayInputStream(TextEncoding.toUtf8(in.readAllBytes()));
     } catch (IOException e) {
       throw new IOException(file + ": " + TextFile.describeFailure(e), e);
     }

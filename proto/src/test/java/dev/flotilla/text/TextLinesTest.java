@@ -31,8 +31,8 @@ final class TextLinesTest {
   @ParameterizedTest
   @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
   void everyEncodingAndLineEndGivesTheSameText(String charset) throws IOException {
-    String clean = "a \u00fc\n\n" + "\ud83d\ude00x".repeat(5_000) + "\nlast\n";
-    for (String mark : List.of("", "\ufeff")) {
+    String clean = "a \u00fc\n\n" + "\ud83d\udc00x".repeat(5_000) + "\nlast\n";
+    for (String mark : charset.equals("UTF-8") ? List.of("", "\ufeff") : List.of("\ufeff")) {
       for (String end : List.of("\n", "\r\n", "\r")) {
         byte[] saved = (mark + clean.replace("\n", end)).getBytes(Charset.forName(charset));
         assertThat(text(saved)).isEqualTo(clean);
@@ -53,8 +53,9 @@ final class TextLinesTest {
 
   @Test
   void aBadLineIsNamedAndPassedOver() throws IOException {
-    TextLines lines = lines(("gr\u00fcn\n" + "x".repeat(30_001) + "\nok").getBytes(ISO_8859_1));
-    assertThatThrownBy(lines::next).hasMessageContainingAll("line 1", "UTF-8", "0xFC", "column 3");
+    TextLines lines =
+        lines(("gr\u00fcn\n" + "\u00c3\u00bc".repeat(15_001) + "\nok").getBytes(ISO_8859_1));
+    assertThatThrownBy(lines::next).hasMessageContainingAll("line 1", "UTF-8", "column 3");
     assertThatThrownBy(lines::next).hasMessageContaining("line 2 is too long");
     assertThat(lines.next()).contains("ok");
     assertThat(lines.next()).isEmpty();
@@ -64,8 +65,33 @@ final class TextLinesTest {
   void compressedOrTruncatedInputIsRefusedWithAReason() {
     assertThatThrownBy(() -> text(new byte[] {0x1f, (byte) 0x8b, 8, 0}))
         .hasMessageContaining("compressed");
-    assertThatThrownBy(() -> text(Arrays.copyOf("abc".getBytes(UTF_16LE), 5)))
-        .hasMessageContaining("UTF-16LE text, but is damaged or cut off");
+    assertThatThrownBy(() -> text(Arrays.copyOf("\ufeffabc".getBytes(UTF_16LE), 7)))
+        .hasMessageContainingAll("line 1 is not UTF-16LE text", "column 3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
+  void wideTextWithoutAByteOrderMarkIsRefusedWithAReason(String charset) {
+    for (String text : List.of("a", "\nset a 1\n", "\u00fc\n")) {
+      assertThatThrownBy(() -> text(text.getBytes(charset)))
+          .hasMessageContainingAll("without a byte order mark", "save it as UTF-8");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
+  void aWholeFileLosesItsByteOrderMark(String charset) throws IOException {
+    for (String text : List.of("", "-----BEGIN \u00fc\r\n")) {
+      byte[] saved = ("\ufeff" + text).getBytes(charset);
+      assertThat(TextEncoding.toUtf8(saved)).isEqualTo(text.getBytes(UTF_8));
+      assertThat(text(saved).strip()).isEqualTo(text.strip());
+    }
+  }
+
+  @Test
+  void aBinaryCertificateIsNotConverted() throws IOException {
+    byte[] der = HexFormat.of().parseHex("30820100ff00fe");
+    assertThat(TextEncoding.toUtf8(der)).isEqualTo(der);
   }
 
   @ParameterizedTest

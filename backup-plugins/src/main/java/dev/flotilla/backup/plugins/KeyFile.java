@@ -18,9 +18,7 @@ import com.google.crypto.tink.streamingaead.StreamingAeadKey;
 import dev.flotilla.backup.format.Encryption;
 import dev.flotilla.backup.storage.PrivateFiles;
 import dev.flotilla.text.TextEncoding;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
@@ -173,7 +171,7 @@ final class KeyFile {
         throw invalidKeyFile(file);
       }
       return TinkJsonProtoKeysetFormat.parseKeyset(
-          text(Files.readAllBytes(file)),
+          text(file, Files.readAllBytes(file)),
           RegistryConfiguration.get(),
           InsecureSecretKeyAccess.get());
     } catch (NoSuchFileException e) {
@@ -183,11 +181,11 @@ final class KeyFile {
     }
   }
 
-  private static String text(byte[] bytes) throws GeneralSecurityException {
-    try (InputStream in = TextEncoding.toUtf8(new ByteArrayInputStream(bytes))) {
-      return new String(in.readAllBytes(), UTF_8);
+  private static String text(Path file, byte[] bytes) throws IOException {
+    try {
+      return new String(TextEncoding.toUtf8(bytes), UTF_8);
     } catch (IOException e) {
-      throw new GeneralSecurityException(e);
+      throw new IOException("the key file " + file + " cannot be read: " + e.getMessage(), e);
     }
   }
 

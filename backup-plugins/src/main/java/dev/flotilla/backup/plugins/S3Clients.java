@@ -2,6 +2,7 @@ package dev.flotilla.backup.plugins;
 
 import dev.flotilla.backup.plugin.S3Settings;
 import dev.flotilla.text.TextEncoding;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -115,7 +116,7 @@ final class S3Clients implements AutoCloseable {
 
   /** Loads a CA bundle. As in the AWS tools, its certificates replace the default trust store. */
   private static TrustManager[] loadTrustManagers(Path file) throws IOException {
-    try (InputStream in = TextEncoding.toUtf8(Files.newInputStream(file))) {
+    try (InputStream in = new ByteArrayInputStream(TextEncoding.toUtf8(Files.readAllBytes(file)))) {
       KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
       store.load(null, null);
       for (Certificate certificate :

@@ -123,12 +123,13 @@ final class KeyFileTest {
     store(file).put("a", SECRET);
     String text = Files.readString(file).replace("\n", "\r\n");
     for (String charset : List.of("UTF-8", "UTF-16LE", "UTF-16BE")) {
-      for (String mark : List.of("", "\uFEFF")) {
-        Files.writeString(file, mark + text, Charset.forName(charset));
-        assertThat(store(file).get("a")).isEqualTo(SECRET);
-        assertThat(KeyFile.rotate(file)).isEqualTo(2);
-      }
+      Files.writeString(file, "\uFEFF" + text, Charset.forName(charset));
+      assertThat(store(file).get("a")).isEqualTo(SECRET);
+      assertThat(KeyFile.rotate(file)).isEqualTo(2);
     }
+    Files.writeString(file, text, Charset.forName("UTF-16LE"));
+    assertThatThrownBy(() -> KeyFile.rotate(file))
+        .hasMessageContaining("without a byte order mark");
   }
 
   @Test
