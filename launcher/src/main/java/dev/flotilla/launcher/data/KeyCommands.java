@@ -100,7 +100,9 @@ public interface KeyCommands {
                 response.revision(),
                 "group",
                 response.group()));
-    document.put("changeRevision", response.changeRevision());
+    if (!response.changeRevision().isEmpty()) {
+      document.put("changeRevision", response.changeRevision());
+    }
     return document;
   }
 

@@ -34,7 +34,7 @@ class IncrCommandTest {
     assertThat(incr("visits", "-o", "json")).isEqualTo(ExitCode.DONE);
     assertThat(run.outLines())
         .containsExactly(
-            "{\"key\":\"visits\",\"value\":31,\"created\":false,\"revision\":\"2\",\"tries\":1,\"group\":\"g1\"}");
+            "{\"key\":\"visits\",\"value\":31,\"created\":false,\"revision\":\"2\",\"group\":\"g1\"}");
   }
 
   @Test

@@ -17,6 +17,7 @@ import dev.flotilla.proto.kv.v1.KeyInfo;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.UnfinishedPage;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
@@ -161,7 +162,7 @@ final class StoredBackupTest {
     try (InJvmCluster _ = builder.inThisJvm()) {
       assertThat(json("restore", target, "-c", file).at("/groups/0/keys").asInt())
           .isGreaterThan(30);
-      assertThat(json("upgrade", "-c", file).path("level").asInt()).isEqualTo(8);
+      assertThat(json("upgrade", "-c", file).path("level").asInt()).isEqualTo(Levels.NEWEST);
 
       JsonNode created = json("backup", "create", target, "-c", file);
       assertThat(json("backup", "list", target).path("generations")).hasSize(2);
