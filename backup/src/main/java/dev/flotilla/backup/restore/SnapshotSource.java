@@ -40,7 +40,6 @@ public final class SnapshotSource implements RestoreSource {
   }
 
   private IOException withFileName(IOException problem) {
-
     return new IOException(
         file
             + (problem instanceof EtcdSnapshotFile.InvalidSnapshot

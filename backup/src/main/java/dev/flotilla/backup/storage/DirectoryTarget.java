@@ -88,7 +88,6 @@ public final class DirectoryTarget implements Target {
       }
       next.commit();
     } catch (IOException e) {
-
       throw Files.exists(file) ? protectedIfDenied(e) : e;
     }
   }

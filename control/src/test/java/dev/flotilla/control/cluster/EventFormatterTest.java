@@ -2,6 +2,7 @@ package dev.flotilla.control.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.proto.admin.v1.BackupAction;
 import dev.flotilla.proto.admin.v1.EventKind;
 import dev.flotilla.proto.admin.v1.NodeEvent;
 import java.util.Map;
@@ -41,6 +42,21 @@ final class EventFormatterTest {
 
     assertThat(event.text()).isEqualTo(sentence);
     assertThat(event.kind()).isEqualTo(kind);
+  }
+
+  @Test
+  void theActionAndTheSubjectDecideWhateverTheText() {
+    ClusterEvent event =
+        of(
+            NodeEvent.newBuilder()
+                .setKind(EventKind.EVENT_KIND_ADMIN)
+                .setCaller("ann")
+                .setText("other words")
+                .setBackupAction(BackupAction.BACKUP_ACTION_CHECKPOINT)
+                .setSubject("group 1"));
+
+    assertThat(event.text()).isEqualTo("n1 took a checkpoint of g1 for a backup by ann");
+    assertThat(event.kind()).isEqualTo(ClusterEvent.Kind.BACKUP_STEP);
   }
 
   @Test

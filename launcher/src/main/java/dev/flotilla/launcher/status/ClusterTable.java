@@ -273,7 +273,6 @@ public final class ClusterTable {
             .filter(group -> group.leader() == null && !view.isBootstrapping(group))
             .map(Group::name)
             .toList();
-
     return Json.object(
         name,
         list,

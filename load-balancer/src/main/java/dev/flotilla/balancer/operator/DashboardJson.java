@@ -49,9 +49,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
         .groups()
         .forEach(
             group -> groups.add(addDesiredState(group(group, traffic), snapshot.cluster(), group)));
-
     MaintenanceJson.addTo(json, snapshot);
-
     json.set("balancer", balancer(traffic));
     operator.load().limits().ifPresent(own -> json.set("limits", limits(own)));
     json.set("load", load(traffic).set("sources", JsonBody.of(traffic.clientLoad().sources())));

@@ -56,7 +56,6 @@ public final class StatusController {
     cluster
         .groups()
         .forEach(group -> groups.add(DashboardJson.addDesiredState(group(group), cluster, group)));
-
     if (operator.staleReadsMillis() != null) {
       json.put("staleReadsMillis", operator.staleReadsMillis().getAsLong());
     }

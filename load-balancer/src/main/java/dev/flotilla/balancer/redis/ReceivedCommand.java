@@ -255,7 +255,6 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     if (!(reply instanceof Reply.Failure failure)) {
       return "";
     }
-
     boolean isScriptDefined =
         command != null && command.runsScript && outcome() != OperationOutcome.FAILED;
     return isScriptDefined ? "ERR" : failure.code();

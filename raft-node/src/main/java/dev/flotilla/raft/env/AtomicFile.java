@@ -27,6 +27,7 @@ public final class AtomicFile implements Closeable {
   private final Path file;
   private final Path temporary;
   private final FileChannel channel;
+  private boolean isCommitted;
 
   public AtomicFile(Path file, String permissions) throws IOException {
     this(file, file.resolveSibling(file.getFileName() + SUFFIX), permissions);
@@ -73,6 +74,7 @@ public final class AtomicFile implements Closeable {
     channel.force(true);
     channel.close();
     Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+    isCommitted = true;
     try (FileChannel directory = FileChannel.open(file.resolveSibling("."))) {
       directory.force(true);
     }
@@ -80,7 +82,9 @@ public final class AtomicFile implements Closeable {
 
   @Override
   public void close() throws IOException {
-    channel.close();
-    Files.deleteIfExists(temporary);
+    if (!isCommitted) {
+      channel.close();
+      Files.deleteIfExists(temporary);
+    }
   }
 }

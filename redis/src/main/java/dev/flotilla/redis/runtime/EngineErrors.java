@@ -31,7 +31,8 @@ public final class EngineErrors {
 
   /** Returns whether the reply is TRYAGAIN or LOADING, after which client libraries retry. */
   public static boolean isTransient(Reply reply) {
-    return reply.isError("TRYAGAIN") || reply.isError("LOADING");
+    return reply instanceof Reply.Failure failure
+        && (failure.isError("TRYAGAIN") || failure.isError("LOADING"));
   }
 
   /** Formats a size, rounded down to half a MiB. */

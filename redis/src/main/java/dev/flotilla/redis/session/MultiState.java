@@ -167,7 +167,6 @@ final class MultiState {
   }
 
   private static Reply execAbortError(Reply.Failure failure) {
-
     return Reply.error("EXECABORT Transaction discarded because of: " + failure.explanation());
   }
 }

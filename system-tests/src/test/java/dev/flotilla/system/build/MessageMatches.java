@@ -246,7 +246,7 @@ final class MessageMatches {
     private boolean searches(ExpressionTree text, ExpressionTree sought) {
       String constant = constantText(sought, file);
       return PROSE.matcher(constant).matches()
-          || (isMessage(text)
+          || ((isMessage(text) || text.toString().matches("(.*\\.)?text\\(reply\\)"))
               && (constant.isEmpty()
                   || !WORDLESS.matcher(constant).matches()
                   || !(sought instanceof LiteralTree)));

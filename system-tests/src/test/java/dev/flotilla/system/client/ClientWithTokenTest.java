@@ -92,7 +92,10 @@ final class ClientWithTokenTest {
     assertThatThrownBy(call)
         .isInstanceOfSatisfying(
             NotAppliedException.class,
-            refusal -> assertThat(refusal.reason()).isEqualTo(Outcome.Reason.INVALID))
+            refusal -> {
+              assertThat(refusal.reason()).isEqualTo(Outcome.Reason.INVALID);
+              assertThat(refusal.code()).isEqualTo(Outcome.Code.PERMISSION_DENIED);
+            })
         .hasMessageStartingWith("permission denied: ")
         .hasMessageContaining(message);
   }
@@ -258,7 +261,10 @@ final class ClientWithTokenTest {
       assertThat(ann.submit(Request.put("shop/large", new byte[bytes])).join())
           .isInstanceOfSatisfying(
               Outcome.NotApplied.class,
-              refused -> assertThat(refused.reason()).isEqualTo(Outcome.Reason.INVALID));
+              refused -> {
+                assertThat(refused.reason()).isEqualTo(Outcome.Reason.INVALID);
+                assertThat(refused.code()).isEqualTo(Outcome.Code.TOO_LARGE);
+              });
     }
   }
 

@@ -130,7 +130,9 @@ final class QuotasTest {
           });
 
       assertThatThrownBy(() -> direct.put("acme/new", "x"))
-          .isInstanceOf(NotAppliedException.class)
+          .isInstanceOfSatisfying(
+              NotAppliedException.class,
+              e -> assertThat(e.code()).isEqualTo(Outcome.Code.QUOTA_EXCEEDED))
           .hasMessageContaining("the quota on 'acme/' is full");
       HttpResponse<String> refusal = http("PUT", "/v1/kv/acme%2Fnew");
       assertThat(refusal.statusCode()).isEqualTo(507);

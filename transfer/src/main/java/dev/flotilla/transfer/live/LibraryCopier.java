@@ -78,7 +78,6 @@ final class LibraryCopier {
       return List.of(
           "%,d functions: this user may not run FUNCTION LIST".formatted(count.getAsLong()));
     }
-
     return count.isPresent() ? List.of() : source.unchecked("functions", "FUNCTION LIST", refusal);
   }
 

@@ -62,7 +62,6 @@ public final class RespTarget implements KeyTarget {
       }
     }
     writer.flush();
-
     return problems;
   }
 
