@@ -2,6 +2,7 @@ package dev.flotilla.client;
 
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.proto.mvcc.v1.Event;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +30,11 @@ final class PendingChanges implements KeyWatch.Listener {
    * @param ended whether the watch has ended
    */
   record Batch(
-      List<Event> changes, WatchPosition position, @Nullable String lossReason, boolean ended) {}
+      List<Event> changes,
+      WatchPosition position,
+      @Nullable String lossReason,
+      Outcome.Code lossCode,
+      boolean ended) {}
 
   private final LongSupplier nanoTime;
 
@@ -38,6 +43,7 @@ final class PendingChanges implements KeyWatch.Listener {
   private long bytes;
   private WatchPosition position;
   private @Nullable String lossReason;
+  private Outcome.Code lossCode = Outcome.Code.OTHER;
   private boolean ended;
   private @Nullable CompletableFuture<Void> waiter;
   private long lastTakeNanos;
@@ -62,7 +68,7 @@ final class PendingChanges implements KeyWatch.Listener {
     wake();
     waiter = null;
     lastTakeNanos = nanoTime.getAsLong();
-    Batch taken = new Batch(changes, position, lossReason, ended);
+    Batch taken = new Batch(changes, position, lossReason, lossCode, ended);
     changes = new ArrayList<>();
     bytes = 0;
     return taken;
@@ -105,6 +111,12 @@ final class PendingChanges implements KeyWatch.Listener {
   public synchronized void onChangesLost(String reason) {
     lossReason = reason;
     wake();
+  }
+
+  @Override
+  public synchronized void onRefused(FailureCode code, String reason) {
+    lossCode = Outcome.Code.of(code);
+    onChangesLost(reason);
   }
 
   @Override

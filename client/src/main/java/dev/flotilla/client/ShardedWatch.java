@@ -97,7 +97,7 @@ public final class ShardedWatch implements AutoCloseable {
         return taken.changes().stream().map(ShardedWatch::toChange).toList();
       }
       if (taken.lossReason() != null) {
-        throw new NotAppliedException(Outcome.Reason.INVALID, taken.lossReason());
+        throw new NotAppliedException(Outcome.Reason.INVALID, taken.lossReason(), taken.lossCode());
       }
       if (Thread.currentThread().isInterrupted()) {
         throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, "interrupted while waiting");

@@ -72,7 +72,7 @@ public final class RemoteWatch {
       }
     } catch (ExchangeException e) {
       if (!e.code.retryable()) {
-        listener.onChangesLost(e.reason());
+        listener.onRefused(e.code, e.reason());
         return true;
       }
       balancers.failOver(balancer);

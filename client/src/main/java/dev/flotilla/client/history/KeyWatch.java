@@ -4,6 +4,7 @@ import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.scan.EpochRound;
 import dev.flotilla.net.Backoff;
@@ -75,6 +76,11 @@ public final class KeyWatch {
      * groups have reported their current positions.
      */
     default void onChangesLost(String reason) {}
+
+    /** Reports that a balancer has refused to go on with the watch, which loses later changes. */
+    default void onRefused(FailureCode code, String reason) {
+      onChangesLost(reason);
+    }
 
     /**
      * Reports that changes before this position are lost. To recover, the client lists the keys
