@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** From feature level 5 on, backups never replace an object and never need to delete one. */
+/** Backups never replace an object and never need to delete one. */
 final class WriteOnceTargetTest {
   private static final String INVENTORY = ObjectNames.inventory(ObjectNames.generation(1));
 
@@ -25,6 +25,21 @@ final class WriteOnceTargetTest {
 
   private int formatOfTheOldInventory() {
     return ByteBuffer.wrap(rig.target.objects.get(INVENTORY).orElseThrow()).getShort(4);
+  }
+
+  @Test
+  void aTargetWithTheSingleInventoryOfRelease03IsContinued() throws IOException {
+    rig.create();
+    byte[] inventory = rig.generation().inventory().toByteArray();
+    rig.numberedInventories().forEach(rig.target.objects::delete);
+    rig.archive.store().put(INVENTORY, inventory);
+    assertThat(formatOfTheOldInventory()).isOne();
+
+    rig.create();
+
+    assertThat(formatOfTheOldInventory()).isEqualTo(2);
+    assertThat(rig.generation().inventory().getBackupsList()).hasSize(2);
+    rig.assertIntact();
   }
 
   @Test

@@ -138,7 +138,7 @@ public final class QuotaEnforcer {
     Map<Integer, QuotaUsageCollector.Answer> reports = usageCollector.recentReports();
     SetQuotas.Builder desired = SetQuotas.newBuilder().setRevision(baseState.revision());
     for (Quota quota : baseState.quotas()) {
-      desired.addRules(enforce(baseState, quota, reports));
+      desired.addRules(enforce(quota, reports));
     }
     finishRecounts(baseState, reports);
     SetQuotas rules = desired.build();
@@ -154,8 +154,7 @@ public final class QuotaEnforcer {
   }
 
   /** Starts the evictions that a quota needs, and returns the rule that the groups should apply. */
-  private QuotaRule enforce(
-      ClusterState baseState, Quota quota, Map<Integer, QuotaUsageCollector.Answer> reports) {
+  private QuotaRule enforce(Quota quota, Map<Integer, QuotaUsageCollector.Answer> reports) {
     ByteString prefix = quota.getPrefix();
     QuotaRule rule =
         QuotaRule.newBuilder()

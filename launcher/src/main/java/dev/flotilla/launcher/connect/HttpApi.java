@@ -56,8 +56,6 @@ public final class HttpApi {
   /** The header that names the serving Raft group, and identifies a response as a balancer's. */
   private static final String GROUP_HEADER = "X-Flotilla-Group";
 
-  private static final String KV_PATH = "/v1/kv";
-
   private volatile URI server;
   private volatile boolean hasResponded;
   private @Nullable Supplier<URI> failover;

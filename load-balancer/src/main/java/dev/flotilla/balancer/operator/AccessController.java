@@ -12,7 +12,6 @@ import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.WebRequest;
-import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
 import dev.flotilla.proto.access.v1.Level;
@@ -41,14 +40,11 @@ public final class AccessController {
   private static final Set<String> FIELDS =
       Set.of("user", "role", "key", "read", "write", "level", "operations-per-second");
 
-  private final KvService service;
-
   private final AdmissionControl admission;
 
   private final AccessControl access;
 
-  AccessController(KvService service, AdmissionControl admission) {
-    this.service = service;
+  AccessController(AdmissionControl admission) {
     this.admission = admission;
     this.access = admission.access();
   }

@@ -19,7 +19,6 @@ import dev.flotilla.control.source.SourceCheckpoint;
 import dev.flotilla.control.source.SourceException;
 import dev.flotilla.control.source.SourceException.Reason;
 import dev.flotilla.control.source.WriterLease;
-import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -33,7 +32,6 @@ import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.layout.FileLayout;
-import dev.flotilla.server.layout.LayoutFile;
 import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -301,10 +299,6 @@ final class BackupSourceTest {
 
   private static Writer writerOf(String target) throws SourceException {
     return source.readBackupRecord().getRecord().getTargetsOrThrow(target).getWriter();
-  }
-
-  private static int levelKnownTo(int node) {
-    return LayoutFile.read(file.node(node).directory()).map(ClusterState::featureLevel).orElse(0);
   }
 
   @Test
