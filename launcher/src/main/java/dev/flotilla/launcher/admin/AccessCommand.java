@@ -10,6 +10,8 @@ import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -68,14 +70,24 @@ public final class AccessCommand implements Callable<Integer> {
           user.path("password").asBoolean(false) ? "yes" : "",
           rate == 0 ? "" : Integer.toString(rate));
     }
-    Table roles = new Table("ROLE", "LEVEL", "READ", "WRITE", "DENIED");
+    Table roles = new Table("ROLE", "LEVEL", "READ", "WRITE", "DENIED", "KEYSPACE");
     for (JsonNode role : accessRules.path("roles")) {
       roles.row(
           role.path("name").asString(""),
           role.path("level").asString(""),
           joinWithSpaces(role.path("read")),
           joinWithSpaces(role.path("write")),
-          role.path("denyMassDeletion").asBoolean(false) ? "mass-deletion" : "");
+          role.path("denyMassDeletion").asBoolean(false) ? "mass-deletion" : "",
+          "");
+      for (JsonNode keyspace : role.path("keyspaces")) {
+        roles.row(
+            role.path("name").asString(""),
+            "",
+            joinWithSpaces(keyspace.path("read")),
+            joinWithSpaces(keyspace.path("write")),
+            "",
+            keyspace.path("name").asString(""));
+      }
     }
     String state =
         accessRules.path("enabled").asBoolean(false)
@@ -263,10 +275,18 @@ public final class AccessCommand implements Callable<Integer> {
       @Parameters(paramLabel = "USER", description = "The user's name.") String user,
       @Parameters(paramLabel = "KEY", description = "The key.") String key) {
     JsonNode response = send(options, Json.object("action", "test", "user", user, "key", key));
-    String read = response.path("read").asBoolean(false) ? "yes" : "no";
-    String write = response.path("write").asBoolean(false) ? "yes" : "no";
-    options.print(terminal, response, "read: " + read + ", write: " + write);
+    List<String> lines = new ArrayList<>(List.of(rights(response)));
+    for (JsonNode keyspace : response.path("keyspaces")) {
+      lines.add("in the keyspace " + keyspace.path("name").asString("") + ": " + rights(keyspace));
+    }
+    options.print(terminal, response, lines.toArray(String[]::new));
     return ExitCode.DONE;
+  }
+
+  private static String rights(JsonNode tested) {
+    String read = tested.path("read").asBoolean(false) ? "yes" : "no";
+    String write = tested.path("write").asBoolean(false) ? "yes" : "no";
+    return "read: " + read + ", write: " + write;
   }
 
   private int change(

@@ -23,6 +23,8 @@ public final class AccessChangeException extends RuntimeException {
     NEEDED_FOR_MANAGEMENT("invalid auth management"),
     /** Every attempt conflicted with a concurrent change. */
     BUSY("too many changes at once"),
+    NOT_FINALIZED(
+        "a grant for one keyspace needs level 9; once all processes run release 0.8, run `flotilla upgrade finalize`"),
     TOO_MANY_ENTRIES("too many users and roles"),
     READ_ONLY("users and roles come from a file, or this cluster has no place for them");
 

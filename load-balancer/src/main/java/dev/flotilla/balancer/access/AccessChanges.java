@@ -4,14 +4,18 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessChangeException.Reason;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
+import dev.flotilla.proto.access.v1.KeyspaceGrant;
 import dev.flotilla.proto.access.v1.Level;
 import dev.flotilla.proto.access.v1.PasswordHash;
 import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.access.v1.User;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * Creates the changes of users and roles that {@link AccessSource#change} applies. Each change is a
@@ -191,32 +195,76 @@ public final class AccessChanges {
     };
   }
 
-  /** Grants a role access to keys. Earlier grants for the same keys are replaced. */
-  public static UnaryOperator<AccessTable> grant(String role, KeyGrant grant) {
+  /**
+   * Sets a role's rights to a range of one keyspace, as etcd does. A grant of the same range in
+   * every keyspace loses the rights that the new grant lacks, and never gains any.
+   *
+   * @param mayAdd whether the cluster's feature level can store a {@link KeyspaceGrant}
+   */
+  public static UnaryOperator<AccessTable> grant(
+      String role, int keyspace, KeyGrant grant, boolean mayAdd) {
     return changeRole(
         role,
         changed -> {
-          List<KeyGrant> others = grantsExcept(changed, grant.getKey(), grant.getRangeEnd());
-          changed.clearGrants().addAllGrants(others).addGrants(grant);
+          limitRights(changed, keyspace, grant);
+          if (!grants(changed.build(), keyspace).contains(grant)) {
+            require(mayAdd, Reason.NOT_FINALIZED);
+            changed.addKeyspaceGrantsBuilder().setGroup(keyspace).setKeys(grant);
+          }
         });
   }
 
+  /** Revokes each grant of exactly this range that applies in the keyspace. */
   public static UnaryOperator<AccessTable> revoke(
-      String role, ByteString key, ByteString rangeEnd) {
+      String role, int keyspace, ByteString key, ByteString rangeEnd) {
+    KeyGrant noRights = KeyGrant.newBuilder().setKey(key).setRangeEnd(rangeEnd).build();
     return changeRole(
         role,
         changed -> {
-          List<KeyGrant> others = grantsExcept(changed, key, rangeEnd);
-          require(others.size() < changed.getGrantsCount(), Reason.PERMISSION_NOT_GRANTED);
-          changed.clearGrants().addAllGrants(others);
+          require(
+              grants(changed.build(), keyspace).stream()
+                  .anyMatch(grant -> range(grant).equals(noRights)),
+              Reason.PERMISSION_NOT_GRANTED);
+          limitRights(changed, keyspace, noRights);
         });
   }
 
-  private static List<KeyGrant> grantsExcept(
-      Role.Builder role, ByteString key, ByteString rangeEnd) {
-    return role.getGrantsList().stream()
-        .filter(grant -> !grant.getKey().equals(key) || !grant.getRangeEnd().equals(rangeEnd))
-        .toList();
+  /** Returns the grants that apply in a keyspace, one for each range. */
+  public static List<KeyGrant> grants(Role role, int keyspace) {
+    Map<KeyGrant, KeyGrant> byRange = new LinkedHashMap<>();
+    Stream.concat(
+            role.getGrantsList().stream(),
+            role.getKeyspaceGrantsList().stream()
+                .filter(grant -> grant.getGroup() == keyspace)
+                .map(KeyspaceGrant::getKeys))
+        .forEach(grant ->
+            byRange.merge(
+                range(grant), grant, (one, other) -> one.toBuilder().mergeFrom(other).build()));
+    return List.copyOf(byRange.values());
+  }
+
+  /** Removes the keyspace's own grant of a range, and limits those that cover every keyspace. */
+  private static void limitRights(Role.Builder role, int keyspace, KeyGrant limit) {
+    Role before = role.build();
+    role.clearGrants().clearKeyspaceGrants();
+    for (KeyGrant grant : before.getGrantsList()) {
+      boolean read = grant.getRead() && limit.getRead();
+      boolean write = grant.getWrite() && limit.getWrite();
+      if (!range(grant).equals(range(limit))) {
+        role.addGrants(grant);
+      } else if (read || write) {
+        role.addGrants(grant.toBuilder().setRead(read).setWrite(write));
+      }
+    }
+    for (KeyspaceGrant grant : before.getKeyspaceGrantsList()) {
+      if (grant.getGroup() != keyspace || !range(grant.getKeys()).equals(range(limit))) {
+        role.addKeyspaceGrants(grant);
+      }
+    }
+  }
+
+  private static KeyGrant range(KeyGrant grant) {
+    return grant.toBuilder().clearRead().clearWrite().build();
   }
 
   private static UnaryOperator<AccessTable> changeUser(String name, Consumer<User.Builder> change) {

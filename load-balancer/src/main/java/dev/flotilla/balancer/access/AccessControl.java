@@ -13,6 +13,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -87,7 +88,7 @@ public final class AccessControl {
   }
 
   private CompletableFuture<Optional<String>> checkLogin(String name, String password) {
-    if (identifyToken(rules(), password)
+    if (identifyTokenOrLogin(rules(), password)
         .filter(principal -> principal.user().equals(name))
         .isPresent()) {
       return CompletableFuture.completedFuture(Optional.of(password));
@@ -101,13 +102,22 @@ public final class AccessControl {
 
   /**
    * Authenticates the value of an HTTP Authorization header, and returns empty if it is invalid. It
-   * is {@code Bearer TOKEN}, {@code Basic} with the token as password, or etcd's bare token.
+   * is {@code Bearer TOKEN}, {@code Basic} with the token as password, or a bare token.
    */
   public Optional<Principal> identify(AccessRules rules, String authorization) {
-    if (authorization.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
-      return identifyBasic(rules, authorization.substring(BASIC.length()));
-    }
-    return identifyToken(rules, bareToken(authorization));
+    return identify(authorization, token -> identifyToken(rules, token));
+  }
+
+  private static Optional<Principal> identify(
+      String authorization, Function<String, Optional<Principal>> owner) {
+    return authorization.regionMatches(true, 0, BASIC, 0, BASIC.length())
+        ? identifyBasic(authorization.substring(BASIC.length()), owner)
+        : owner.apply(bareToken(authorization));
+  }
+
+  /** Also accepts the session tokens of {@link #logIn}, which work at no other port. */
+  public Optional<Principal> identifyAtEtcdPort(AccessRules rules, String authorization) {
+    return identify(authorization, token -> identifyTokenOrLogin(rules, token));
   }
 
   private static String bareToken(String authorization) {
@@ -127,15 +137,20 @@ public final class AccessControl {
         : jwt.awaitKeys(bareToken(authorization));
   }
 
-  private Optional<Principal> identifyToken(AccessRules rules, String token) {
+  private Optional<Principal> identifyTokenOrLogin(AccessRules rules, String token) {
     return token.startsWith(SessionTokens.PREFIX)
         ? sessions.identify(rules, token)
-        : rules
-            .identify(token)
-            .or(() -> jwt == null || !token.contains(".") ? Optional.empty() : jwt.identify(token));
+        : identifyToken(rules, token);
   }
 
-  private Optional<Principal> identifyBasic(AccessRules rules, String encoded) {
+  private Optional<Principal> identifyToken(AccessRules rules, String token) {
+    return rules
+        .identify(token)
+        .or(() -> jwt == null || !token.contains(".") ? Optional.empty() : jwt.identify(token));
+  }
+
+  private static Optional<Principal> identifyBasic(
+      String encoded, Function<String, Optional<Principal>> owner) {
     String pair;
     try {
       pair = ByteString.copyFrom(Base64.getDecoder().decode(encoded.strip())).toStringUtf8();
@@ -145,7 +160,8 @@ public final class AccessControl {
     int colon = pair.indexOf(':');
     return colon < 0
         ? Optional.empty()
-        : identifyToken(rules, pair.substring(colon + 1))
+        : owner
+            .apply(pair.substring(colon + 1))
             .filter(principal -> principal.user().equals(pair.substring(0, colon)));
   }
 }

@@ -3,6 +3,7 @@ package dev.flotilla.balancer.access;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
+import dev.flotilla.proto.access.v1.KeyspaceGrant;
 import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.access.v1.User;
 import dev.flotilla.range.KeyInterval;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** An immutable snapshot of the users and roles, indexed for fast permission checks. */
 public final class AccessRules {
@@ -102,41 +104,51 @@ public final class AccessRules {
 
   /** Combines the named roles. A denial of mass deletion overrides all grants, even an admin's. */
   private Permissions permissionsOfRoles(Set<String> names, int operationsPerSecond) {
-    Permissions granted = grantedBy(names, operationsPerSecond);
-    boolean denied =
-        names.stream()
-            .anyMatch(
-                name -> roles.getOrDefault(name, Role.getDefaultInstance()).getDenyMassDeletion());
-    return denied ? granted.withoutMassDeletion() : granted;
+    Privilege level = names.contains(ROOT) ? Privilege.ADMIN : Privilege.USER;
+    boolean mayMassDelete = true;
+    List<KeyGrant> everywhere = new ArrayList<>();
+    Map<Integer, List<KeyGrant>> byKeyspace = new HashMap<>();
+    for (String name : names) {
+      // A role that has been removed grants nothing.
+      Role role = roles.getOrDefault(name, Role.getDefaultInstance());
+      level = level(role).includes(level) ? level(role) : level;
+      mayMassDelete &= !role.getDenyMassDeletion();
+      everywhere.addAll(role.getGrantsList());
+      for (KeyspaceGrant grant : role.getKeyspaceGrantsList()) {
+        byKeyspace.computeIfAbsent(grant.getGroup(), _ -> new ArrayList<>()).add(grant.getKeys());
+      }
+    }
+    if (level == Privilege.ADMIN) {
+      return new Permissions(level, KeySet.ALL, KeySet.ALL, 0, mayMassDelete, Map.of());
+    }
+    Map<Integer, Permissions> keyspaces = new HashMap<>();
+    for (var keyspace : byKeyspace.entrySet()) {
+      List<KeyGrant> grants = keyspace.getValue();
+      grants.addAll(everywhere);
+      keyspaces.put(
+          keyspace.getKey(), granting(level, grants, operationsPerSecond, mayMassDelete, Map.of()));
+    }
+    return granting(level, everywhere, operationsPerSecond, mayMassDelete, keyspaces);
   }
 
-  private Permissions grantedBy(Set<String> names, int operationsPerSecond) {
-    if (names.contains(ROOT)) {
-      return Permissions.ALL;
-    }
-    Privilege level = Privilege.USER;
-    List<KeyInterval> readable = new ArrayList<>();
-    List<KeyInterval> writable = new ArrayList<>();
-    for (String name : names) {
-      Role role = roles.get(name);
-      if (role == null) {
-        continue; // The role has been removed.
-      }
-      Privilege roleLevel = level(role);
-      level = roleLevel.includes(level) ? roleLevel : level;
-      for (KeyGrant grant : role.getGrantsList()) {
-        KeyInterval keys = KeyInterval.of(grant.getKey(), grant.getRangeEnd());
-        if (grant.getRead()) {
-          readable.add(keys);
-        }
-        if (grant.getWrite()) {
-          writable.add(keys);
-        }
-      }
-    }
-    return level == Privilege.ADMIN
-        ? Permissions.ALL
-        : new Permissions(level, new KeySet(readable), new KeySet(writable), operationsPerSecond);
+  private static Permissions granting(
+      Privilege level,
+      List<KeyGrant> grants,
+      int operationsPerSecond,
+      boolean mayMassDelete,
+      Map<Integer, Permissions> keyspaces) {
+    KeySet readable = keys(grants, KeyGrant::getRead);
+    KeySet writable = keys(grants, KeyGrant::getWrite);
+    return new Permissions(
+        level, readable, writable, operationsPerSecond, mayMassDelete, keyspaces);
+  }
+
+  private static KeySet keys(List<KeyGrant> grants, Predicate<KeyGrant> hasRight) {
+    return new KeySet(
+        grants.stream()
+            .filter(hasRight)
+            .map(grant -> KeyInterval.of(grant.getKey(), grant.getRangeEnd()))
+            .toList());
   }
 
   private static Privilege level(Role role) {

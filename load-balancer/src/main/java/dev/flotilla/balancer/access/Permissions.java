@@ -3,45 +3,55 @@ package dev.flotilla.balancer.access;
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import java.util.List;
+import java.util.Map;
 
-/** A caller's {@link Privilege}, key permissions and rate limit. Instances are immutable. */
+/**
+ * A caller's {@link Privilege}, key permissions and rate limit. The key permissions are those for
+ * sharded keys, unless {@link #inKeyspace} has selected an etcd keyspace. Instances are immutable.
+ */
 public final class Permissions {
   /** The permissions of an unauthenticated caller. */
-  public static final Permissions NONE =
-      new Permissions(Privilege.ANYONE, KeySet.NONE, KeySet.NONE, 0);
+  public static final Permissions NONE = new Permissions(Privilege.ANYONE, KeySet.NONE);
 
-  public static final Permissions ALL = new Permissions(Privilege.ADMIN, KeySet.ALL, KeySet.ALL, 0);
+  public static final Permissions ALL = new Permissions(Privilege.ADMIN, KeySet.ALL);
 
   /** Permits access to all keys and to the cluster's status, but no administration. */
-  public static final Permissions NON_ADMIN =
-      new Permissions(Privilege.OBSERVE, KeySet.ALL, KeySet.ALL, 0);
+  public static final Permissions NON_ADMIN = new Permissions(Privilege.OBSERVE, KeySet.ALL);
 
   private final Privilege level;
   private final KeySet readable;
   private final KeySet writable;
   private final int operationsPerSecond;
   private final boolean mayMassDelete;
+  private final Map<Integer, Permissions> byKeyspace;
 
-  Permissions(Privilege level, KeySet readable, KeySet writable, int operationsPerSecond) {
-    this(level, readable, writable, operationsPerSecond, /* mayMassDelete= */ true);
+  private Permissions(Privilege level, KeySet keys) {
+    this(level, keys, keys, 0, /* mayMassDelete= */ true, Map.of());
   }
 
-  private Permissions(
+  Permissions(
       Privilege level,
       KeySet readable,
       KeySet writable,
       int operationsPerSecond,
-      boolean mayMassDelete) {
+      boolean mayMassDelete,
+      Map<Integer, Permissions> byKeyspace) {
     this.level = level;
     this.readable = readable;
     this.writable = writable;
     this.operationsPerSecond = operationsPerSecond;
     this.mayMassDelete = mayMassDelete;
+    this.byKeyspace = Map.copyOf(byKeyspace);
   }
 
-  Permissions withoutMassDeletion() {
-    return new Permissions(
-        level, readable, writable, operationsPerSecond, /* mayMassDelete= */ false);
+  /** Returns the permissions in the etcd keyspace of a group, which may cover more keys. */
+  public Permissions inKeyspace(int group) {
+    return byKeyspace.getOrDefault(group, this);
+  }
+
+  /** Returns the ids of the groups whose keyspaces have grants of their own, in ascending order. */
+  public List<Integer> keyspaces() {
+    return byKeyspace.keySet().stream().sorted().toList();
   }
 
   public Privilege level() {

@@ -15,7 +15,7 @@ import javax.crypto.spec.SecretKeySpec;
 /**
  * Issues and verifies stateless session tokens for password logins. A token is signed (HMAC) with
  * the stored hash of its user's password, which every balancer knows and no client does. A token is
- * therefore valid at every balancer, for one hour or until the password changes; clients then log
+ * therefore valid at every etcd port, for one hour or until the password changes; clients then log
  * in again automatically.
  */
 final class SessionTokens {

@@ -430,7 +430,7 @@ public final class Permit implements AutoCloseable {
     boolean audited = audit().logsOperations(request.isWrite());
     return needsNoCheck(audited)
         ? null
-        : checkAccess(RequiredAccess.of(request), audited, /* rateLimited= */ true);
+        : checkAccess(RequiredAccess.of(request), permissions(), audited, /* rateLimited= */ true);
   }
 
   /** Authorises a keyspace request. Returns the refusal, or null if allowed. */
@@ -445,7 +445,7 @@ public final class Permit implements AutoCloseable {
     KvAnswer.Failed refused =
         needsNoCheck(audited)
             ? null
-            : checkAccess(RequiredAccess.of(request), audited, /* rateLimited= */ true);
+            : checkAccess(RequiredAccess.of(request), permissionsIn(request.group()), audited, /* rateLimited= */ true);
     if (refused == null
         && request instanceof MvccRequest.Execute write
         && RequiredAccess.hasRangeDelete(write.command().getTxn())) {
@@ -477,8 +477,18 @@ public final class Permit implements AutoCloseable {
    * because etcd's clients never retry a refused watch.
    */
   public KvAnswer.@Nullable Failed authorizeWatch(KeyInterval keys) {
+    return authorizeWatch(permissions(), keys);
+  }
+
+  /** Authorises a new watch in the etcd keyspace of a group. */
+  public KvAnswer.@Nullable Failed authorizeWatch(int group, KeyInterval keys) {
+    return authorizeWatch(permissionsIn(group), keys);
+  }
+
+  private KvAnswer.@Nullable Failed authorizeWatch(Permissions granted, KeyInterval keys) {
     return checkAccess(
         RequiredAccess.watch(keys),
+        granted,
         audit().logsOperations(/* writes= */ false),
         /* rateLimited= */ false);
   }
@@ -489,7 +499,7 @@ public final class Permit implements AutoCloseable {
    */
   public KvAnswer.@Nullable Failed authorizeDelete(KeyInterval keys, boolean revealsKeys) {
     return checkAccess(
-        RequiredAccess.delete(keys, revealsKeys),
+        RequiredAccess.delete(keys, revealsKeys), permissions(),
         audit().logsOperations(/* writes= */ true),
         /* rateLimited= */ true);
   }
@@ -505,14 +515,14 @@ public final class Permit implements AutoCloseable {
   /** Authorises a size report on the keys in these ranges. Returns the refusal, or null. */
   public KvAnswer.@Nullable Failed authorizeSizes(List<KeyInterval> ranges) {
     return checkAccess(
-        RequiredAccess.sizes(ranges),
+        RequiredAccess.sizes(ranges), permissions(),
         audit().logsOperations(/* writes= */ false),
         /* rateLimited= */ true);
   }
 
   /** Authorises and always audits a copy of a whole keyspace. Returns the refusal, or null. */
-  public KvAnswer.@Nullable Failed authorizeSnapshot() {
-    return checkAccess(RequiredAccess.snapshot(), /* audited= */ true, /* rateLimited= */ true);
+  public KvAnswer.@Nullable Failed authorizeSnapshot(int group) {
+    return checkAccess(RequiredAccess.snapshot(), permissionsIn(group), /* audited= */ true, /* rateLimited= */ true);
   }
 
   /**
@@ -535,8 +545,7 @@ public final class Permit implements AutoCloseable {
   }
 
   private KvAnswer.@Nullable Failed checkAccess(
-      RequiredAccess operation, boolean audited, boolean rateLimited) {
-    Permissions granted = permissions();
+      RequiredAccess operation, Permissions granted, boolean audited, boolean rateLimited) {
     if (!operation.isPermitted(granted)) {
       audit().logDenial(caller, operation.name(), operation.keys());
       return AdmissionControl.refused(
@@ -557,6 +566,11 @@ public final class Permit implements AutoCloseable {
    */
   public Permissions permissions() {
     return caller.permissions(admission.access().rules());
+  }
+
+  /** Returns the caller's current permissions in the etcd keyspace of a group. */
+  public Permissions permissionsIn(int group) {
+    return permissions().inKeyspace(group);
   }
 
   public Caller caller() {

@@ -159,7 +159,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     String token = rules.isAuthDisabled() || needed == Privilege.ANYONE ? null : sentToken;
     Optional<Principal> principal =
         token != null
-            ? admission.access().identify(rules, token)
+            ? admission.access().identifyAtEtcdPort(rules, token)
             : Optional.ofNullable(CertificateCheck.principal(session));
     // Tracks the resource usage of this user, or anonymous address, until disconnect().
     Caller caller = admission.connect(address, principal.orElse(null));

@@ -27,6 +27,7 @@ import dev.flotilla.proto.etcd.v3.AuthUserListResponse;
 import dev.flotilla.proto.etcd.v3.AuthenticateRequest;
 import dev.flotilla.proto.etcd.v3.AuthenticateResponse;
 import dev.flotilla.proto.etcd.v3.Permission;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.ResponseHeader;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -41,8 +42,11 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/** etcd's Auth service. It manages the same cluster-wide users and roles as the HTTP API. */
-record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
+/**
+ * etcd's Auth service. It manages the same cluster-wide users and roles as the HTTP API, but its
+ * grants cover only its own keyspace.
+ */
+record EtcdAuth(EtcdStore store, HostCluster host, AccessControl access, MethodTable methods) {
 
   /**
    * A change to the users and roles, with its description for the audit log. The update function is
@@ -180,13 +184,13 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
         AuthGrpc.getRoleDeleteMethod(),
         role ->
             new Change("remove-role " + role.getRole(), AccessChanges.removeRole(role.getRole())));
-    addWriteMethod(AuthGrpc.getRoleGrantPermissionMethod(), EtcdAuth::grantPermission);
+    addWriteMethod(AuthGrpc.getRoleGrantPermissionMethod(), this::grantPermission);
     addWriteMethod(
         AuthGrpc.getRoleRevokePermissionMethod(),
         revoke ->
             new Change(
                 "revoke " + revoke.getRole(),
-                AccessChanges.revoke(revoke.getRole(), revoke.getKey(), revoke.getRangeEnd())));
+                AccessChanges.revoke(revoke.getRole(), store.group(), revoke.getKey(), revoke.getRangeEnd())));
   }
 
   private static AuthRoleListResponse roles(AccessTable table) {
@@ -194,17 +198,17 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
     return AuthRoleListResponse.newBuilder().addAllRoles(names).build();
   }
 
-  private static AuthRoleGetResponse role(AccessTable table, String name) {
+  private AuthRoleGetResponse role(AccessTable table, String name) {
     AuthRoleGetResponse.Builder role = AuthRoleGetResponse.newBuilder();
-    AccessChanges.role(table, name).getGrantsList().forEach(keys -> role.addPerm(permission(keys)));
+    AccessChanges.grants(AccessChanges.role(table, name), store.group()).forEach(keys -> role.addPerm(permission(keys)));
     return role.build();
   }
 
-  private static Change grantPermission(AuthRoleGrantPermissionRequest request) {
+  private Change grantPermission(AuthRoleGrantPermissionRequest request) {
     return new Change(
         "grant " + request.getName(),
         request.hasPerm()
-            ? AccessChanges.grant(request.getName(), grant(request.getPerm()))
+            ? AccessChanges.grant(request.getName(), store.group(), grant(request.getPerm()), host.featureLevel() >= Levels.V0_8)
             : _ -> {
               throw new AccessChangeException(Reason.PERMISSION_NOT_GIVEN);
             });

@@ -85,7 +85,7 @@ public final class EtcdServices implements AutoCloseable {
     maintenance.addTo(methods);
     methods.addObserverBased(
         MaintenanceGrpc.getSnapshotMethod(), (_, client) -> snapshots.save(client));
-    new EtcdAuth(store, access, methods).addMethods();
+    new EtcdAuth(store, host, access, methods).addMethods();
     EtcdHealth.addTo(methods);
     this.definitions = methods.definitions();
   }

@@ -94,6 +94,7 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   LeasePermissions leasePermissions(EtcdCall call) {
     return new LeasePermissions(
         call.permit(),
+        group,
         new LeasePermissions.Protocol() {
           @Override
           public CompletableFuture<MvccAnswer.Read> read(Query query) {

@@ -110,7 +110,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
               long revision = event.getKv().getModRevision();
               if (!hasLeader
                   || event.getType() == Event.EventType.DELETE
-                  || !call.permit().permissions().mayRead(interval)) {
+                  || !call.permit().permissionsIn(store.group()).mayRead(interval)) {
                 stopWatching();
                 readLeader(revision);
                 return;
@@ -158,7 +158,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
   /** Ends the call if the client has lost its read permission. */
   @Override
   void tick(long nowNanos) {
-    if (!call.permit().permissions().mayRead(KeyInterval.ofPrefix(LockKeys.prefix(name)))) {
+    if (!call.permit().permissionsIn(store.group()).mayRead(KeyInterval.ofPrefix(LockKeys.prefix(name)))) {
       fail(EtcdErrors.ofLock(EtcdErrors.permissionDenied(), call).getStatus());
     }
   }

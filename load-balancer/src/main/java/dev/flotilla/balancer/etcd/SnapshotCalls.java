@@ -58,7 +58,7 @@ final class SnapshotCalls implements AutoCloseable {
 
   void save(StreamObserver<SnapshotResponse> client) {
     EtcdCall call = EtcdCall.current();
-    KvAnswer.Failed refused = call.permit().authorizeSnapshot();
+    KvAnswer.Failed refused = call.permit().authorizeSnapshot(store.group());
     if (refused != null) {
       client.onError(EtcdErrors.ofQuery(refused));
     } else if (!transferPermits.tryAcquire()) {
@@ -154,7 +154,7 @@ final class SnapshotCalls implements AutoCloseable {
     public void write(byte[] bytes, int offset, int length) throws IOException {
       for (int sent = 0; sent < length; sent += BLOB_BYTES) {
         awaitClient();
-        Permissions granted = call.permit().permissions();
+        Permissions granted = call.permit().permissionsIn(store.group());
         if (!granted.includes(Privilege.OPERATE) || !granted.mayRead(KeyInterval.ALL)) {
           throw EtcdErrors.permissionDenied();
         }

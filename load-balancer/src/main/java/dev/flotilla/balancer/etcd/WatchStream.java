@@ -132,7 +132,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     }
 
     boolean isPermitted() {
-      return call.permit().permissions().mayRead(interval);
+      return call.permit().permissionsIn(store.group()).mayRead(interval);
     }
 
     private boolean passesFilters(Event event) {
@@ -284,7 +284,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   }
 
   private @Nullable String rejectionReason(WatchCreateRequest request, KeyInterval interval) {
-    KvAnswer.Failed refused = call.permit().authorizeWatch(interval);
+    KvAnswer.Failed refused = call.permit().authorizeWatch(store.group(), interval);
     if (refused != null) {
       return refused.code() == KvAnswer.FailureCode.FORBIDDEN
           ? PERMISSION_DENIED

@@ -191,7 +191,7 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
         new MvccRequest.Read(group, query, Consistency.STALE, minIndex, /* large= */ true);
     CallDeadline deadline = CallDeadline.startNow(options);
     return runUnlessRefused(
-        permit.authorizeWatch(keys),
+        permit.authorizeWatch(group, keys),
         () ->
             awaitIndex(group, minIndex, options)
                 .thenCompose(state -> {
@@ -199,7 +199,7 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
                     return CompletableFuture.completedFuture(AnswerFormat.encodeKv(failed));
                   }
                   // The permission may have been revoked during the wait.
-                  return permit.permissions().mayRead(keys)
+                  return permit.permissionsIn(group).mayRead(keys)
                       ? ExchangeCalls.withPageMemory(
                           permit, deadline, remaining -> encode(service.execute(page, remaining)))
                       : ExchangeCalls.refuse(

@@ -32,7 +32,7 @@ public record LeaseCheckingExecutor(
    * Admission control must have authorised the command, and a renewal must have exactly one lease.
    */
   public CompletableFuture<MvccAnswer> execute(Command command, Permit permit) {
-    return authorize(new LeasePermissions(permit, this), command)
+    return authorize(new LeasePermissions(permit, group, this), command)
         .handle((allowed, error) ->
             error == null
                 ? QueuedCalls.send(

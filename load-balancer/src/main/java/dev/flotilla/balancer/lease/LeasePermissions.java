@@ -43,11 +43,12 @@ public final class LeasePermissions {
   }
 
   private final Permit permit;
-
+  private final int group;
   private final Protocol protocol;
 
-  public LeasePermissions(Permit permit, Protocol protocol) {
+  public LeasePermissions(Permit permit, int group, Protocol protocol) {
     this.permit = permit;
+    this.group = group;
     this.protocol = protocol;
   }
 
@@ -75,7 +76,7 @@ public final class LeasePermissions {
   }
 
   public boolean mayUseAll() {
-    return permit.permissions().mayWrite(KeyInterval.ALL);
+    return permit.permissionsIn(group).mayWrite(KeyInterval.ALL);
   }
 
   /** Throws if the lease is another user's. */
@@ -122,7 +123,7 @@ public final class LeasePermissions {
           boolean mayWrite =
               page.getKeysList().stream()
                   .map(KeyInterval::ofKey)
-                  .allMatch(permit.permissions()::mayWrite);
+                  .allMatch(permit.permissionsIn(group)::mayWrite);
           return mayWrite && page.getMore()
               ? isOwnedByCaller(lease, page.getKeysList().getLast())
               : CompletableFuture.completedFuture(mayWrite);
@@ -144,7 +145,7 @@ public final class LeasePermissions {
           if (mustOwn) {
             requireOwner(page);
           }
-          requireKeys(page.getKeysList(), permit.permissions()::mayWrite);
+          requireKeys(page.getKeysList(), permit.permissionsIn(group)::mayWrite);
           return page.getMore()
               ? checkKeys(lease, mustOwn, page.getKeysList().getLast())
               : CompletableFuture.completedFuture(true);

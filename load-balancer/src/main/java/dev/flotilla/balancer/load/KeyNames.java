@@ -66,7 +66,7 @@ public final class KeyNames {
     Integer slot = hasSlot ? Slots.of(name) : null;
     String group =
         group(slot == null ? keyspace : slots.groupOf(slot)).map(GroupView::name).orElse(null);
-    if (!mayRead(reader, name)) {
+    if (!mayRead(reader.inKeyspace(keyspace), name)) {
       return new ShownKey(null, null, /* cut= */ false, group, null);
     }
     return new ShownKey(
@@ -78,8 +78,8 @@ public final class KeyNames {
   }
 
   /** Returns a phrase that refers to the key, capitalised to begin a sentence. */
-  String describe(ByteString name) {
-    return mayRead(reader, name)
+  String describe(int keyspace, ByteString name) {
+    return mayRead(reader.inKeyspace(keyspace), name)
         ? "The key " + Refusals.printable(name)
         : "A key that you may not read";
   }

@@ -108,7 +108,7 @@ final class TopReports {
         .map(row ->
             format(
                 "%s is hot: it is in %.0f %% of all operations, %,.0f a second.",
-                names.describe(row.getKey().name()),
+                names.describe(row.getKey().scope(), row.getKey().name()),
                 Math.min(100, 100 * row.getValue().calls / total.calls),
                 row.getValue().calls));
   }
@@ -124,7 +124,7 @@ final class TopReports {
         .map(row ->
             format(
                 "%s is large: at %,.0f KiB a call, it makes %.0f %% of all bytes.",
-                names.describe(row.getKey().name()),
+                names.describe(row.getKey().scope(), row.getKey().name()),
                 row.getValue().bytes / row.getValue().calls / 1024,
                 Math.min(100, 100 * row.getValue().bytes / total.bytes)));
   }
@@ -154,7 +154,7 @@ final class TopReports {
             LoadKind.LOAD_KIND_KEY,
             Measure.TIME,
             sums -> isSlow(sums) && sums.nanos >= 0.05 * total.nanos && sums.nanos >= SLOW_NANOS)
-        .map(row -> slowText(names.describe(row.getKey().name()), row.getValue()));
+        .map(row -> slowText(names.describe(row.getKey().scope(), row.getKey().name()), row.getValue()));
   }
 
   private static String slowText(String subject, Sums sums) {

@@ -1,5 +1,9 @@
 package dev.flotilla.balancer.operator;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toList;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessChangeException;
 import dev.flotilla.balancer.access.AccessChanges;
@@ -12,15 +16,20 @@ import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
+import dev.flotilla.proto.access.v1.KeyspaceGrant;
 import dev.flotilla.proto.access.v1.Level;
 import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.access.v1.User;
 import dev.flotilla.range.KeyInterval;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.UnaryOperator;
@@ -40,11 +49,14 @@ public final class AccessController {
   private static final Set<String> FIELDS =
       Set.of("user", "role", "key", "read", "write", "level", "operations-per-second");
 
+  private final KvService service;
+
   private final AdmissionControl admission;
 
   private final AccessControl access;
 
-  AccessController(AdmissionControl admission) {
+  AccessController(KvService service, AdmissionControl admission) {
+    this.service = service;
     this.admission = admission;
     this.access = admission.access();
   }
@@ -193,11 +205,23 @@ public final class AccessController {
     }
     Permissions permissions = rules.permissions(new Principal(name, Set.of(), ByteString.EMPTY));
     ByteString bytes = ByteString.copyFromUtf8(key);
-    return JsonBody.object()
-        .put("user", name)
-        .put("key", key)
-        .put("read", permissions.mayRead(bytes))
-        .put("write", permissions.mayWrite(bytes));
+    ObjectNode json = JsonBody.object().put("user", name).put("key", key);
+    json.put("read", permissions.mayRead(bytes)).put("write", permissions.mayWrite(bytes));
+    ArrayNode keyspaces = json.putArray("keyspaces");
+    for (int group : permissions.keyspaces()) {
+      Permissions there = permissions.inKeyspace(group);
+      keyspaces
+          .addObject()
+          .put("name", keyspaceName(service, group))
+          .put("read", there.mayRead(bytes))
+          .put("write", there.mayWrite(bytes));
+    }
+    return json;
+  }
+
+  /** Returns a keyspace's name, or its id once it has been removed. */
+  static String keyspaceName(KvService service, int group) {
+    return service.layout().group(group).map(GroupView::name).orElse("#" + group);
   }
 
   @GetMapping("/api/access")
@@ -224,17 +248,28 @@ public final class AccessController {
                   role.getLevel() == Level.LEVEL_UNSPECIFIED
                       ? null
                       : role.getLevel().name().replace("LEVEL_", "").toLowerCase(Locale.ROOT));
-      ArrayNode read = entry.putArray("read");
-      ArrayNode write = entry.putArray("write");
-      entry.put("denyMassDeletion", role.getDenyMassDeletion());
-      for (KeyGrant grant : role.getGrantsList()) {
-        String keys = formatKeys(grant);
-        if (grant.getRead()) {
-          read.add(keys);
-        }
-        if (grant.getWrite()) {
-          write.add(keys);
-        }
+      addGrants(entry, role.getGrantsList()).put("denyMassDeletion", role.getDenyMassDeletion());
+      ArrayNode keyspaces = entry.putArray("keyspaces");
+      role.getKeyspaceGrantsList().stream()
+          .collect(
+              groupingBy(
+                  grant -> keyspaceName(service, grant.getGroup()),
+                  TreeMap::new,
+                  mapping(KeyspaceGrant::getKeys, toList())))
+          .forEach((name, grants) -> addGrants(keyspaces.addObject().put("name", name), grants));
+    }
+    return json;
+  }
+
+  private static ObjectNode addGrants(ObjectNode json, List<KeyGrant> grants) {
+    ArrayNode read = json.putArray("read");
+    ArrayNode write = json.putArray("write");
+    for (KeyGrant grant : grants) {
+      if (grant.getRead()) {
+        read.add(formatKeys(grant));
+      }
+      if (grant.getWrite()) {
+        write.add(formatKeys(grant));
       }
     }
     return json;

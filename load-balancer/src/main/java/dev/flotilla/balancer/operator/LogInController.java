@@ -7,6 +7,7 @@ import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.range.KeyInterval;
 import java.util.List;
 import java.util.Locale;
@@ -28,9 +29,11 @@ import tools.jackson.databind.node.ObjectNode;
 @RestController
 @RequestMapping("/api/log-in")
 public final class LogInController {
+  private final KvService service;
   private final AdmissionControl admission;
 
-  LogInController(AdmissionControl admission) {
+  LogInController(KvService service, AdmissionControl admission) {
+    this.service = service;
     this.admission = admission;
   }
 
@@ -43,9 +46,18 @@ public final class LogInController {
         JsonBody.object()
             .put("user", principal == null ? null : principal.user())
             .put("level", permissions.level().name().toLowerCase(Locale.ROOT));
+    describe(permissions, json);
+    ArrayNode keyspaces = json.putArray("keyspaces");
+    for (int group : permissions.keyspaces()) {
+      String name = AccessController.keyspaceName(service, group);
+      describe(permissions.inKeyspace(group), keyspaces.addObject().put("name", name));
+    }
+    return json;
+  }
+
+  private static void describe(Permissions permissions, ObjectNode json) {
     describe(permissions.readable(), json.putArray("readable"));
     describe(permissions.writable(), json.putArray("writable"));
-    return json;
   }
 
   private static void describe(List<KeyInterval> ranges, ArrayNode json) {

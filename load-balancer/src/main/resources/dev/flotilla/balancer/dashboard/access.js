@@ -20,6 +20,12 @@ const LEVELS = {
 
 const words = (texts) => texts.map((text) => keyLabel(utf8(text))).join(', ') || NONE;
 
+/** A role's keys with this right, followed by those that it has only in one keyspace. */
+function granted(role, right) {
+  const limited = role.keyspaces.flatMap((keyspace) => keyspace[right].map((keys) => `${keys} (only in ${keyspace.name})`));
+  return words([...role[right], ...limited]);
+}
+
 const COLUMNS = {
   users: {
     User: (user) => words([user.name]),
@@ -31,8 +37,8 @@ const COLUMNS = {
   roles: {
     Role: (role) => words([role.name]),
     Level: (role) => role.level ?? NONE,
-    Reads: (role) => words(role.read),
-    Writes: (role) => words(role.write),
+    Reads: (role) => granted(role, 'read'),
+    Writes: (role) => granted(role, 'write'),
     Denied: (role) => (role.denyMassDeletion ? 'mass deletion' : NONE),
   },
 };
@@ -56,6 +62,10 @@ function drawRights() {
     Reads: keys(session.readable),
     Writes: keys(session.writable),
   };
+  for (const { name, readable, writable } of session.keyspaces) {
+    rights[`Reads in ${name}`] = keys(readable);
+    rights[`Writes in ${name}`] = keys(writable);
+  }
   byId('rights').replaceChildren(...Object.entries(rights).map(([name, text]) => h('div', {}, h('dt', { text: name }), h('dd', { text }))));
 }
 

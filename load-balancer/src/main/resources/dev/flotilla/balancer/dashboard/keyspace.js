@@ -78,7 +78,7 @@ export class KeyspaceView {
 
   /** A list needs the right to its whole prefix, so it begins with the user's first. */
   enter() {
-    const first = session.readable.map(prefixOf).find((prefix) => prefix !== null);
+    const first = (session.keyspaces[0] ?? session).readable.map(prefixOf).find((prefix) => prefix !== null);
     this.#prefix.value ||= (first && textOf(first)) ?? '';
     this.#list();
   }

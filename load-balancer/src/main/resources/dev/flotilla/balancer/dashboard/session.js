@@ -11,7 +11,7 @@ const CHECK_MILLIS = 5_000;
 
 const LEVELS = ['anyone', 'user', 'observe', 'operate', 'admin'];
 
-const NOBODY = { user: null, level: 'anyone', readable: [], writable: [] };
+const NOBODY = { user: null, level: 'anyone', readable: [], writable: [], keyspaces: [] };
 
 /** Until the balancer has answered, the level is null. */
 export const session = { ...NOBODY, level: null };
@@ -39,11 +39,13 @@ function ranges(raw) {
   }));
 }
 
+const withRanges = (raw) => ({ ...raw, readable: ranges(raw.readable), writable: ranges(raw.writable) });
+
 /** Null if the balancer does not say. */
 async function ask() {
   try {
-    const { user, level, readable, writable } = await json('GET', '/api/log-in');
-    return { user, level, readable: ranges(readable), writable: ranges(writable) };
+    const answer = await json('GET', '/api/log-in');
+    return { ...withRanges(answer), keyspaces: (answer.keyspaces ?? []).map(withRanges) };
   } catch (failure) {
     return failure.status === 401 ? NOBODY : null;
   }

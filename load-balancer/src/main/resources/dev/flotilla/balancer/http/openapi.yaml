@@ -1198,6 +1198,16 @@ paths:
                         read: {type: array, items: {type: string}}
                         write: {type: array, items: {type: string}}
                         denyMassDeletion: {type: boolean, description: "Whether the role's users are denied flushes, deletes by prefix and range deletes."}
+                        keyspaces:
+                          type: array
+                          description: The grants that were made through the etcd API. Each covers only its keyspace.
+                          items:
+                            title: KeyspaceGrants
+                            type: object
+                            properties:
+                              name: {type: string}
+                              read: {type: array, items: {type: string}}
+                              write: {type: array, items: {type: string}}
     post:
       summary: Change users and roles
       operationId: changeAccess
@@ -1249,6 +1259,16 @@ paths:
                   level: {type: string, description: "`user`, `observe`, `operate` or `admin`."}
                   readable: {type: array, items: {$ref: "#/components/schemas/KeyRange"}}
                   writable: {type: array, items: {$ref: "#/components/schemas/KeyRange"}}
+                  keyspaces:
+                    type: array
+                    description: The permissions in each etcd keyspace where the user has further grants.
+                    items:
+                      title: KeyspacePermissions
+                      type: object
+                      properties:
+                        name: {type: string}
+                        readable: {type: array, items: {$ref: "#/components/schemas/KeyRange"}}
+                        writable: {type: array, items: {$ref: "#/components/schemas/KeyRange"}}
     post:
       summary: Log in to the dashboard
       operationId: logIn

@@ -238,7 +238,7 @@ final class AccessTableTest {
     HttpResponse<String> who =
         API.call("GET", "/api/log-in", "", "Cookie", cookie.split(";", 2)[0]);
     assertThat(who.body())
-        .isEqualTo("{\"user\":\"observer\",\"level\":\"observe\",\"readable\":[],\"writable\":[]}");
+        .isEqualTo("{\"user\":\"observer\",\"level\":\"observe\",\"readable\":[],\"writable\":[],\"keyspaces\":[]}");
     assertThat(cookie).doesNotContain("Secure");
     HttpResponse<String> encrypted =
         API.call(
