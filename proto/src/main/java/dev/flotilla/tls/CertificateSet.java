@@ -10,7 +10,9 @@ import java.security.Signature;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The loaded content of {@link CertificateFiles}, checked for consistency because the files are not
@@ -31,6 +33,28 @@ record CertificateSet(
       throw new IOException(files.key() + " is not the key of " + files.certificate());
     }
     return new CertificateSet(authorities, chain, key, revoked(files.revoked(), authorities));
+  }
+
+  /**
+   * Returns this set with only the restrictions of files that cannot be used as a whole: without
+   * the authorities that they no longer have, and with their intact revocation lists.
+   */
+  CertificateSet restrictedBy(CertificateFiles files) {
+    Set<X509CRL> lists = new LinkedHashSet<>(revoked);
+    for (Object part : Pem.intactParts(files.revoked())) {
+      if (part instanceof X509CRL list
+          && authorities.stream().anyMatch(authority -> hasSigned(authority, list))) {
+        lists.add(list);
+      }
+    }
+    Set<Object> listed = Pem.intactParts(files.authorities());
+    return new CertificateSet(
+        authorities.stream().filter(listed::contains).toList(), chain, key, List.copyOf(lists));
+  }
+
+  /** Returns this set with the revocation lists of another. */
+  CertificateSet withListsOf(CertificateSet other) {
+    return new CertificateSet(authorities, chain, key, other.revoked);
   }
 
   private static boolean keyMatches(PrivateKey key, X509Certificate certificate) {

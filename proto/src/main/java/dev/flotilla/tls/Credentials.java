@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The certificate, key and trusted authorities of a process, reloaded every two seconds. New
  * connections use the new certificates; open ones stay until their certificate expires or is
- * revoked. Inconsistent files, as during a rotation, are ignored.
+ * revoked. Invalid or inconsistent files, as during a rotation, can only withdraw trust.
  */
 public final class Credentials implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Credentials.class);
@@ -102,6 +102,7 @@ public final class Credentials implements AutoCloseable {
   private final SslContext server;
   private final SslContext client;
   private volatile CertificateSet current;
+  private volatile CertificateSet lastValid;
   private volatile boolean allowsTls12;
   private long reloadCount;
   private String lastError = "";
@@ -111,6 +112,7 @@ public final class Credentials implements AutoCloseable {
     this.clock = clock;
     this.files = files;
     this.current = CertificateSet.read(files);
+    this.lastValid = current;
     this.trust =
         AdvancedTlsX509TrustManager.newBuilder()
             .setVerification(Verification.CERTIFICATE_AND_HOST_NAME_VERIFICATION)
@@ -157,7 +159,7 @@ public final class Credentials implements AutoCloseable {
     sessions.forEach(each -> each.setSessionIdContext(sessionIdContext));
   }
 
-  private void reloadAndCheck() throws IOException {
+  private void reloadAndCheck() throws IOException, GeneralSecurityException {
     try {
       reload();
     } finally {
@@ -165,12 +167,13 @@ public final class Credentials implements AutoCloseable {
     }
   }
 
-  private void reload() throws IOException {
+  private void reload() throws IOException, GeneralSecurityException {
     try {
       if (!current.revoked().isEmpty() && Files.notExists(files.revoked())) {
         throw new IOException(files.revoked() + ": there is no such file any more");
       }
       CertificateSet found = CertificateSet.read(files);
+      lastValid = found;
       lastError = "";
       if (!found.sameAs(current)) {
         install(found);
@@ -186,6 +189,10 @@ public final class Credentials implements AutoCloseable {
       if (!text.equals(lastError)) {
         lastError = text;
         log.warn("event=certificates-not-replaced problem=\"{}\"", text);
+      }
+      CertificateSet restricted = lastValid.withListsOf(current).restrictedBy(files);
+      if (!restricted.sameAs(current)) {
+        install(restricted);
       }
       throw new IOException(text, e);
     }
@@ -215,7 +222,7 @@ public final class Credentials implements AutoCloseable {
 
   /** Returns when the last of the trusted authorities expires. */
   public Instant authoritiesExpire() {
-    return current.authorities().stream()
+    return lastValid.authorities().stream()
         .map(authority -> authority.getNotAfter().toInstant())
         .max(Comparator.naturalOrder())
         .orElseThrow();

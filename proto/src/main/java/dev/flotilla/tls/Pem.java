@@ -1,11 +1,13 @@
 package dev.flotilla.tls;
 
+import dev.flotilla.text.Comments;
 import dev.flotilla.text.TextEncoding;
 import dev.flotilla.text.TextFile;
 import io.grpc.util.CertificateUtils;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,12 +17,19 @@ import java.security.PrivateKey;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /** Reads PEM files. An {@link IOException} names the file and what is wrong with it. */
 public final class Pem {
+  private static final Pattern BLOCK =
+      Pattern.compile("-----BEGIN (CERTIFICATE|X509 CRL)-----[^-]*+-----END \\1-----");
+
   private Pem() {}
 
   /** Returns the certificates in the file, which must contain at least one. */
@@ -72,6 +81,31 @@ public final class Pem {
     } catch (GeneralSecurityException e) {
       throw new IOException(file + ": expected revocation lists in PEM: " + e.getMessage(), e);
     }
+  }
+
+  /** Returns each certificate and revocation list of a damaged file that can still be read. */
+  static Set<Object> intactParts(Path file) {
+    String text;
+    try {
+      text = new String(read(file).readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      return Set.of();
+    }
+    Set<Object> parts = new LinkedHashSet<>();
+    for (Matcher block = BLOCK.matcher(String.join("\n", Comments.remainingLines(text)));
+        block.find(); ) {
+      var in = new ByteArrayInputStream(block.group().getBytes(StandardCharsets.US_ASCII));
+      try {
+        CertificateFactory factory = CertificateFactory.getInstance("X.509");
+        parts.add(
+            block.group(1).equals("CERTIFICATE")
+                ? factory.generateCertificate(in)
+                : factory.generateCRL(in));
+      } catch (GeneralSecurityException e) {
+        // This is the damaged part, which the strict methods report.
+      }
+    }
+    return parts;
   }
 
   /** Returns whether reading was denied, in which case replacing the content would not help. */

@@ -1,8 +1,10 @@
 package dev.flotilla.balancer.access;
 
 import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.util.DefaultResourceRetriever;
 import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.proto.task.Tasks;
+import dev.flotilla.text.Comments;
 import dev.flotilla.text.TextFile;
 import java.io.IOException;
 import java.net.URI;
@@ -21,7 +23,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The public keys (JWKS) of a JSON Web Token issuer. The keys are refreshed in the background
  * periodically, and on demand when a token has an unknown key, at most once per second across all
- * callers. If a refresh fails, the previous keys stay in use. This class is thread-safe.
+ * callers. The previous keys stay in use while an issuer is down. An invalid file or key set adds
+ * no key, and keeps only those that it still has. This class is thread-safe.
  */
 public final class JwtKeys implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(JwtKeys.class);
@@ -36,6 +39,7 @@ public final class JwtKeys implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("jwt-keys").factory());
   private final PeriodicTask refreshTask = Tasks.PROCESS.named("jwt-keys");
   private volatile JWKSet keys = new JWKSet();
+  private JWKSet lastValid = new JWKSet();
   private boolean failing;
 
   /** The on-demand refresh that has been requested but has not started, or null. */
@@ -56,13 +60,12 @@ public final class JwtKeys implements AutoCloseable {
    */
   public static JwtKeys start(URI source) throws IOException {
     JwtKeys jwtKeys = new JwtKeys(source);
-    boolean isFile = "file".equals(source.getScheme());
-    if (isFile) {
-      jwtKeys.keys = jwtKeys.read();
+    if (jwtKeys.isFile()) {
+      jwtKeys.load();
     } else {
       jwtKeys.refresh();
     }
-    Duration interval = isFile ? FILE_INTERVAL : URL_INTERVAL;
+    Duration interval = jwtKeys.isFile() ? FILE_INTERVAL : URL_INTERVAL;
     jwtKeys.refreshTask.repeat(jwtKeys.executor, interval, interval, jwtKeys::refreshOrFail);
     return jwtKeys;
   }
@@ -98,35 +101,56 @@ public final class JwtKeys implements AutoCloseable {
   private synchronized void refreshOrFail() throws IOException {
     refresh();
     if (failing) {
-      throw new IOException("the issuer's keys cannot be read, so the previous ones stay in use");
+      throw new IOException("the issuer's keys cannot be read, so only earlier ones are in use");
     }
   }
 
   synchronized void refresh() {
     try {
-      keys = read();
+      load();
       if (failing) {
         LOG.info("event=jwt-keys-read source={}", source);
       }
       failing = false;
     } catch (IOException e) {
       if (!failing) {
-        LOG.warn("event=jwt-keys-unreadable keeping the previous keys: {}", e.getMessage());
+        LOG.warn("event=jwt-keys-unreadable {}", e.getMessage());
       }
       failing = true;
     }
   }
 
-  private JWKSet read() throws IOException {
+  private boolean isFile() {
+    return "file".equals(source.getScheme());
+  }
+
+  private synchronized void load() throws IOException {
+    String text = "";
     try {
-      if ("file".equals(source.getScheme())) {
-        return JWKSet.parse(TextFile.read(Path.of(source))).toPublicJWKSet();
-      }
-      return JWKSet.load(source.toURL(), TIMEOUT_MILLIS, TIMEOUT_MILLIS, MAX_BYTES)
-          .toPublicJWKSet();
+      text =
+          isFile()
+              ? TextFile.read(Path.of(source))
+              : new DefaultResourceRetriever(TIMEOUT_MILLIS, TIMEOUT_MILLIS, MAX_BYTES)
+                  .retrieveResource(source.toURL())
+                  .getContent();
+      lastValid = JWKSet.parse(text).toPublicJWKSet();
+      keys = lastValid;
     } catch (IOException | ParseException | RuntimeException e) {
+      // Any other answer of an issuer, such as a proxy's error page, means that it is down.
+      if (isFile() || text.contains("\"keys\"")) {
+        keys = remainingIn(String.join("\n", Comments.remainingLines(text)));
+      }
       throw new IOException("expected a JWK set at " + source + ": " + e.getMessage(), e);
     }
+  }
+
+  private JWKSet remainingIn(String invalidText) {
+    return new JWKSet(
+        lastValid.getKeys().stream()
+            .filter(key ->
+                key.getRequiredParams().values().stream()
+                    .allMatch(value -> invalidText.contains(value.toString())))
+            .toList());
   }
 
   @Override

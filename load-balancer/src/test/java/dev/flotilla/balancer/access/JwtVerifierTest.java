@@ -169,7 +169,7 @@ final class JwtVerifierTest {
     assertThat(verifier.identify(newer)).isEmpty();
 
     publish(new JWKSet(List.<JWK>of(key, next)).toString());
-    publish("{");
+    publish(new JWKSet(List.<JWK>of(key, next)) + "{");
     assertThat(verifier.identify(newer)).isPresent();
     assertThat(open.isValid()).isTrue();
     assertThatThrownBy(() -> JwtKeys.start(file.toUri()))
@@ -178,6 +178,36 @@ final class JwtVerifierTest {
     publish(new JWKSet(next).toString());
     assertThat(open.isValid()).isFalse();
     assertThat(verifier.identify(older)).isEmpty();
+  }
+
+  @Test
+  void anInvalidFileKeepsOnlyTheKeysThatItStillHas() throws Exception {
+    String own = key.toPublicJWK().toString();
+    String other = new ECKeyGenerator(Curve.P_256).generate().toPublicJWK().toString();
+    Principal open = verifier.identify(signed(claims())).orElseThrow();
+
+    for (String rest : List.of(other + ",", other + "\n// ," + own + "\n", "/* " + own + " */")) {
+      publish("{\"keys\": [\n" + rest + "]}}");
+      assertThat(open.isValid()).as(rest).isFalse();
+    }
+    publish("{\"keys\": [" + own);
+    assertThat(open.isValid()).isTrue();
+    Files.delete(file);
+    keys.refresh();
+    assertThat(open.isValid()).isFalse();
+  }
+
+  @Test
+  void anIssuersKeysSurviveItsOutageButNotTheirRemovalFromAnInvalidSet() throws Exception {
+    try (TestIssuer issuer = new TestIssuer()) {
+      AccessControl access = issuer.access(0);
+      Principal open = access.identify(access.rules(), issuer.token("ann", "reader")).orElseThrow();
+
+      issuer.answer("<html>Down for maintenance</html>");
+      assertThat(open.isValid()).isTrue();
+      issuer.answer("{\"keys\": [{\"kty\": \"EC\"}]}");
+      assertThat(open.isValid()).isFalse();
+    }
   }
 
   @Test

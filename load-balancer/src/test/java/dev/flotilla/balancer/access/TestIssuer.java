@@ -30,6 +30,7 @@ public final class TestIssuer implements AutoCloseable {
   private final URI uri;
   private final JwtKeys keys;
   private volatile ECKey key = newKey();
+  private volatile String published = new JWKSet(key).toString();
 
   public TestIssuer() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -38,7 +39,7 @@ public final class TestIssuer implements AutoCloseable {
         exchange -> {
           try (exchange) {
             fetches.incrementAndGet();
-            byte[] body = new JWKSet(key).toString().getBytes(StandardCharsets.UTF_8);
+            byte[] body = published.getBytes(StandardCharsets.UTF_8);
             exchange.sendResponseHeaders(200, body.length);
             exchange.getResponseBody().write(body);
           }
@@ -71,6 +72,13 @@ public final class TestIssuer implements AutoCloseable {
 
   public void rotate() {
     key = newKey();
+    published = new JWKSet(key).toString();
+  }
+
+  /** Publishes this text instead of the key, and has it fetched. */
+  void answer(String text) {
+    published = text;
+    keys.refresh();
   }
 
   public String token(String subject, String scope) {

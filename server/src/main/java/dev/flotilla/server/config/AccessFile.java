@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Provides users and roles from a file, and reloads the file when it changes. While the file is
- * invalid, the last valid rules stay in effect.
+ * invalid, it grants nothing new, and keeps only the users whose lines and roles are unchanged.
  */
 public final class AccessFile implements AccessSource, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AccessFile.class);
@@ -21,6 +21,7 @@ public final class AccessFile implements AccessSource, AutoCloseable {
 
   private final Path file;
   private String text;
+  private AccessFileVersion lastValid;
 
   /** The last reload's error, or empty if it succeeded, so that each error is logged only once. */
   private String lastError = "";
@@ -31,7 +32,8 @@ public final class AccessFile implements AccessSource, AutoCloseable {
   private AccessFile(Path file) {
     this.file = file;
     this.text = read(file);
-    this.rules = parse(file, text);
+    this.lastValid = AccessFileVersion.parse(file, text);
+    this.rules = lastValid.rules();
   }
 
   /**
@@ -53,12 +55,6 @@ public final class AccessFile implements AccessSource, AutoCloseable {
     }
   }
 
-  static AccessRules parse(Path file, String text) {
-    return new AccessRules(
-        new ConfigBinder(new YamlTree(file.toString(), text), Path.of(""), Overrides.none())
-            .bind(AccessDocument.class, AccessDocument::toTable));
-  }
-
   @Override
   public AccessRules current() {
     return rules;
@@ -69,29 +65,33 @@ public final class AccessFile implements AccessSource, AutoCloseable {
     if (!lastError.isEmpty()) {
       // Omit the error's text: it may quote the file, and the cluster status shows failures of
       // periodic tasks to users who must not see the file.
-      throw new IOException(file + " cannot be used, so the earlier rules still hold");
+      throw new IOException(file + " cannot be used, so only the users with unchanged lines still work");
     }
   }
 
   /** Reloads the file if it has changed. */
   synchronized void refresh() {
-    String next;
+    String next = "";
     try {
       next = read(file);
       if (next.equals(text) && lastError.isEmpty()) {
         return;
       }
-      text = next;
-      rules = parse(file, next);
+      lastValid = AccessFileVersion.parse(file, next);
+      rules = lastValid.rules();
       lastError = "";
       LOG.info("event=access-file-read file={}", file);
-    } catch (ConfigException e) {
+    } catch (RuntimeException e) {
+      if (!next.equals(text)) {
+        rules = lastValid.remainingIn(next);
+      }
       String message = String.valueOf(e.getMessage());
       if (!message.equals(lastError)) {
         lastError = message;
-        LOG.warn("event=access-file-invalid the earlier rules still hold: {}", message);
+        LOG.warn("event=access-file-invalid only users with unchanged lines work: {}", message);
       }
     }
+    text = next;
   }
 
   @Override

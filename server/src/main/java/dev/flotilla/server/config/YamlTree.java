@@ -33,6 +33,7 @@ final class YamlTree {
 
   private final String name;
   private final IdentityHashMap<JsonNode, String> origins = new IdentityHashMap<>();
+  private final IdentityHashMap<JsonNode, Integer> firstLines = new IdentityHashMap<>();
   private final ObjectNode root;
 
   /** Parses a document, or throws a {@link ConfigException} unless it is one valid mapping. */
@@ -48,6 +49,11 @@ final class YamlTree {
   /** Returns a value's file and line, or {@code fallback} if the value is not from the file. */
   String originOf(@Nullable JsonNode value, String fallback) {
     return origins.getOrDefault(value, fallback);
+  }
+
+  /** Returns the line on which a value of the file begins, counted from 1. */
+  int lineOf(JsonNode value) {
+    return firstLines.getOrDefault(value, 1);
   }
 
   String name() {
@@ -147,6 +153,7 @@ final class YamlTree {
     if (parser instanceof YAMLParser yaml && yaml.isCurrentAlias()) {
       throw new ConfigException(origin, "aliases are not supported; repeat the value");
     }
+    int line = parser.currentTokenLocation().getLineNr();
     JsonNode node =
         switch (parser.currentToken()) {
           case START_OBJECT -> parseMapping(parser, text);
@@ -166,6 +173,7 @@ final class YamlTree {
           default -> new StringNode(parser.getString());
         };
     origins.put(node, origin);
+    firstLines.put(node, line);
     return node;
   }
 

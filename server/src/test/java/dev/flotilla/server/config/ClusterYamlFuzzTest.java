@@ -54,7 +54,7 @@ class ClusterYamlFuzzTest {
         .allow(ConfigException.class)
         .examples(AccessFileTest.GOOD)
         .examples(NO_MAPPINGS)
-        .run(input -> AccessFile.parse(Path.of("access.yaml"), text(input)));
+        .run(input -> AccessFileVersion.parse(Path.of("access.yaml"), text(input)));
   }
 
   @Test
