@@ -226,12 +226,11 @@ groups:
           runbook_url: docs/operate/runbook.md#flotilladiskfull
 
       # A quota that evicts is meant to be nearly full, so only the bytes that it cannot evict count. The second
-      # operand of "or" is for balancers of release 0.5. Every balancer shows the same figures.
+      # operand of "or" is for balancers of release 0.7. Every balancer shows the same figures.
       - alert: FlotillaQuotaNearlyFull
         expr: |
           max by (quota) (
-            (flotilla_quota_unevictable_bytes or (flotilla_quota_used_bytes and (flotilla_quota_evicts == 0)))
-            / flotilla_quota_limit_bytes
+            (flotilla_quota_unevictable_ratio or flotilla_quota_unevictable_bytes / flotilla_quota_limit_bytes)
             and (flotilla_quota_full == 0)
           ) >= 0.8
         for: 5m

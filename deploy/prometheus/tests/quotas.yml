@@ -23,12 +23,8 @@ tests:
   - name: a queue fills its quota and is drained, beside a cache that is always nearly full
     interval: 1m
     input_series:
-      - series: flotilla_quota_limit_bytes{job="flotilla-balancer", instance="b1:8080", quota="jobs/"}
-        values: 100+0x16
-      - series: flotilla_quota_used_bytes{job="flotilla-balancer", instance="b1:8080", quota="jobs/"}
-        values: 50 85+0x6 100+0x2 10+0x5
-      - series: flotilla_quota_evicts{job="flotilla-balancer", instance="b1:8080", quota="jobs/"}
-        values: 0+0x16
+      - series: flotilla_quota_unevictable_ratio{job="flotilla-balancer", instance="b1:8080", quota="jobs/"}
+        values: 0.5 0.85+0x6 1+0x2 0.1+0x5
       - series: flotilla_quota_full{job="flotilla-balancer", instance="b1:8080", quota="jobs/"}
         values: 0+0x7 1+0x2 0+0x5
       - series: flotilla_quota_refused_writes_total{job="flotilla-balancer", instance="b1:8080", quota="jobs/"}
@@ -37,8 +33,8 @@ tests:
         values: 100+0x16
       - series: flotilla_quota_used_bytes{job="flotilla-balancer", instance="b1:8080", quota="cache/"}
         values: 95+0x16
-      - series: flotilla_quota_evicts{job="flotilla-balancer", instance="b1:8080", quota="cache/"}
-        values: 1+0x16
+      - series: flotilla_quota_unevictable_ratio{job="flotilla-balancer", instance="b1:8080", quota="cache/"}
+        values: 0+0x16
       - series: flotilla_quota_full{job="flotilla-balancer", instance="b1:8080", quota="cache/"}
         values: 0+0x16
       - series: flotilla_quota_refused_writes_total{job="flotilla-balancer", instance="b1:8080", quota="cache/"}

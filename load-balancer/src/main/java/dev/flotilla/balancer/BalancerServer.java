@@ -231,7 +231,6 @@ public final class BalancerServer implements AutoCloseable {
     closers.push(quotas::close);
     clusterWatch.setQuotaSource(quotas::statuses);
     clusterWatch.setInstallation(options.installation());
-    QuotaMetrics.register(registry.getPrometheusRegistry(), quotas::statuses);
     SiteMetrics.register(registry.getPrometheusRegistry(), clusterWatch::sites);
     SiteMetrics.registerRoundTrips(registry.getPrometheusRegistry(), clusterWatch::roundTrips);
     layoutMetrics.registerMoveGauges(clusterWatch::progress);

@@ -22,7 +22,7 @@ final class QuotaFindings {
   static List<Finding> of(ClusterView view) {
     List<Finding> findings = new ArrayList<>();
     for (QuotaStatus quota : view.quotas()) {
-      String subject = "the quota on '" + quota.prefix() + "'";
+      String subject = quota.prefix().equals(QuotaStatus.HIDDEN) ? "a quota on keys that you may not read" : "the quota on '" + quota.prefix() + "'";
       if (quota.full()) {
         findings.add(
             warning(
@@ -57,7 +57,7 @@ final class QuotaFindings {
               "bring meta back",
               Runbook.NO_LEADER));
     }
-    return findings;
+    return findings.stream().distinct().toList();
   }
 
   private static Finding warning(String subject, String cause, String remedy, Runbook runbook) {

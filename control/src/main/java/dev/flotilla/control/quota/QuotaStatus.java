@@ -31,8 +31,15 @@ public record QuotaStatus(
     long persistentBytes,
     long allowanceBytes) {
 
+  /** Stands for the prefix in the warnings for a user who may not see it. */
+  public static final String HIDDEN = "(hidden)";
+
   public QuotaStatus {
     silentGroups = List.copyOf(silentGroups);
+  }
+
+  public QuotaStatus withHiddenPrefix() {
+    return new QuotaStatus(HIDDEN, limitBytes, evicts, usedBytes, keys, evictedKeys, refusedWrites, full, counting, silentGroups, onlyVolatile, persistentBytes, allowanceBytes);
   }
 
   /** Returns the enforced limit, which includes the allowance. */

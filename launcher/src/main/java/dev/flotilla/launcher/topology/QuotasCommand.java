@@ -18,6 +18,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -58,12 +60,17 @@ public final class QuotasCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     QuotaReport report = new TopologyApi(options.client()).quotas();
-    options.print(
-        terminal,
-        report,
-        report.quotas().isEmpty()
-            ? "There is no quota. To set one: flotilla quota set PREFIX --bytes SIZE"
-            : QuotaTable.text(report.quotas(), terminal));
+    List<String> lines = new ArrayList<>();
+    if (!report.quotas().isEmpty()) {
+      lines.add(QuotaTable.text(report.quotas(), terminal));
+    }
+    if (!report.summary().isEmpty()) {
+      lines.add(report.summary());
+    }
+    if (lines.isEmpty()) {
+      lines.add("There is no quota. To set one: flotilla quota set PREFIX --bytes SIZE");
+    }
+    options.print(terminal, report, lines.toArray(String[]::new));
     return ExitCode.DONE;
   }
 

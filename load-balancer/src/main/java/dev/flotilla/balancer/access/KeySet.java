@@ -58,6 +58,11 @@ final class KeySet {
         && KeyInterval.compareEnds(range.end(), floor.getValue().end()) <= 0;
   }
 
+  boolean containsAny(KeyInterval range) {
+    ByteString next = intervals.ceilingKey(range.start());
+    return contains(range.start()) || (next != null && range.isBeforeEnd(next));
+  }
+
   boolean contains(ByteString key) {
     Map.Entry<ByteString, KeyInterval> floor = intervals.floorEntry(key);
     return floor != null && floor.getValue().isBeforeEnd(key);

@@ -89,6 +89,14 @@ public final class Permissions {
     return writable.containsAll(keys);
   }
 
+  /**
+   * Returns whether a quota on these keys is the caller's own: it covers a key that the caller may
+   * read, or a whole range that the caller may write. Its prefix then tells the caller nothing new.
+   */
+  public boolean maySeeQuota(KeyInterval keys) {
+    return readable.containsAny(keys) || writable().stream().anyMatch(keys::covers);
+  }
+
   /** Returns whether the caller may delete writable keys by prefix, by range or with FLUSHDB. */
   public boolean mayMassDelete() {
     return mayMassDelete;

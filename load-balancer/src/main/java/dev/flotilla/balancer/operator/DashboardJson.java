@@ -7,6 +7,7 @@ import dev.flotilla.balancer.view.ClusterWatch.Snapshot;
 import dev.flotilla.balancer.view.Feed;
 import dev.flotilla.balancer.view.StatusSample;
 import dev.flotilla.balancer.view.Traffic;
+import dev.flotilla.balancer.view.VisibleQuotas;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterView;
@@ -57,18 +58,19 @@ record DashboardJson(KvService service, OperatorServices operator) {
     // are redacted per reader and are not in the status snapshot, which all readers share.
     var refusals = operator.load().limitRefusals(reader);
     var nearlyFull = operator.load().nearlyFull();
+    VisibleQuotas quotas = VisibleQuotas.of(snapshot.cluster().quotas(), reader);
     Diagnosis diagnosis =
-        refusals.isEmpty() && nearlyFull.isEmpty()
+        refusals.isEmpty() && nearlyFull.isEmpty() && quotas.shown().isEmpty()
             ? snapshot.diagnosis()
             : operator
                 .watch()
-                .diagnose(snapshot.cluster().withRefusals(refusals).withNearlyFull(nearlyFull));
+                .diagnose(snapshot.cluster().withRefusals(refusals).withNearlyFull(nearlyFull), reader);
     json.put("conclusion", diagnosis.conclusion())
         .put("lostShare", rounded(diagnosis.lostShare(), 1e4));
     json.setAll(
         (ObjectNode)
             JsonBody.of(
-                StatusDocument.of(snapshot.cluster(), snapshot.cluster().quotas(), diagnosis)));
+                StatusDocument.of(snapshot.cluster(), quotas.shown(), diagnosis)));
     return JsonBody.bytes(json);
   }
 

@@ -1,9 +1,11 @@
 package dev.flotilla.balancer.operator;
 
+import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.compat.SingleGroupStatus;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.balancer.view.VisibleQuotas;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.control.cluster.ClusterView;
@@ -34,10 +36,12 @@ public final class StatusController {
   }
 
   @GetMapping("/metrics")
-  ResponseEntity<byte[]> metrics() {
+  ResponseEntity<byte[]> metrics(WebRequest request) {
+    VisibleQuotas quotas = operator.watch().quotas(request.permit().permissions());
+    String text = registry.scrape(PROMETHEUS_TEXT) + QuotaMetrics.scrape(quotas, PROMETHEUS_TEXT);
     return ResponseEntity.ok()
         .header(HttpHeaders.CONTENT_TYPE, PROMETHEUS_TEXT)
-        .body(registry.scrape(PROMETHEUS_TEXT).getBytes(StandardCharsets.UTF_8));
+        .body(text.getBytes(StandardCharsets.UTF_8));
   }
 
   /**
@@ -46,6 +50,7 @@ public final class StatusController {
    */
   @GetMapping("/api/status")
   ObjectNode status(WebRequest request) {
+    Permissions reader = request.permit().permissions();
     ClusterView cluster = KvCalls.await(operator.watch().fetchView(operator.monitor()));
     ObjectNode json =
         JsonBody.object()
@@ -60,13 +65,13 @@ public final class StatusController {
       json.put("staleReadsMillis", operator.staleReadsMillis().getAsLong());
     }
     // The findings also cover Redis commands that were recently refused for exceeding a limit.
-    var refusals = operator.load().limitRefusals(request.permit().permissions());
+    var refusals = operator.load().limitRefusals(reader);
     ClusterView limited =
         cluster.withRefusals(refusals).withNearlyFull(operator.load().nearlyFull());
     json.setAll(
         (ObjectNode)
             JsonBody.of(
-                StatusDocument.of(cluster, cluster.quotas(), operator.watch().diagnose(limited))));
+                StatusDocument.of(cluster, VisibleQuotas.of(cluster.quotas(), reader).shown(), operator.watch().diagnose(limited, reader))));
     var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
     if (sharded.size() == 1) {
       SingleGroupStatus.addTo(json, group(sharded.getFirst()));

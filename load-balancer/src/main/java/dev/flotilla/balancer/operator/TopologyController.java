@@ -6,6 +6,7 @@ import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.QueryString;
 import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.balancer.view.VisibleQuotas;
 import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.control.cluster.ClusterEvent.Kind;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
@@ -190,7 +191,11 @@ public final class TopologyController {
   @GetMapping("/api/quotas")
   QuotaReport quotas(WebRequest request) {
     var _ = QueryString.parse(request.query(), Set.of());
-    return Changes.await(operations().quotas(operator.quotas()));
+    QuotaReport all = Changes.await(operations().quotas(operator.quotas()));
+    VisibleQuotas quotas = VisibleQuotas.of(all.quotas(), request.permit().permissions());
+    String summary =
+        quotas.hidden().isEmpty() ? "" : "Quotas on keys that you may not read are not shown.";
+    return new QuotaReport(summary, all.dryRun(), all.changed(), quotas.shown());
   }
 
   @PutMapping("/api/quotas")

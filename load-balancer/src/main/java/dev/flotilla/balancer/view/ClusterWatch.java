@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.view;
 
+import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.routing.RouterEnvironment.Timer;
 import dev.flotilla.client.routing.request.KvService;
@@ -103,6 +104,7 @@ public final class ClusterWatch implements AutoCloseable {
   /**
    * The cluster's status and this balancer's traffic at one moment.
    *
+   * @param diagnosis names no keys, because all readers share it, and so does the readiness probe
    * @param placement the planner's plan, or null if there are no watchers, or the metadata has not
    *     been read yet
    * @param restartingNode the id of the node in a rolling restart, or 0 if there is none
@@ -134,9 +136,13 @@ public final class ClusterWatch implements AutoCloseable {
     installation = known;
   }
 
-  /** Diagnoses a view, with the remedies of this cluster's installation. */
-  public Diagnosis diagnose(ClusterView view) {
-    return view.diagnosis(installation);
+  /** Diagnoses a view for a reader, with the remedies of this cluster's installation. */
+  public Diagnosis diagnose(ClusterView view, Permissions reader) {
+    return VisibleQuotas.of(view.quotas(), reader).forDiagnosis(view).diagnosis(installation);
+  }
+
+  public VisibleQuotas quotas(Permissions reader) {
+    return VisibleQuotas.of(quotas.get(), reader);
   }
 
   public void start() {
@@ -320,7 +326,7 @@ public final class ClusterWatch implements AutoCloseable {
   }
 
   private void publish(ClusterView cluster) {
-    Diagnosis diagnosis = diagnose(cluster);
+    Diagnosis diagnosis = diagnose(cluster, Permissions.NONE);
     ClusterState current = state;
     PlacementReport placement =
         current != null && current.featureLevel() >= Levels.MINIMUM && isWatched()
