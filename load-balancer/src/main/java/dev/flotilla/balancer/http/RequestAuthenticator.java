@@ -123,14 +123,7 @@ final class RequestAuthenticator {
 
   private static @Nullable String credentials(HttpHeaders headers) {
     String authorization = headers.get(HttpHeaderNames.AUTHORIZATION);
-    String cookies = authorization == null ? headers.get(HttpHeaderNames.COOKIE) : null;
-    return cookies == null
-        ? authorization
-        : ServerCookieDecoder.STRICT.decode(cookies).stream()
-            .filter(cookie -> cookie.name().equals(WebRequest.TOKEN_COOKIE))
-            .map(Cookie::value)
-            .findFirst()
-            .orElse(null);
+    return authorization == null ? DashboardLogin.token(headers) : authorization;
   }
 
   private void disconnectLast() {

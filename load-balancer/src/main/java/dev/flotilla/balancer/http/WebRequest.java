@@ -25,9 +25,6 @@ import org.jspecify.annotations.Nullable;
  * see the request only once it is complete.
  */
 public final class WebRequest {
-  /** The name of the cookie that holds the dashboard's authentication token. */
-  public static final String TOKEN_COOKIE = "flotilla-token";
-
   private static final String TIMEOUT = "X-Timeout";
   private static final AsciiString TRACE_PARENT = AsciiString.cached(TraceParent.PARENT_HEADER);
 

@@ -4,15 +4,18 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.http.DashboardLogin;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.range.KeyInterval;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.springframework.http.HttpHeaders;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -22,15 +25,13 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * Handles the dashboard's login and logout. The token is stored in an HttpOnly, SameSite cookie, so
- * it never appears in a URL or a page.
- */
+/** Begins and ends a {@link DashboardLogin}, and tells the page who its user is. */
 @RestController
 @RequestMapping("/api/log-in")
 public final class LogInController {
   private final KvService service;
   private final AdmissionControl admission;
+  private final SecureRandom random = new SecureRandom();
 
   LogInController(KvService service, AdmissionControl admission) {
     this.service = service;
@@ -80,33 +81,21 @@ public final class LogInController {
     if (jwtKeys != null) {
       jwtKeys.join(); // fetching the JWT signing keys has its own timeout
     }
-    // Other characters, such as a semicolon, would end the cookie's value.
-    boolean valid =
-        token.matches("[A-Za-z0-9._-]+")
-            && admission.access().identify(admission.access().rules(), token).isPresent();
-    if (!valid) {
+    if (admission.access().identify(admission.access().rules(), token).isEmpty()) {
       admission.audit().logFailedLogin(request.caller(), "unknown token");
       throw HttpProblem.unauthenticated("unknown token");
     }
-    return cookie(request, token);
+    DashboardLogin login = DashboardLogin.of(token, random);
+    return ResponseEntity.noContent()
+        .header(HttpHeaders.SET_COOKIE, DashboardLogin.cookie(login.key(), request.header("Origin")))
+        .header(DashboardLogin.HEADER, login.encryptedToken())
+        .build();
   }
 
   @DeleteMapping
   ResponseEntity<Void> logOut(WebRequest request) {
-    return cookie(request, "; Max-Age=0");
-  }
-
-  private static ResponseEntity<Void> cookie(WebRequest request, String value) {
-    // The Origin header shows whether the browser loaded the page over HTTPS.
-    boolean https = String.valueOf(request.header("Origin")).startsWith("https:");
     return ResponseEntity.noContent()
-        .header(
-            "Set-Cookie",
-            WebRequest.TOKEN_COOKIE
-                + "="
-                + value
-                + "; Path=/; HttpOnly; SameSite=Strict"
-                + (https ? "; Secure" : ""))
+        .header(HttpHeaders.SET_COOKIE, DashboardLogin.cookie(null, request.header("Origin")))
         .build();
   }
 }

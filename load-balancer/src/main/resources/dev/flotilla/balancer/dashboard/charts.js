@@ -2,7 +2,7 @@
 
 import { byId, h, s, setAttr, setText, show } from './dom.js';
 import { clock, integer, micros, rate } from './format.js';
-import { store, stored } from './theme.js';
+import { store, stored } from './storage.js';
 import uPlot from './vendor/uPlot.esm.js';
 
 const STORED_RANGE = 'flotilla.range';

@@ -1,5 +1,7 @@
 // HTTP requests to the balancer, and their errors (RFC 9457 problem documents).
 
+import { loginHeaders } from './login.js';
+
 /** Well above the balancer's own timeout of 5 s. */
 const TIMEOUT_MILLIS = 15_000;
 
@@ -103,6 +105,26 @@ function revisionOf(response) {
   return text !== null && /^[0-9]+$/.test(text) ? text : null;
 }
 
+/** As `fetch`, with the page's login. */
+export async function request(path, { headers = {}, ...options }) {
+  const response = await fetch(path, { ...options, headers: { ...loginHeaders, ...headers }, cache: 'no-store' });
+  if (response.status === 401) {
+    window.dispatchEvent(new Event('log-in-needed'));
+  }
+  return response;
+}
+
+/** Gives each line of a response when it arrives. */
+export async function* lines(response) {
+  const reader = response.body.pipeThrough(new window.TextDecoderStream()).getReader();
+  let rest = '';
+  for (let part = await reader.read(); !part.done; part = await reader.read()) {
+    const complete = (rest + part.value).split('\n');
+    rest = complete.pop();
+    yield* complete;
+  }
+}
+
 /**
  * Sends a request and waits for its whole answer.
  *
@@ -122,17 +144,8 @@ export async function send(method, path, { headers = {}, body = null, signal = n
     }
   }
   try {
-    const response = await fetch(path, {
-      method,
-      headers,
-      body,
-      cache: 'no-store',
-      signal: limit.signal,
-    });
+    const response = await request(path, { method, headers, body, signal: limit.signal });
     const bytes = new Uint8Array(await response.arrayBuffer());
-    if (response.status === 401) {
-      window.dispatchEvent(new Event('log-in-needed'));
-    }
     if (!response.ok) {
       const type = response.headers.get('Content-Type') ?? '';
       const text = new TextDecoder().decode(bytes);

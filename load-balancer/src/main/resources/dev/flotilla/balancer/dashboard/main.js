@@ -12,6 +12,7 @@ import { byId } from './dom.js';
 import { FeedView } from './feed.js';
 import { GroupsView } from './groups.js';
 import { HeaderView } from './header.js';
+import { describe, send } from './http.js';
 import { KeyList } from './keylist.js';
 import { KeyEditor } from './keys.js';
 import { KeyspaceView } from './keyspace.js';
@@ -152,7 +153,7 @@ function showPage(page, entered) {
     wantedGroup = textOf(parameter('group')) || null;
     schedule();
   }
-  if (session.level === null) {
+  if (!hasLevel('user')) {
     return;
   }
   if (page === 'keys') {
@@ -206,10 +207,21 @@ startShortcuts(
 byId('help-open').addEventListener('click', () => help.showModal());
 setInterval(() => editor.tick(Date.now()), 1_000);
 
+// A link cannot send the login's header.
+byId('metrics-link').addEventListener('click', (event) => {
+  if (session.user !== null) {
+    event.preventDefault();
+    send('GET', '/metrics').then(
+      ({ body }) => location.assign(URL.createObjectURL(new Blob([body], { type: 'text/plain;charset=utf-8' }))),
+      (failure) => toast(describe(failure), 'bad'),
+    );
+  }
+});
+
 // The reference of the API is open to everybody.
-window.addEventListener('log-in-needed', () => currentPage() === 'api' || showLogIn());
+window.addEventListener('log-in-needed', () => session.level === 'anyone' && currentPage() !== 'api' && showLogIn());
 startRouter(showPage);
-await startSession(isLive, () => {
+await startSession(() => {
   if (!hasLevel('observe')) {
     stream.forbid();
   }

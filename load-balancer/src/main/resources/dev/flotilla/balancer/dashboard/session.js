@@ -1,13 +1,16 @@
-// Who the user is and what the user may do, and the login. The token is in an HttpOnly cookie.
+// Who the user is and what the user may do, and the login.
 // The rights only decide what the page offers: the balancer checks every request.
 
 import { afterPrefix, compare, fromBase64 } from './bytes.js';
 import { toast } from './dialogs.js';
 import { byId, setText, show } from './dom.js';
 import { describe, json, send } from './http.js';
+import { beginLogin, endLogin, hasLoginChanged, LOGIN_HEADER, LOGIN_REFUSED, whyLoginEnded } from './login.js';
 
-/** EventSource hides the HTTP status, so a separate request asks why the stream has ended. */
-const CHECK_MILLIS = 5_000;
+/** A page that only shows what it has read would not notice a revocation, so it asks this often. */
+const CHECK_MILLIS = 2_000;
+
+const RIGHTS_LOST = 'Your permissions have changed, so the page was emptied.';
 
 const LEVELS = ['anyone', 'user', 'observe', 'operate', 'admin'];
 
@@ -15,6 +18,8 @@ const NOBODY = { user: null, level: 'anyone', readable: [], writable: [], keyspa
 
 /** Until the balancer has answered, the level is null. */
 export const session = { ...NOBODY, level: null };
+
+let leaving = false;
 
 export function hasLevel(level) {
   return LEVELS.indexOf(session.level) >= LEVELS.indexOf(level);
@@ -47,18 +52,48 @@ async function ask() {
     const answer = await json('GET', '/api/log-in');
     return { ...withRanges(answer), keyspaces: (answer.keyspaces ?? []).map(withRanges) };
   } catch (failure) {
-    return failure.status === 401 ? NOBODY : null;
+    return failure.status === 401 || failure.status === 403 ? NOBODY : null;
   }
+}
+
+/** Whether the page may show something that the balancer would no longer give. */
+function losesRights(next) {
+  const covers = (outer, { start, end }) =>
+    compare(outer.start, start) <= 0 && (outer.end === null || (end !== null && compare(end, outer.end) <= 0));
+  const keeps = (before, after) => before.readable.every((range) => after.readable.some((each) => covers(each, range)));
+  const inKeyspace = (name) => next.keyspaces.find((keyspace) => keyspace.name === name) ?? next;
+  return (
+    LEVELS.indexOf(next.level) < LEVELS.indexOf(session.level) ||
+    !keeps(session, next) ||
+    !session.keyspaces.every((keyspace) => keeps(keyspace, inKeyspace(keyspace.name)))
+  );
+}
+
+/**
+ * Replaces the document, which drops all that its views hold and ends its requests. The address
+ * loses its query, which may name a key.
+ *
+ * @param notice a sentence for the next document to show
+ * @param ready a promise to wait for, while the page is hidden
+ */
+async function emptyPage({ notice = null, ready = null } = {}) {
+  leaving = true;
+  document.body.hidden = true;
+  await ready;
+  history.replaceState({ notice }, '', location.pathname);
+  location.reload();
 }
 
 async function logIn(event) {
   event.preventDefault();
   const token = byId('log-in-token');
   try {
-    await send('POST', '/api/log-in', {
+    const { headers } = await send('POST', '/api/log-in', {
       headers: { 'Content-Type': 'application/json' },
       body: JSON.stringify({ token: token.value }),
     });
+    beginLogin(headers.get(LOGIN_HEADER));
+    leaving = true;
     location.reload();
   } catch (failure) {
     setText(byId('log-in-problem'), failure.status === 401 ? 'The cluster does not know this token.' : describe(failure));
@@ -66,13 +101,10 @@ async function logIn(event) {
   }
 }
 
-async function logOut() {
-  try {
-    await send('DELETE', '/api/log-in');
-    location.reload();
-  } catch (failure) {
-    toast(`You are still logged in. ${describe(failure)}`, 'bad');
-  }
+/** Without the page's half, the login has ended even if the balancer cannot delete the cookie. */
+function logOut() {
+  endLogin('You have logged out.');
+  emptyPage({ ready: send('DELETE', '/api/log-in').catch(() => {}) });
 }
 
 export function showLogIn() {
@@ -89,32 +121,66 @@ function draw() {
   setText(byId('user'), session.user ?? '');
   show(byId('log-out'), session.user !== null);
   show(byId('log-in-other'), session.user !== null);
+  const reason = session.level === 'anyone' ? whyLoginEnded() : null;
+  for (const note of document.querySelectorAll('[data-login-ended]')) {
+    show(note, reason !== null);
+    setText(note, reason ?? '');
+  }
+}
+
+function emptyIfLoginChanged() {
+  if (!leaving && hasLoginChanged()) {
+    emptyPage();
+  }
+}
+
+async function check(onKnown) {
+  const answer = await ask();
+  emptyIfLoginChanged();
+  if (leaving || answer === null) {
+    return;
+  }
+  if (session.level !== null && losesRights(answer)) {
+    if (answer === NOBODY) {
+      endLogin(session.user === null ? 'Access control has been enabled.' : LOGIN_REFUSED);
+    }
+    emptyPage({ notice: answer === NOBODY ? null : RIGHTS_LOST });
+    return;
+  }
+  const changed = answer.user !== session.user || answer.level !== session.level;
+  Object.assign(session, answer);
+  draw();
+  if (changed) {
+    onKnown();
+  }
 }
 
 /**
- * Asks who the user is, and again for as long as the stream should flow but does not.
+ * Asks who the user is, and again for as long as there is one. The page is emptied when the login
+ * ends or loses a right.
  *
  * @param onKnown called after the first answer, and when the user or the level has changed
  */
-export function startSession(isLive, onKnown) {
+export async function startSession(onKnown) {
   byId('log-in-form').addEventListener('submit', logIn);
   byId('log-out').addEventListener('click', logOut);
   document.querySelectorAll('[data-log-in]').forEach((button) => button.addEventListener('click', showLogIn));
-  const check = async () => {
-    const answer = await ask();
-    if (answer !== null) {
-      const changed = answer.user !== session.user || answer.level !== session.level;
-      Object.assign(session, answer);
-      draw();
-      if (changed) {
-        onKnown();
-      }
+  let checking = null;
+  const refresh = () => {
+    emptyIfLoginChanged();
+    if (!leaving && session.level !== 'anyone') {
+      checking ??= check(onKnown).finally(() => (checking = null));
     }
+    return checking;
   };
-  setInterval(() => {
-    if (!document.hidden && (session.level === null || (hasLevel('observe') && !isLive()))) {
-      check();
-    }
-  }, CHECK_MILLIS);
-  return check();
+  // A hidden page's timers are slow, and one in the back/forward cache gets no events at all.
+  for (const type of ['storage', 'pageshow', 'visibilitychange', 'log-in-needed']) {
+    window.addEventListener(type, refresh);
+  }
+  setInterval(refresh, CHECK_MILLIS);
+  await refresh();
+  if (history.state?.notice) {
+    toast(history.state.notice, 'warn');
+    history.replaceState(null, '');
+  }
 }

@@ -1,7 +1,7 @@
 // Keyboard shortcuts. They are inactive in text fields and can be switched off.
 
 import { byId } from './dom.js';
-import { store, stored } from './theme.js';
+import { store, stored } from './storage.js';
 
 const STORED = 'flotilla.shortcuts';
 

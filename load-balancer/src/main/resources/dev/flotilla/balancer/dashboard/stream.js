@@ -1,5 +1,7 @@
 // The event stream and its connection state: live, stale, reconnecting, paused or forbidden.
 
+import { lines, request } from './http.js';
+
 /** Snapshots come once a second; after this long without one, the data is stale. */
 export const STALE_MILLIS = 3_000;
 
@@ -19,9 +21,8 @@ export function retryMillis(attempt) {
 }
 
 /**
- * An EventSource with custom reconnection. The browser's own stops permanently after a status such
- * as 502, does not detect a stalled connection, and sends an outdated event id to a restarted
- * balancer.
+ * Reads server-sent events, and reconnects. The browser's EventSource cannot send the login's header,
+ * stops permanently after a status such as 502, and does not detect a stalled connection.
  */
 export class Stream {
   #url;
@@ -29,8 +30,8 @@ export class Stream {
   #onCluster;
   #onFeed;
   #onChange;
-  #open;
   #now;
+  /** Aborts the open request. */
   #source = null;
   #openedAt = 0;
   #heardSinceOpen = false;
@@ -54,7 +55,6 @@ export class Stream {
     onCluster,
     onFeed,
     onChange,
-    open = (at) => new EventSource(at),
     now = () => Date.now(),
   }) {
     this.#url = url;
@@ -62,7 +62,6 @@ export class Stream {
     this.#onCluster = onCluster;
     this.#onFeed = onFeed;
     this.#onChange = onChange;
-    this.#open = open;
     this.#now = now;
   }
 
@@ -152,36 +151,49 @@ export class Stream {
       return;
     }
     this.#close();
-    const source = this.#open(this.#url);
+    const source = new AbortController();
     this.#source = source;
     this.#openedAt = this.#now();
     this.#heardSinceOpen = false;
     this.#nextTryAt = 0;
-    source.addEventListener('cluster', (event) => {
-      const data = source === this.#source ? parsed(event.data) : null;
-      if (data !== null) {
-        this.#heardSinceOpen = true;
-        this.#lastDataAt = this.#now();
-        this.#brokenSince = 0;
-        this.#attempt = 0;
-        this.#onCluster(data);
-        this.#onChange();
-      }
-    });
-    for (const [type, take] of [['past', this.#onPast], ['feed', this.#onFeed]]) {
-      source.addEventListener(type, (event) => {
-        const data = source === this.#source ? parsed(event.data) : null;
-        if (data !== null) {
-          take(data);
-        }
-      });
-    }
-    source.addEventListener('error', () => {
+    const ended = () => {
       if (source === this.#source) {
         this.#fail();
         this.#onChange();
       }
-    });
+    };
+    this.#read(source.signal).then(ended, ended);
+  }
+
+  /** The balancer names each event, and gives its data in one line. */
+  async #read(signal) {
+    const response = await request(this.#url, { headers: { Accept: 'text/event-stream' }, signal });
+    let type = null;
+    for await (const line of lines(response)) {
+      if (line.startsWith('event: ')) {
+        type = line.slice('event: '.length);
+      } else if (line.startsWith('data: ') && !signal.aborted) {
+        this.#take(type, parsed(line.slice('data: '.length)));
+      }
+    }
+  }
+
+  #take(type, data) {
+    if (data === null) {
+      return;
+    }
+    if (type === 'cluster') {
+      this.#heardSinceOpen = true;
+      this.#lastDataAt = this.#now();
+      this.#brokenSince = 0;
+      this.#attempt = 0;
+      this.#onCluster(data);
+      this.#onChange();
+    } else if (type === 'past') {
+      this.#onPast(data);
+    } else if (type === 'feed') {
+      this.#onFeed(data);
+    }
   }
 
   #fail() {
@@ -196,7 +208,7 @@ export class Stream {
 
   #close() {
     if (this.#source !== null) {
-      this.#source.close();
+      this.#source.abort();
       this.#source = null;
     }
   }

@@ -1,30 +1,17 @@
 // Client for /api/sizes, which counts keys and bytes by folder. No DOM.
 
 import { fromBase64, percentEncoded, utf8 } from './bytes.js';
-import { Failure, failureFrom } from './http.js';
+import { Failure, failureFrom, lines, request } from './http.js';
 
 const nameOf = (raw, field) => (typeof raw[field] === 'string' ? utf8(raw[field]) : fromBase64(raw[`${field}Base64`]));
 
-/** Gives each line of a response as an object, when it arrives. */
-async function* documents(response) {
-  const reader = response.body.pipeThrough(new window.TextDecoderStream()).getReader();
-  let rest = '';
-  for (let part = await reader.read(); !part.done; part = await reader.read()) {
-    const lines = (rest + part.value).split('\n');
-    rest = lines.pop();
-    yield* lines.map((line) => JSON.parse(line));
-  }
-}
-
 async function read(path, signal, onProgress) {
-  const response = await fetch(path, { cache: 'no-store', signal });
-  if (response.status === 401) {
-    window.dispatchEvent(new Event('log-in-needed'));
-  }
+  const response = await request(path, { signal });
   if (!response.ok) {
     throw failureFrom(response.status, response.headers.get('Content-Type') ?? '', await response.text(), null, false);
   }
-  for await (const line of documents(response)) {
+  for await (const text of lines(response)) {
+    const line = JSON.parse(text);
     if (line.error !== undefined) {
       throw new Failure({ ...line.error, outcome: null });
     }

@@ -1,5 +1,7 @@
 // The theme: the system's unless one was chosen; the choice is kept in localStorage.
 
+import { store, stored } from './storage.js';
+
 const STORED = 'flotilla.theme';
 
 const WORDS = { system: 'Automatic theme', dark: 'Dark theme', light: 'Light theme' };
@@ -13,27 +15,6 @@ export function nextMode(mode, systemIsDark) {
 /** dark or light. */
 export function effective(mode, systemIsDark) {
   return mode === 'dark' || mode === 'light' ? mode : systemIsDark ? 'dark' : 'light';
-}
-
-/** Reads from localStorage; null when the item is missing or storage is blocked. */
-export function stored(name) {
-  try {
-    return localStorage.getItem(name);
-  } catch {
-    return null;
-  }
-}
-
-export function store(name, value) {
-  try {
-    if (value === null) {
-      localStorage.removeItem(name);
-    } else {
-      localStorage.setItem(name, value);
-    }
-  } catch {
-    // Storage is blocked: the setting lasts only for this page load.
-  }
 }
 
 /**

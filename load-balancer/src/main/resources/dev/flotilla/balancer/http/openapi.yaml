@@ -1272,13 +1272,18 @@ paths:
     post:
       summary: Log in to the dashboard
       operationId: logIn
-      description: Puts the token into a cookie.
+      description: |
+        Returns the token encrypted, and puts the key into a cookie. A request that has both is authenticated.
+        Programs send `Authorization` instead.
       requestBody:
         required: true
         content:
           application/json: {schema: {title: LogInRequest, type: object, required: [token], properties: {token: {type: string}}}}
       responses:
-        "204": {description: Logged in.}
+        "204":
+          description: Logged in.
+          headers:
+            X-Flotilla-Login: {schema: {type: string}, description: "The encrypted token, to be sent in a header of this name."}
         "401": {description: Unknown token., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
         default: {description: Not logged in., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     delete:

@@ -229,14 +229,23 @@ final class AccessTableTest {
   }
 
   @Test
-  void theDashboardLogsInWithACookieThatOnlyThisSiteGets() {
+  void theDashboardsLoginNeedsItsCookieAndItsHeader() {
     HttpResponse<String> in =
         API.call(
             "POST", "/api/log-in", "{\"token\":\"observer\"}", "Content-Type", "application/json");
     String cookie = in.headers().firstValue("Set-Cookie").orElseThrow();
     assertThat(cookie).contains("HttpOnly", "SameSite=Strict");
+    String login = in.headers().firstValue("X-Flotilla-Login").orElseThrow();
+    String others = "a=b; flotilla-login-1=" + "A".repeat(43) + "; flotilla-login-2=; flotilla-login=!";
+    String cookies = others + "; " + cookie.split(";", 2)[0];
+    assertThat(status("GET", "/api/log-in", "Cookie", cookies)).isEqualTo(401);
+    assertThat(status("GET", "/api/log-in", "X-Flotilla-Login", login)).isEqualTo(401);
+    for (String wrong : List.of("observer", "A", "!", login + "AA")) {
+      assertThat(status("GET", "/api/log-in", "Cookie", cookies, "X-Flotilla-Login", wrong))
+          .isEqualTo(401);
+    }
     HttpResponse<String> who =
-        API.call("GET", "/api/log-in", "", "Cookie", cookie.split(";", 2)[0]);
+        API.call("GET", "/api/log-in", "", "Cookie", cookies, "X-Flotilla-Login", login);
     assertThat(who.body())
         .isEqualTo("{\"user\":\"observer\",\"level\":\"observe\",\"readable\":[],\"writable\":[],\"keyspaces\":[]}");
     assertThat(cookie).doesNotContain("Secure");
@@ -277,10 +286,8 @@ final class AccessTableTest {
   }
 
   @Test
-  void theDashboardsCookieIsAToken() {
-    assertThat(status("GET", "/api/status", "Cookie", "a=b; flotilla-token=observer"))
-        .isEqualTo(200);
-    assertThat(status("GET", "/api/status", "Cookie", "flotilla-token=nobody")).isEqualTo(401);
+  void aCookieAloneIsNoToken() {
+    assertThat(status("GET", "/api/status", "Cookie", "flotilla-token=observer")).isEqualTo(401);
   }
 
   @Test
