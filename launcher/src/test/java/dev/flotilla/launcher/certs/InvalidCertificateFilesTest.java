@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class InvalidCertificateFilesTest {
   private static final String CLUSTER =
       """
+      cluster: shop
       groups: [{name: g1, nodes: [n1, n2]}]
       nodes: [{name: n1, grpc: "127.0.0.1:7001"}, {name: n2, grpc: "127.0.0.1:7002"}]
       """;

@@ -216,7 +216,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
   }
 
   /** Serializes an entry of the cluster's event log. */
-  static byte[] of(Feed.Item item) {
+  static byte[] of(Feed.Item item, Permissions reader) {
     ClusterEvent event = item.event();
     return JsonBody.bytes(
         JsonBody.object()
@@ -227,7 +227,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
             .put("group", event.group())
             .put("node", event.node())
             .put("term", event.term())
-            .put("text", event.text()));
+            .put("text", item.textFor(reader)));
   }
 
   /** Rounds to one decimal place with a scale of 10, to two with 100, and so on. */

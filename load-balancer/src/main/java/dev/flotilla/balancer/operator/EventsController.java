@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.operator;
 
+import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.Caller;
@@ -95,17 +96,14 @@ public final class EventsController {
   }
 
   private byte[] messages(ClusterWatch.Update update, Caller caller) {
+    Permissions reader = caller.permissions(admission.access().rules());
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     for (Feed.Item item : update.items()) {
-      writeEvent(out, "event: feed\nid: " + item.id(), DashboardJson.of(item));
+      writeEvent(out, "event: feed\nid: " + item.id(), DashboardJson.of(item, reader));
     }
     ClusterWatch.Snapshot snapshot = update.snapshot();
     if (snapshot != null) {
-      // This permit counts against no limit, and only supplies the caller's current permissions.
-      writeEvent(
-          out,
-          "event: cluster",
-          json.of(snapshot, admission.newUncountedPermit(caller).permissions()));
+      writeEvent(out, "event: cluster", json.of(snapshot, reader));
     }
     return out.toByteArray();
   }

@@ -20,10 +20,12 @@ import dev.flotilla.control.operations.PlacementReport;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.quota.QuotaReport;
 import dev.flotilla.proto.kv.v1.Quota;
+import dev.flotilla.range.KeyInterval;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -240,13 +242,15 @@ public final class TopologyController {
         query
             .text("prefix")
             .orElseThrow(() -> HttpProblem.badRequest("the parameter prefix is missing"));
+    ByteString prefix = ByteString.copyFrom(query.bytes("prefix"));
     return runAudited(
         request,
         parameters,
         "quota " + text + " " + JsonBody.truncate(name),
-        options -> change.apply(ByteString.copyFrom(query.bytes("prefix")), options.dryRun()),
+        options -> change.apply(prefix, options.dryRun()),
         QuotaReport::summary,
-        QuotaReport::changed);
+        QuotaReport::changed,
+        summary -> operator.watch().publishQuotaChange(KeyInterval.ofPrefix(prefix), summary));
   }
 
   @GetMapping("/api/limits")
@@ -308,6 +312,18 @@ public final class TopologyController {
         request, parameters, text, change, ChangeResult::summary, ChangeResult::changed);
   }
 
+  private <R> R runAudited(
+      WebRequest request,
+      Set<String> parameters,
+      String text,
+      Function<ChangeOptions, CompletableFuture<R>> change,
+      Function<R, String> summary,
+      Predicate<R> changed) {
+    Consumer<String> publish =
+        event -> operator.watch().publishEvent(Kind.TOPOLOGY, Severity.INFO, null, null, event);
+    return runAudited(request, parameters, text, change, summary, changed, publish);
+  }
+
   /**
    * Applies a change and, unless it is a dry run, writes {@code text} to the audit log. {@code
    * parameters} are the allowed query parameters.
@@ -318,7 +334,8 @@ public final class TopologyController {
       String text,
       Function<ChangeOptions, CompletableFuture<R>> change,
       Function<R, String> summary,
-      Predicate<R> changed) {
+      Predicate<R> changed,
+      Consumer<String> publish) {
     QueryString query = QueryString.parse(request.query(), parameters);
     ChangeOptions options = new ChangeOptions(query.flag("dry-run"));
     if (options.dryRun()) {
@@ -335,9 +352,7 @@ public final class TopologyController {
     admission.audit().logAdminAction(request.caller(), text, summary.apply(result));
     // Show the change in the dashboard's event log.
     if (changed.test(result)) {
-      operator
-          .watch()
-          .publishEvent(Kind.TOPOLOGY, Severity.INFO, null, null, summary.apply(result));
+      publish.accept(summary.apply(result));
     }
     return result;
   }

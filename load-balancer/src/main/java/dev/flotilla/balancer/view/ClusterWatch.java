@@ -21,6 +21,7 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.control.v1.Restart;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -285,12 +286,18 @@ public final class ClusterWatch implements AutoCloseable {
   /** Adds an event of this balancer to the feed. */
   public void publishEvent(
       Kind kind, Severity severity, @Nullable String group, @Nullable String node, String text) {
-    ClusterEvent event =
-        new ClusterEvent(wallMillis.getAsLong(), kind, severity, group, node, 0, text);
-    synchronized (this) {
-      if (eventFeed.add(event)) {
-        notifyAll();
-      }
+    addEvent(new ClusterEvent(wallMillis.getAsLong(), kind, severity, group, node, 0, text), null);
+  }
+
+  /** Adds an event whose text is only for those who may see the quota on these keys. */
+  public void publishQuotaChange(KeyInterval keys, String text) {
+    long nowMillis = wallMillis.getAsLong();
+    addEvent(new ClusterEvent(nowMillis, Kind.TOPOLOGY, Severity.INFO, null, null, 0, text), keys);
+  }
+
+  private synchronized void addEvent(ClusterEvent event, @Nullable KeyInterval quota) {
+    if (eventFeed.add(event, quota)) {
+      notifyAll();
     }
   }
 

@@ -1,19 +1,32 @@
 package dev.flotilla.balancer.view;
 
+import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.control.cluster.ClusterEvent;
+import dev.flotilla.range.KeyInterval;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The last {@value #MAX_ITEMS} cluster events, for the dashboard. An event that several nodes
  * report, such as a membership change, is stored only once. Thread-safe.
  */
 public final class Feed {
-  /** An event with an ascending number that is local to this balancer. */
-  public record Item(long id, ClusterEvent event) {}
+  /**
+   * An event with an ascending number that is local to this balancer.
+   *
+   * @param quota the keys of the quota that the event's text names, or null
+   */
+  public record Item(long id, ClusterEvent event, @Nullable KeyInterval quota) {
+    public String textFor(Permissions reader) {
+      return quota == null || reader.maySeeQuota(quota)
+          ? event.text()
+          : "A quota on keys that you may not read was changed.";
+    }
+  }
 
   static final int MAX_ITEMS = 200;
 
@@ -28,7 +41,11 @@ public final class Feed {
   private long lastId;
 
   /** Adds an event, or returns false if it is a duplicate. */
-  synchronized boolean add(ClusterEvent event) {
+  boolean add(ClusterEvent event) {
+    return add(event, null);
+  }
+
+  synchronized boolean add(ClusterEvent event, @Nullable KeyInterval quota) {
     if (!deduplicationKeys.add(deduplicationKey(event))) {
       return false;
     }
@@ -47,7 +64,7 @@ public final class Feed {
     if (items.size() == MAX_ITEMS) {
       deduplicationKeys.remove(deduplicationKey(items.removeFirst().event()));
     }
-    items.addLast(new Item(++lastId, event));
+    items.addLast(new Item(++lastId, event, quota));
     return true;
   }
 

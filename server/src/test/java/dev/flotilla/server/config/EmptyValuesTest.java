@@ -34,7 +34,7 @@ final class EmptyValuesTest {
       """;
 
   private static boolean readsPayroll(String role) {
-    AccessRules rules = AccessFile.parse(Path.of("a.yaml"), USER + role.indent(4));
+    AccessRules rules = AccessFileVersion.parse(Path.of("a.yaml"), USER + role.indent(4)).rules();
     return rules
         .permissions(rules.identify("test").orElseThrow())
         .mayRead(ByteString.copyFromUtf8("payroll/bob"));
@@ -73,7 +73,7 @@ final class EmptyValuesTest {
     String file =
         USER.replaceFirst(
             "[0-9a-f]{64}", "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
-    assertThatThrownBy(() -> AccessFile.parse(Path.of("a.yaml"), file))
+    assertThatThrownBy(() -> AccessFileVersion.parse(Path.of("a.yaml"), file))
         .hasMessageContaining("users.ann.tokens: this is the hash of an empty token");
   }
 

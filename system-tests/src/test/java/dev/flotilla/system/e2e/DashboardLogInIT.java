@@ -182,14 +182,17 @@ final class DashboardLogInIT {
 
   @Test
   void backShowsNothingAfterALogout() {
-    logIn(url + KEY_PAGE, rootToken, "root");
+    logIn(url + "/ui/events", rootToken, "root");
+    browser.get(url + KEY_PAGE);
     awaitValue();
     browser.executeScript("window.wasKept = true");
     browser.get(url + "/ui/access");
     awaitUser("root");
     browser.navigate().back();
-    assertThat(browser.executeScript("return window.wasKept"))
-        .as("the browser has a back/forward cache")
+    assertThat(
+            browser.executeScript(
+                "return window.wasKept ?? JSON.stringify(performance.getEntriesByType('navigation')[0].notRestoredReasons)"))
+        .as("the page comes from the back/forward cache")
         .isEqualTo(true);
     soon(() -> assertThat(find("connection").getDomAttribute("data-state")).isEqualTo("live"));
     browser.navigate().forward();
@@ -284,6 +287,7 @@ final class DashboardLogInIT {
 
     logIn(url + "/ui/sizes", token, "carl");
     soon(() -> assertThat(content()).contains("it is full"));
+    soon(() -> assertThat(content()).contains("The keys under 'shop/'", "may not read was changed"));
     assertThat(window.rows("#quota-list li")).singleElement().asString().contains("shop/");
     for (String page : List.of("overview", "events", "sizes")) {
       window.open(page);
