@@ -189,6 +189,11 @@ final class ClientIdentity {
     return hasPrivilege(Privilege.OBSERVE) ? _ -> true : keyPermissions()::mayRead;
   }
 
+  /** Like {@link #sizeVisibilityFilter}, for the keys of a quota. Other users' are never shown. */
+  Predicate<KeyInterval> quotaVisibilityFilter() {
+    return sizeVisibilityFilter().and(permit().permissions()::maySeeQuota);
+  }
+
   /** Returns a command's name in the audit log. The given name has "|" before a subcommand. */
   static String auditName(String command) {
     return "redis " + command.replace('|', ' ');

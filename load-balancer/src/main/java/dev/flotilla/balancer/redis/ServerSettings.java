@@ -145,7 +145,7 @@ final class ServerSettings {
   /** Returns the limit of the database's quota, or 0 if there is none that the user may see. */
   private String maxMemory(RedisClient client) {
     return Long.toString(
-        memory.maxMemory(client.session.database(), client.identity.sizeVisibilityFilter()));
+        memory.maxMemory(client.session.database(), client.identity.quotaVisibilityFilter()));
   }
 
   /**

@@ -471,8 +471,8 @@ final class JobContext extends DatabaseView implements CommandContext {
   }
 
   @Override
-  public boolean maySubscribe(ByteString channel) {
-    return access.permissions.mayRead(MessageLog.permissionKey(channel));
+  public boolean mayRead(ByteString stored) {
+    return access.permissions.mayRead(stored);
   }
 
   /** Returns an estimate of {@link #now}, whose exact value may require a read. */

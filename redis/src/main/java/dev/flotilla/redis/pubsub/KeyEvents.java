@@ -13,6 +13,7 @@ import dev.flotilla.redis.waiting.OnDemandWatch;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -40,6 +41,17 @@ final class KeyEvents implements OnDemandWatch.Listener {
 
   private static final List<DatabaseChannels> DATABASES =
       IntStream.range(0, CommandContext.DATABASES).mapToObj(DatabaseChannels::of).toList();
+
+  /** Returns the stored key whose notifications a channel carries, if it is named after one. */
+  static Optional<ByteString> keyNamedBy(ByteString channel) {
+    for (int database = 0; database < DATABASES.size(); database++) {
+      ByteString prefix = DATABASES.get(database).keyspace;
+      if (channel.startsWith(prefix)) {
+        return Optional.of(RedisKeys.prefix(database).concat(channel.substring(prefix.size())));
+      }
+    }
+    return Optional.empty();
+  }
 
   private final Subscriptions subscriptions;
 

@@ -144,7 +144,13 @@ public final class PubSubCommands {
     }
     Glob pattern = Glob.of(arguments.size() == 3 ? arguments.get(2) : ByteString.copyFromUtf8("*"));
     return Reply.bulks(
-        names.stream().filter(pattern::matches).filter(context::maySubscribe).toList());
+        names.stream().filter(pattern::matches).filter(channel -> isVisible(context, channel)).toList());
+  }
+
+  /** The name of a channel of keyspace notifications reveals that of a key. */
+  private static boolean isVisible(CommandContext context, ByteString channel) {
+    return context.mayRead(MessageLog.permissionKey(channel))
+        && KeyEvents.keyNamedBy(channel).map(context::mayRead).orElse(true);
   }
 
   private static Reply numsub(
@@ -154,7 +160,7 @@ public final class PubSubCommands {
       counts.add(Reply.bulk(channel));
       counts.add(
           Reply.integer(
-              context.maySubscribe(channel)
+              isVisible(context, channel)
                   ? context.channels().clusterSubscribers(channel, isSharded)
                   : 0));
     }

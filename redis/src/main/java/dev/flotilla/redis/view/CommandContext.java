@@ -177,8 +177,8 @@ public interface CommandContext extends KeyView {
   /** Returns a read-only view of this balancer's Pub/Sub subscriptions. */
   Channels channels();
 
-  /** Returns whether the client has permission to read a channel. */
-  boolean maySubscribe(ByteString channel);
+  /** Returns whether the client has permission to read a key, given by its stored name. */
+  boolean mayRead(ByteString stored);
 
   /**
    * Returns the size of the data that the job works on: its arguments, the keys that it has listed
