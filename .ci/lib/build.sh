@@ -21,7 +21,7 @@ lint() {
 
 lint_dashboard() {
   provide eslint
-  local browser=AbortController,CSS,Element,Event,EventSource,HTMLInputElement,ResizeObserver,TextDecoder,TextEncoder,URL
+  local browser=AbortController,Blob,CSS,Element,Event,HTMLInputElement,ResizeObserver,TextDecoder,TextEncoder,URL
   browser+=,atob,clearTimeout,console,document,fetch,getComputedStyle,getSelection,history,localStorage,location
   browser+=,matchMedia,navigator,requestAnimationFrame,setInterval,setTimeout,window
   "${ESLINT[@]}" --no-config-lookup --global "$browser" \

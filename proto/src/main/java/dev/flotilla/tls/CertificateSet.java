@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * The loaded content of {@link CertificateFiles}, checked for consistency because the files are not
@@ -47,9 +48,24 @@ record CertificateSet(
         lists.add(list);
       }
     }
-    Set<Object> listed = Pem.intactParts(files.authorities());
+    Predicate<X509Certificate> isTrusted =
+        Files.isReadable(files.authorities())
+            ? Pem.intactParts(files.authorities())::contains
+            : this::hasIssuedOwnCertificate;
     return new CertificateSet(
-        authorities.stream().filter(listed::contains).toList(), chain, key, List.copyOf(lists));
+        authorities.stream().filter(isTrusted).toList(), chain, key, List.copyOf(lists));
+  }
+
+  /**
+   * An authority is withdrawn only after its certificates have been replaced, so this one is not.
+   */
+  private boolean hasIssuedOwnCertificate(X509Certificate authority) {
+    try {
+      chain.getLast().verify(authority.getPublicKey());
+      return true;
+    } catch (GeneralSecurityException e) {
+      return chain.contains(authority);
+    }
   }
 
   /** Returns this set with the revocation lists of another. */

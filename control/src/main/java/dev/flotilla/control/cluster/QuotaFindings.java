@@ -22,7 +22,10 @@ final class QuotaFindings {
   static List<Finding> of(ClusterView view) {
     List<Finding> findings = new ArrayList<>();
     for (QuotaStatus quota : view.quotas()) {
-      String subject = quota.prefix().equals(QuotaStatus.HIDDEN) ? "a quota on keys that you may not read" : "the quota on '" + quota.prefix() + "'";
+      String subject =
+          quota.prefix().equals(QuotaStatus.HIDDEN)
+              ? "a quota on keys that you may not read"
+              : "the quota on '" + quota.prefix() + "'";
       if (quota.full()) {
         findings.add(
             warning(

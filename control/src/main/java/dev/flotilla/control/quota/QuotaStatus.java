@@ -39,7 +39,20 @@ public record QuotaStatus(
   }
 
   public QuotaStatus withHiddenPrefix() {
-    return new QuotaStatus(HIDDEN, limitBytes, evicts, usedBytes, keys, evictedKeys, refusedWrites, full, counting, silentGroups, onlyVolatile, persistentBytes, allowanceBytes);
+    return new QuotaStatus(
+        HIDDEN,
+        limitBytes,
+        evicts,
+        usedBytes,
+        keys,
+        evictedKeys,
+        refusedWrites,
+        full,
+        counting,
+        silentGroups,
+        onlyVolatile,
+        persistentBytes,
+        allowanceBytes);
   }
 
   /** Returns the enforced limit, which includes the allowance. */

@@ -18,10 +18,12 @@ import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A mistake in one of the TLS files does not keep a certificate or an authority trusted. */
+@Tag("slow")
 final class InvalidCertificateFilesTest {
   private static final String CLUSTER =
       """
@@ -111,5 +113,23 @@ final class InvalidCertificateFilesTest {
     }
     assertThat(trusts(clients.get(0), n2)).isTrue();
     assertThat(trusts(clients.get(1), n2)).isTrue();
+  }
+
+  @Test
+  void withoutTheAuthoritiesFileOnlyTheOwnAuthorityIsTrusted() throws IOException {
+    Files.writeString(temp.resolve("cluster.yaml"), CLUSTER);
+    cert("create");
+    cert("renew", "ca");
+    Credentials ofEarlierCa = load(copy("earlier", "n1"));
+    cert("renew");
+    Credentials renewed = load(copy("renewed", "n1"));
+    CertificateFiles files = copy("client", "n2");
+    Credentials client = load(files);
+    assertThat(trusts(client, ofEarlierCa)).isTrue();
+
+    Files.delete(files.authorities());
+
+    await().atMost(Duration.ofSeconds(30)).until(() -> !trusts(client, ofEarlierCa));
+    assertThat(trusts(client, renewed)).isTrue();
   }
 }

@@ -445,7 +445,11 @@ public final class Permit implements AutoCloseable {
     KvAnswer.Failed refused =
         needsNoCheck(audited)
             ? null
-            : checkAccess(RequiredAccess.of(request), permissionsIn(request.group()), audited, /* rateLimited= */ true);
+            : checkAccess(
+                RequiredAccess.of(request),
+                permissionsIn(request.group()),
+                audited,
+                /* rateLimited= */ true);
     if (refused == null
         && request instanceof MvccRequest.Execute write
         && RequiredAccess.hasRangeDelete(write.command().getTxn())) {
@@ -499,7 +503,8 @@ public final class Permit implements AutoCloseable {
    */
   public KvAnswer.@Nullable Failed authorizeDelete(KeyInterval keys, boolean revealsKeys) {
     return checkAccess(
-        RequiredAccess.delete(keys, revealsKeys), permissions(),
+        RequiredAccess.delete(keys, revealsKeys),
+        permissions(),
         audit().logsOperations(/* writes= */ true),
         /* rateLimited= */ true);
   }
@@ -515,14 +520,19 @@ public final class Permit implements AutoCloseable {
   /** Authorises a size report on the keys in these ranges. Returns the refusal, or null. */
   public KvAnswer.@Nullable Failed authorizeSizes(List<KeyInterval> ranges) {
     return checkAccess(
-        RequiredAccess.sizes(ranges), permissions(),
+        RequiredAccess.sizes(ranges),
+        permissions(),
         audit().logsOperations(/* writes= */ false),
         /* rateLimited= */ true);
   }
 
   /** Authorises and always audits a copy of a whole keyspace. Returns the refusal, or null. */
   public KvAnswer.@Nullable Failed authorizeSnapshot(int group) {
-    return checkAccess(RequiredAccess.snapshot(), permissionsIn(group), /* audited= */ true, /* rateLimited= */ true);
+    return checkAccess(
+        RequiredAccess.snapshot(),
+        permissionsIn(group),
+        /* audited= */ true,
+        /* rateLimited= */ true);
   }
 
   /**

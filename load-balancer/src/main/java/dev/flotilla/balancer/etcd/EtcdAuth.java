@@ -190,7 +190,8 @@ record EtcdAuth(EtcdStore store, HostCluster host, AccessControl access, MethodT
         revoke ->
             new Change(
                 "revoke " + revoke.getRole(),
-                AccessChanges.revoke(revoke.getRole(), store.group(), revoke.getKey(), revoke.getRangeEnd())));
+                AccessChanges.revoke(
+                    revoke.getRole(), store.group(), revoke.getKey(), revoke.getRangeEnd())));
   }
 
   private static AuthRoleListResponse roles(AccessTable table) {
@@ -200,7 +201,8 @@ record EtcdAuth(EtcdStore store, HostCluster host, AccessControl access, MethodT
 
   private AuthRoleGetResponse role(AccessTable table, String name) {
     AuthRoleGetResponse.Builder role = AuthRoleGetResponse.newBuilder();
-    AccessChanges.grants(AccessChanges.role(table, name), store.group()).forEach(keys -> role.addPerm(permission(keys)));
+    AccessChanges.grants(AccessChanges.role(table, name), store.group())
+        .forEach(keys -> role.addPerm(permission(keys)));
     return role.build();
   }
 
@@ -208,7 +210,11 @@ record EtcdAuth(EtcdStore store, HostCluster host, AccessControl access, MethodT
     return new Change(
         "grant " + request.getName(),
         request.hasPerm()
-            ? AccessChanges.grant(request.getName(), store.group(), grant(request.getPerm()), host.featureLevel() >= Levels.V0_8)
+            ? AccessChanges.grant(
+                request.getName(),
+                store.group(),
+                grant(request.getPerm()),
+                host.featureLevel() >= Levels.V0_8)
             : _ -> {
               throw new AccessChangeException(Reason.PERMISSION_NOT_GIVEN);
             });

@@ -93,7 +93,8 @@ final class EtcdLease {
           if (!lease.getMore()) {
             store
                 .leasePermissions(call)
-                .requireKeys(response.getKeysList(), call.permit().permissionsIn(store.group())::mayRead);
+                .requireKeys(
+                    response.getKeysList(), call.permit().permissionsIn(store.group())::mayRead);
             return CompletableFuture.completedFuture(response.build());
           }
           pageQuery.setAfterKey(lease.getKeysList().getLast());

@@ -160,7 +160,9 @@ public final class KeyspaceBrowser {
     // This overload checks no permissions, so the keys are filtered below.
     LeaseInfo info = await(store.read(query, call.options())).result().getLease();
     List<ByteString> readable =
-        info.getKeysList().stream().filter(call.permit().permissionsIn(store.group())::mayRead).toList();
+        info.getKeysList().stream()
+            .filter(call.permit().permissionsIn(store.group())::mayRead)
+            .toList();
     return info.getGrantedSeconds() == 0
         ? Optional.empty()
         : Optional.of(

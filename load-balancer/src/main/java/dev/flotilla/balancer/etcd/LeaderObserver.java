@@ -158,7 +158,9 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
   /** Ends the call if the client has lost its read permission. */
   @Override
   void tick(long nowNanos) {
-    if (!call.permit().permissionsIn(store.group()).mayRead(KeyInterval.ofPrefix(LockKeys.prefix(name)))) {
+    if (!call.permit()
+        .permissionsIn(store.group())
+        .mayRead(KeyInterval.ofPrefix(LockKeys.prefix(name)))) {
       fail(EtcdErrors.ofLock(EtcdErrors.permissionDenied(), call).getStatus());
     }
   }

@@ -154,7 +154,8 @@ final class TopReports {
             LoadKind.LOAD_KIND_KEY,
             Measure.TIME,
             sums -> isSlow(sums) && sums.nanos >= 0.05 * total.nanos && sums.nanos >= SLOW_NANOS)
-        .map(row -> slowText(names.describe(row.getKey().scope(), row.getKey().name()), row.getValue()));
+        .map(row ->
+            slowText(names.describe(row.getKey().scope(), row.getKey().name()), row.getValue()));
   }
 
   private static String slowText(String subject, Sums sums) {

@@ -64,7 +64,8 @@ record DashboardJson(KvService service, OperatorServices operator) {
             ? snapshot.diagnosis()
             : operator
                 .watch()
-                .diagnose(snapshot.cluster().withRefusals(refusals).withNearlyFull(nearlyFull), reader);
+                .diagnose(
+                    snapshot.cluster().withRefusals(refusals).withNearlyFull(nearlyFull), reader);
     json.put("conclusion", diagnosis.conclusion())
         .put("lostShare", rounded(diagnosis.lostShare(), 1e4));
     json.setAll(

@@ -87,7 +87,8 @@ public final class LogInController {
     }
     DashboardLogin login = DashboardLogin.of(token, random);
     return ResponseEntity.noContent()
-        .header(HttpHeaders.SET_COOKIE, DashboardLogin.cookie(login.key(), request.header("Origin")))
+        .header(
+            HttpHeaders.SET_COOKIE, DashboardLogin.cookie(login.key(), request.header("Origin")))
         .header(DashboardLogin.HEADER, login.encryptedToken())
         .build();
   }

@@ -57,7 +57,9 @@ record QuotaMetrics(PrometheusRegistry registry, VisibleQuotas quotas) {
     gauge(name, help, value, List.of());
   }
 
-  /** Registers a gauge that also has the highest value of the hidden quotas, so that alerts fire. */
+  /**
+   * Registers a gauge that also has the highest value of the hidden quotas, so that alerts fire.
+   */
   private void alertGauge(String name, String help, ToDoubleFunction<QuotaStatus> value) {
     gauge(name, help, value, quotas.hidden());
   }

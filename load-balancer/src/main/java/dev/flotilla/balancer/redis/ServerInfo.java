@@ -53,7 +53,10 @@ final class ServerInfo {
    * @param visibleSizes tests whether the client's user may see the size of a key range
    */
   private record ClientSnapshot(
-      int database, boolean readsStale, Predicate<KeyInterval> visibleSizes, Predicate<KeyInterval> visibleQuotas) {}
+      int database,
+      boolean readsStale,
+      Predicate<KeyInterval> visibleSizes,
+      Predicate<KeyInterval> visibleQuotas) {}
 
   private record Section(
       String title, boolean isDefault, BiConsumer<ClientSnapshot, Lines> fields) {}
@@ -194,7 +197,8 @@ final class ServerInfo {
         new ClientSnapshot(
             client.session.database(),
             client.port == PortKind.STALE_READS,
-            client.identity.sizeVisibilityFilter(), client.identity.quotaVisibilityFilter());
+            client.identity.sizeVisibilityFilter(),
+            client.identity.quotaVisibilityFilter());
     List<Section> selected = select(args);
     CompletableFuture<Void> keyCountsReady =
         selected.stream().map(Section::title).anyMatch(SECTIONS_WITH_KEY_COUNTS::contains)

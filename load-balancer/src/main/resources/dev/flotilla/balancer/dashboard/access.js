@@ -11,7 +11,6 @@ const PAGE_ROWS = 25;
 const SHOWN_RANGES = 20;
 
 const LEVELS = {
-  anyone: 'None. You are not logged in.',
   user: 'User. You may use the keys below, but not see the state of the cluster.',
   observe: 'Observe. You may see the state of the cluster, but not change it.',
   operate: 'Operate. You may see and change groups, nodes and leaders.',
@@ -55,9 +54,8 @@ function rangeLabel(range) {
 
 function drawRights() {
   const keys = (ranges) => list(ranges.map(rangeLabel), SHOWN_RANGES) || 'No keys';
-  const nobody = hasLevel('user') ? 'Access control is off, so everybody may do everything.' : NONE;
   const rights = {
-    User: session.user === null ? nobody : words([session.user]),
+    User: session.user === null ? 'Access control is off, so everybody may do everything.' : words([session.user]),
     Level: LEVELS[session.level],
     Reads: keys(session.readable),
     Writes: keys(session.writable),

@@ -236,7 +236,8 @@ final class AccessTableTest {
     String cookie = in.headers().firstValue("Set-Cookie").orElseThrow();
     assertThat(cookie).contains("HttpOnly", "SameSite=Strict");
     String login = in.headers().firstValue("X-Flotilla-Login").orElseThrow();
-    String others = "a=b; flotilla-login-1=" + "A".repeat(43) + "; flotilla-login-2=; flotilla-login=!";
+    String others =
+        "a=b; flotilla-login-1=" + "A".repeat(43) + "; flotilla-login-2=; flotilla-login=!";
     String cookies = others + "; " + cookie.split(";", 2)[0];
     assertThat(status("GET", "/api/log-in", "Cookie", cookies)).isEqualTo(401);
     assertThat(status("GET", "/api/log-in", "X-Flotilla-Login", login)).isEqualTo(401);
@@ -247,7 +248,8 @@ final class AccessTableTest {
     HttpResponse<String> who =
         API.call("GET", "/api/log-in", "", "Cookie", cookies, "X-Flotilla-Login", login);
     assertThat(who.body())
-        .isEqualTo("{\"user\":\"observer\",\"level\":\"observe\",\"readable\":[],\"writable\":[],\"keyspaces\":[]}");
+        .isEqualTo(
+            "{\"user\":\"observer\",\"level\":\"observe\",\"readable\":[],\"writable\":[],\"keyspaces\":[]}");
     assertThat(cookie).doesNotContain("Secure");
     HttpResponse<String> encrypted =
         API.call(

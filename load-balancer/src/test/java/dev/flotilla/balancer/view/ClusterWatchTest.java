@@ -2,6 +2,8 @@ package dev.flotilla.balancer.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.balancer.access.AccessRules;
+import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
@@ -16,6 +18,7 @@ import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.cluster.ClusterView.State;
 import dev.flotilla.control.cluster.NodeAnswer;
+import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
@@ -39,6 +42,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -96,6 +100,39 @@ final class ClusterWatchTest {
             ClusterWatch.INTERVAL_NANOS,
             ClusterWatch.INTERVAL_NANOS,
             ClusterWatch.IDLE_INTERVAL_NANOS);
+  }
+
+  /** The readiness probe shows this diagnosis without a token. */
+  @Test
+  void theSharedDiagnosisNamesNoQuota() {
+    watch.setQuotaSource(() -> List.of(full("acme/"), full("other/")));
+    watch.start();
+
+    assertThat(watch.diagnosis().orElseThrow().findings())
+        .map(finding -> finding.text())
+        .contains(
+            "a quota on keys that you may not read: it is full, and refuses writes that add bytes; delete keys, or raise it")
+        .noneMatch(text -> text.contains("acme"));
+  }
+
+  @Test
+  void aUserSeesTheQuotasOnKeysThatItMayReadOrOnAllThatItMayWrite() {
+    List<String> prefixes = List.of("", "ap", "app/", "app/tenant/", "app0", "apple", "b");
+    watch.setQuotaSource(() -> prefixes.stream().map(ClusterWatchTest::full).toList());
+    AccessRules rules = new AccessRules(TestAccess.table());
+    Function<String, List<QuotaStatus>> shown =
+        user -> watch.quotas(rules.permissions(rules.identify(user).orElseThrow())).shown();
+
+    assertThat(shown.apply("reader"))
+        .map(QuotaStatus::prefix)
+        .containsExactly("", "ap", "app/", "app/tenant/");
+    assertThat(shown.apply("writer")).map(QuotaStatus::prefix).containsExactly("", "ap", "app/");
+    assertThat(shown.apply("operator")).isEmpty();
+    assertThat(shown.apply("admin")).hasSameSizeAs(prefixes);
+  }
+
+  private static QuotaStatus full(String prefix) {
+    return new QuotaStatus(prefix, 1, false, 2, 1, 0, 0, true, false, List.of(), false, 0, 0);
   }
 
   @Test

@@ -144,7 +144,10 @@ public final class PubSubCommands {
     }
     Glob pattern = Glob.of(arguments.size() == 3 ? arguments.get(2) : ByteString.copyFromUtf8("*"));
     return Reply.bulks(
-        names.stream().filter(pattern::matches).filter(channel -> isVisible(context, channel)).toList());
+        names.stream()
+            .filter(pattern::matches)
+            .filter(channel -> isVisible(context, channel))
+            .toList());
   }
 
   /** The name of a channel of keyspace notifications reveals that of a key. */

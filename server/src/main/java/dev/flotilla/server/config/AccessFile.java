@@ -65,7 +65,8 @@ public final class AccessFile implements AccessSource, AutoCloseable {
     if (!lastError.isEmpty()) {
       // Omit the error's text: it may quote the file, and the cluster status shows failures of
       // periodic tasks to users who must not see the file.
-      throw new IOException(file + " cannot be used, so only the users with unchanged lines still work");
+      throw new IOException(
+          file + " cannot be used, so only the users with unchanged lines still work");
     }
   }
 

@@ -58,7 +58,7 @@ record AccessFileVersion(AccessRules rules, List<Entry> users, List<Entry> roles
               || continues(text.get(start), text.get(end)))) {
         end++;
       }
-      List<String> lines = 
+      List<String> lines =
           text.subList(start, end).stream()
               .filter(line -> !Comments.isCommentOrBlank(line))
               .map(String::stripTrailing)

@@ -63,6 +63,7 @@ final class AccessFileTest {
   void aRoleMayMassDeleteUnlessTheFileDeniesIt() {
     String denying = GOOD.replace("level: observe", "level: observe, deny-mass-deletion: true");
     assertThat(permissions(AccessFileVersion.parse(temp, GOOD).rules()).mayMassDelete()).isTrue();
-    assertThat(permissions(AccessFileVersion.parse(temp, denying).rules()).mayMassDelete()).isFalse();
+    assertThat(permissions(AccessFileVersion.parse(temp, denying).rules()).mayMassDelete())
+        .isFalse();
   }
 }

@@ -287,7 +287,8 @@ final class DashboardLogInIT {
 
     logIn(url + "/ui/sizes", token, "carl");
     soon(() -> assertThat(content()).contains("it is full"));
-    soon(() -> assertThat(content()).contains("The keys under 'shop/'", "may not read was changed"));
+    soon(
+        () -> assertThat(content()).contains("The keys under 'shop/'", "may not read was changed"));
     assertThat(window.rows("#quota-list li")).singleElement().asString().contains("shop/");
     for (String page : List.of("overview", "events", "sizes")) {
       window.open(page);
