@@ -69,9 +69,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
     json.put("conclusion", diagnosis.conclusion())
         .put("lostShare", rounded(diagnosis.lostShare(), 1e4));
     json.setAll(
-        (ObjectNode)
-            JsonBody.of(
-                StatusDocument.of(snapshot.cluster(), quotas.shown(), diagnosis)));
+        (ObjectNode) JsonBody.of(StatusDocument.of(snapshot.cluster(), quotas.shown(), diagnosis)));
     return JsonBody.bytes(json);
   }
 

@@ -71,7 +71,10 @@ public final class StatusController {
     json.setAll(
         (ObjectNode)
             JsonBody.of(
-                StatusDocument.of(cluster, VisibleQuotas.of(cluster.quotas(), reader).shown(), operator.watch().diagnose(limited, reader))));
+                StatusDocument.of(
+                    cluster,
+                    VisibleQuotas.of(cluster.quotas(), reader).shown(),
+                    operator.watch().diagnose(limited, reader))));
     var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
     if (sharded.size() == 1) {
       SingleGroupStatus.addTo(json, group(sharded.getFirst()));
