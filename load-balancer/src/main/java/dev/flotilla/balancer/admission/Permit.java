@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.admission.Demand;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.load.CallerProtocol;
+import dev.flotilla.balancer.load.OperationRecord;
 import dev.flotilla.balancer.load.OperationRecorder;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
@@ -481,18 +482,14 @@ public final class Permit implements AutoCloseable {
    * because etcd's clients never retry a refused watch.
    */
   public KvAnswer.@Nullable Failed authorizeWatch(KeyInterval keys) {
-    return authorizeWatch(permissions(), keys);
+    return authorizeWatch(OperationRecord.SHARDED, keys);
   }
 
   /** Authorises a new watch in the etcd keyspace of a group. */
   public KvAnswer.@Nullable Failed authorizeWatch(int group, KeyInterval keys) {
-    return authorizeWatch(permissionsIn(group), keys);
-  }
-
-  private KvAnswer.@Nullable Failed authorizeWatch(Permissions granted, KeyInterval keys) {
     return checkAccess(
         RequiredAccess.watch(keys),
-        granted,
+        permissionsIn(group),
         audit().logsOperations(/* writes= */ false),
         /* rateLimited= */ false);
   }
