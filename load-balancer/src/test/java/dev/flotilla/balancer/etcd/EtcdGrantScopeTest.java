@@ -165,7 +165,7 @@ final class EtcdGrantScopeTest {
 
   @Test
   void beforeFinalizeRightsCanBeRepeatedAndRevokedButNotAdded() {
-    etcd.host.level = Levels.V0_7;
+    etcd.host.level = Levels.MINIMUM;
     AccessTable before = access.current().table();
 
     assertThatThrownBy(() -> grant(Type.READ, "jobs/"))
