@@ -51,7 +51,7 @@ tls:
   certManager: false
   # Use this Secret: ca.crt, ca.crl and the files of every node, balancer and monitor-prometheus, from flotilla cert create.
   secret: ""
-  # No encryption and no authentication. Only the network policy protects the cluster.
+  # No encryption. Access control then needs a Secret that you make once: docs/operate/security.md#without-tls.
   insecure: false
   # 1.2 lets clients without TLS 1.3 connect. After a change, restart the balancers.
   minVersion: "1.3"

@@ -75,6 +75,18 @@ secret
 {{- end -}}
 {{- end -}}
 
+{{/*
+The volume with the cluster's secret, which access control needs without TLS. It is optional, and running pods get the file
+when the Secret is created.
+*/}}
+{{- define "flotilla.secretVolume" -}}
+- name: secret
+  secret:
+    secretName: {{ include "flotilla.fullname" . }}-secret
+    optional: true
+    defaultMode: 0440
+{{- end -}}
+
 {{/* host:port to listen on; an IPv6 host in brackets. */}}
 {{- define "flotilla.listen" -}}
 {{- $host := .root.Values.listen -}}

@@ -59,6 +59,9 @@ containers:
       {{- toYaml .arguments | nindent 6 }}
     # As variables, so that commands in this pod have them too.
     env:
+      {{- if eq (include "flotilla.tlsSource" $root) "none" }}
+      - {name: FLOTILLA_SECRET_FILE, value: /etc/flotilla-secret/cluster.secret}
+      {{- end }}
       {{- if and (eq .role "balancer") (eq (include "flotilla.tlsSource" $root) "secret") }}
       - {name: FLOTILLA_TLS_CERTIFICATE, value: /etc/flotilla-tls/balancer.crt}
       - {name: FLOTILLA_TLS_KEY, value: /etc/flotilla-tls/balancer.key}
@@ -90,6 +93,9 @@ containers:
       - {name: {{ .volume.name }}, mountPath: /var/lib/flotilla}
       - {name: config, mountPath: /etc/flotilla, readOnly: true}
       - {name: tmp, mountPath: /tmp}
+      {{- if eq (include "flotilla.tlsSource" $root) "none" }}
+      - {name: secret, mountPath: /etc/flotilla-secret, readOnly: true}
+      {{- end }}
       {{- if $tls }}
       - {name: tls, mountPath: /etc/flotilla-tls, readOnly: true}
       {{- end }}
@@ -113,6 +119,9 @@ volumes:
   - name: tmp
     emptyDir:
       sizeLimit: 256Mi
+  {{- if eq (include "flotilla.tlsSource" $root) "none" }}
+  {{- include "flotilla.secretVolume" $root | nindent 2 }}
+  {{- end }}
   {{- with $tls }}
   - name: tls
     secret:

@@ -82,6 +82,9 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: [balancer, --cluster, /etc/flotilla/cluster.yaml]
           env:
+            {{- if eq (include "flotilla.tlsSource" .) "none" }}
+            - {name: FLOTILLA_SECRET_FILE, value: /etc/flotilla-secret/cluster.secret}
+            {{- end }}
             {{- if eq (include "flotilla.tlsSource" .) "secret" }}
             # Commands in this pod use this certificate too: the Secret has no admin certificate.
             - {name: FLOTILLA_TLS_CERTIFICATE, value: /etc/flotilla-tls/balancer.crt}
@@ -152,6 +155,9 @@ spec:
             - {name: logs, mountPath: /var/lib/flotilla}
             - {name: config, mountPath: /etc/flotilla, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            {{- if eq (include "flotilla.tlsSource" .) "none" }}
+            - {name: secret, mountPath: /etc/flotilla-secret, readOnly: true}
+            {{- end }}
             {{- if include "flotilla.tlsSecret" (dict "root" . "component" "balancer") }}
             - {name: tls, mountPath: /etc/flotilla-tls, readOnly: true}
             {{- end }}
@@ -172,6 +178,9 @@ spec:
         - name: tmp
           emptyDir:
             sizeLimit: 256Mi
+        {{- if eq (include "flotilla.tlsSource" .) "none" }}
+        {{- include "flotilla.secretVolume" . | nindent 8 }}
+        {{- end }}
 ---
 apiVersion: v1
 kind: Service

@@ -112,6 +112,9 @@ spec:
           # The start script adds the node's name.
           args: [node, --cluster, /etc/flotilla/cluster.yaml]
           env:
+            {{- if eq (include "flotilla.tlsSource" $root) "none" }}
+            - {name: FLOTILLA_SECRET_FILE, value: /etc/flotilla-secret/cluster.secret}
+            {{- end }}
             - name: POD_NAME
               valueFrom:
                 fieldRef:
@@ -173,6 +176,9 @@ spec:
             - {name: data, mountPath: /var/lib/flotilla}
             - {name: config, mountPath: /etc/flotilla, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            {{- if eq (include "flotilla.tlsSource" $root) "none" }}
+            - {name: secret, mountPath: /etc/flotilla-secret, readOnly: true}
+            {{- end }}
             {{- if include "flotilla.tlsSecret" (dict "root" $root "component" "node") }}
             - {name: tls, mountPath: /etc/flotilla-tls, readOnly: true}
             {{- end }}
@@ -190,6 +196,9 @@ spec:
         - name: tmp
           emptyDir:
             sizeLimit: 256Mi
+        {{- if eq (include "flotilla.tlsSource" $root) "none" }}
+        {{- include "flotilla.secretVolume" $root | nindent 8 }}
+        {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -1,5 +1,7 @@
 package dev.flotilla.client;
 
+import dev.flotilla.client.discovery.Discovery;
+import dev.flotilla.client.discovery.LayoutSources;
 import dev.flotilla.client.exchange.BalancerService;
 import dev.flotilla.client.exchange.Balancers;
 import dev.flotilla.client.exchange.RemoteWatch;
@@ -12,12 +14,18 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.MvccService;
+import dev.flotilla.net.Network;
+import dev.flotilla.net.NodeAddress;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.tls.Credentials;
 import dev.flotilla.tls.Pem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.UnknownHostException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -33,19 +41,25 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
   /**
    * Connects to the balancers and logs in.
    *
-   * @throws IllegalArgumentException if none of the addresses is a balancer's
+   * @throws IllegalArgumentException if none of the addresses is a balancer's, and no node would
+   *     accept the connection
    * @throws NotAppliedException if no balancer of the cluster accepts the client
    */
   static BalancerPath open(
       ConnectionSettings settings,
       @Nullable Credentials credentials,
+      Network network,
       TaskLoop loop,
       RouterEvents events)
       throws ExecutionException, InterruptedException {
     SSLContext tls =
         credentials == null ? trustOnlyContext(settings.authorities()) : credentials.sslContext();
     Balancers balancers =
-        new Balancers(settings.addresses(), tls, settings.token(), loop.environment().random());
+        new Balancers(
+            addresses(settings, credentials, network, loop),
+            tls,
+            settings.token(),
+            loop.environment().random());
     BalancerPath path = new BalancerPath(balancers, new BalancerService(balancers, loop, events));
     try {
       path.logIn(settings);
@@ -53,6 +67,42 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
     } catch (ExecutionException | InterruptedException | RuntimeException e) {
       path.close();
       throw e;
+    }
+  }
+
+  /**
+   * Returns the configured addresses or, if all are those of nodes, the balancers that they know.
+   */
+  private static List<String> addresses(
+      ConnectionSettings settings,
+      @Nullable Credentials credentials,
+      Network network,
+      TaskLoop loop)
+      throws ExecutionException, InterruptedException {
+    List<String> named = settings.addresses();
+    if (named.stream().anyMatch(address -> address.contains("://"))
+        || !settings.mayCallNodes(credentials)) {
+      return named;
+    }
+    try (LayoutSources nodes = new LayoutSources(named, network, credentials)) {
+      // A loopback address of another machine would lead the token to some other server here.
+      boolean isLocal = named.stream().allMatch(node -> isLoopback(NodeAddress.parse(node).host()));
+      List<String> found =
+          Discovery.findBalancers(
+                  nodes.all(), settings.clusterId(), settings.timeout(), loop.environment())
+              .get()
+              .stream()
+              .filter(url -> isLocal || !isLoopback(URI.create(url).getHost()))
+              .toList();
+      return found.isEmpty() ? named : found;
+    }
+  }
+
+  private static boolean isLoopback(@Nullable String host) {
+    try {
+      return InetAddress.getByName(host).isLoopbackAddress();
+    } catch (UnknownHostException e) {
+      return false;
     }
   }
 

@@ -2,6 +2,7 @@ package dev.flotilla.client;
 
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.coordinator.AttemptQueue;
+import dev.flotilla.client.discovery.DiscoveryException;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
@@ -17,12 +18,14 @@ import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.client.routing.request.Op;
 import dev.flotilla.client.routing.scan.RangeDelete;
 import dev.flotilla.client.routing.scan.RangeDelete.Progress;
+import dev.flotilla.net.ClusterSecret;
 import dev.flotilla.net.Network;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.tls.CertificateFiles;
 import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -84,8 +87,9 @@ final class ClientRuntime implements AutoCloseable {
    */
   ClientRuntime(ConnectionSettings settings, RequestTracer tracer) {
     this.tracer = tracer;
+    ClusterSecret secret = loadSecret(settings.secretFile());
     this.credentials = load(settings.files());
-    this.network = new Network(1).with(credentials);
+    this.network = new Network(1).with(credentials).withSecret(secret);
     this.timer = new ThreadTimer("flotilla-client-timer");
     TaskLoop loop =
         new TaskLoop(
@@ -97,12 +101,16 @@ final class ClientRuntime implements AutoCloseable {
     try {
       this.path =
           settings.usesBalancers(credentials)
-              ? BalancerPath.open(settings, credentials, loop, events)
+              ? BalancerPath.open(settings, credentials, network, loop, events)
               : DirectPath.open(settings, credentials, network, loop, events);
     } catch (ExecutionException e) {
       stopThreads();
       Throwable cause = e.getCause() == null ? e : e.getCause();
-      throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, String.valueOf(cause.getMessage()));
+      throw new NotAppliedException(
+          cause instanceof DiscoveryException failure && failure.needsLogin()
+              ? Outcome.Reason.INVALID
+              : Outcome.Reason.UNAVAILABLE,
+          String.valueOf(cause.getMessage()));
     } catch (InterruptedException e) {
       stopThreads();
       Thread.currentThread().interrupt();
@@ -139,6 +147,14 @@ final class ClientRuntime implements AutoCloseable {
   private static @Nullable Credentials load(@Nullable CertificateFiles files) {
     try {
       return files == null ? null : Credentials.load(files);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static @Nullable ClusterSecret loadSecret(@Nullable Path file) {
+    try {
+      return file == null ? null : ClusterSecret.load(file);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

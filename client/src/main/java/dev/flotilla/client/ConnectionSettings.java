@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param files the client's TLS files, or null if the client has no certificate
  * @param authorities the certificate authorities that a client without a certificate trusts, or
  *     null for the system's
+ * @param secretFile the file with the cluster's secret, or null
  */
 record ConnectionSettings(
     List<String> addresses,
@@ -25,6 +26,7 @@ record ConnectionSettings(
     @Nullable CertificateFiles files,
     @Nullable Path authorities,
     @Nullable Supplier<String> token,
+    @Nullable Path secretFile,
     boolean throughBalancers) {
 
   /**
@@ -32,12 +34,17 @@ record ConnectionSettings(
    * because the client has no credentials that a node accepts.
    */
   boolean usesBalancers(@Nullable Credentials credentials) {
+    return throughBalancers || token != null || !mayCallNodes(credentials);
+  }
+
+  /** Returns false if the client uses TLS, and has no certificate that a node accepts. */
+  boolean mayCallNodes(@Nullable Credentials credentials) {
     List<CertificateIdentity> identities =
         credentials == null ? List.of() : credentials.identities();
     boolean isUserCertificate =
         !identities.isEmpty()
             && identities.stream()
                 .allMatch(identity -> identity.role() == CertificateIdentity.Role.USER);
-    return throughBalancers || token != null || authorities != null || isUserCertificate;
+    return authorities == null && !isUserCertificate;
   }
 }

@@ -4,7 +4,9 @@ import dev.flotilla.client.connection.DeletionReporter;
 import dev.flotilla.client.connection.GrpcConnections;
 import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.coordinator.Coordinator;
+import dev.flotilla.client.discovery.CheckedSource;
 import dev.flotilla.client.discovery.Discovery;
+import dev.flotilla.client.discovery.LayoutSource;
 import dev.flotilla.client.discovery.LayoutSources;
 import dev.flotilla.client.discovery.Rediscovery;
 import dev.flotilla.client.history.DirectFeeds;
@@ -102,8 +104,12 @@ final class DirectPath implements ClusterPath {
     List<String> addresses = settings.addresses();
     Supplier<LayoutSources> sources = () -> new LayoutSources(addresses, network, credentials);
     try (LayoutSources first = sources.get()) {
+      List<LayoutSource> usable =
+          network.secret() == null && credentials == null
+              ? first.all().stream().map(CheckedSource::withoutSecret).toList()
+              : first.all();
       Layout layout =
-          Discovery.find(first.all(), settings.clusterId(), settings.timeout(), loop.environment())
+          Discovery.find(usable, settings.clusterId(), settings.timeout(), loop.environment())
               .get();
       return new DirectPath(layout, sources, network, loop, events);
     }

@@ -26,6 +26,7 @@ public final class FlotillaClientBuilder {
   private @Nullable CertificateFiles files;
   private @Nullable Path trustedAuthorities;
   private @Nullable Supplier<String> token;
+  private @Nullable Path secretFile;
   private boolean throughBalancers;
   private RequestTracer tracer = TracedCall.NONE;
 
@@ -131,7 +132,8 @@ public final class FlotillaClientBuilder {
 
   /**
    * Authenticates with a user's token or a JSON Web Token, which implies {@link #throughBalancers}.
-   * The client has that user's permissions and limits.
+   * The client has that user's permissions and limits. If all addresses are those of nodes, the
+   * client asks them for the balancers.
    *
    * {@snippet :
    * FlotillaClient client =
@@ -162,9 +164,28 @@ public final class FlotillaClientBuilder {
   }
 
   /**
-   * Sends all requests to the balancers among the addresses, and none to a node. The client stays
-   * with one balancer until it fails; a write that is retried at another balancer takes effect
-   * once. A token or a user's certificate implies this.
+   * Proves the cluster's secret to the nodes, which require that of a client without a certificate
+   * while access control is on. The secret gives all keys and the control of the cluster, so prefer
+   * a {@link #token(String)}. The client reloads the file when it changes.
+   *
+   * {@snippet :
+   * FlotillaClient client =
+   *     FlotillaClient.builder("127.0.0.1:7001")
+   *         .secretFile(Path.of("flotilla-data/cluster.secret"))
+   *         .connect();
+   * }
+   *
+   * @param file a copy of {@code cluster.secret} from a server's data directory
+   */
+  public FlotillaClientBuilder secretFile(Path file) {
+    secretFile = Objects.requireNonNull(file, "the file is null");
+    return this;
+  }
+
+  /**
+   * Sends all requests to balancers: those among the addresses, or else those that the nodes name.
+   * The client stays with one balancer until it fails; a write that is retried at another balancer
+   * takes effect once. A token or a user's certificate implies this.
    *
    * {@snippet :
    * FlotillaClient client =
@@ -204,9 +225,10 @@ public final class FlotillaClientBuilder {
    *
    * @throws IllegalArgumentException when an address is malformed, or a balancer is needed and none
    *     is named
-   * @throws UncheckedIOException when a file of {@link #tls} is missing or wrong
+   * @throws UncheckedIOException when a file of {@link #tls} or {@link #secretFile} is missing or
+   *     wrong
    * @throws NotAppliedException when no cluster is found, or one with another id, or the token is
-   *     refused
+   *     refused, or the cluster needs a login
    */
   public FlotillaClient connect() {
     return new FlotillaClient(
@@ -218,6 +240,7 @@ public final class FlotillaClientBuilder {
                 files,
                 trustedAuthorities,
                 token,
+                secretFile,
                 throughBalancers),
             tracer),
         new CallOptions(checkedNanos(timeout), null),

@@ -10,6 +10,7 @@ import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.control.cluster.Installation;
+import dev.flotilla.net.ClusterSecret;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.control.v1.BalancerRecord;
 import io.micrometer.core.instrument.binder.MeterBinder;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param etcd the ports of the etcd API, one for each namespace (an independent etcd keyspace)
  * @param redis the port of the Redis API, or null if there is none
  * @param access the source of users and roles, or null to use those stored in the cluster
+ * @param secret the cluster's secret, or null with TLS
  * @param jwt the trusted issuer of JSON Web Tokens, or null if there is none
  * @param auditSink receives the lines of the audit log
  * @param localNodes the nodes that are available for fault injection, or null if there are none
@@ -50,6 +52,7 @@ public record BalancerOptions(
     AdmissionLimits limits,
     RouterOptions routing,
     @Nullable AccessSource access,
+    @Nullable ClusterSecret secret,
     @Nullable JwtOptions jwt,
     AuditTrail.Options audit,
     AuditTrail.Sink auditSink,

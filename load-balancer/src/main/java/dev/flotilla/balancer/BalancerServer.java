@@ -2,8 +2,6 @@ package dev.flotilla.balancer;
 
 import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.balancer.access.AccessControl;
-import dev.flotilla.balancer.access.AccessSource;
-import dev.flotilla.balancer.access.ClusterAccess;
 import dev.flotilla.balancer.access.JwtKeys;
 import dev.flotilla.balancer.access.JwtOptions;
 import dev.flotilla.balancer.access.JwtVerifier;
@@ -147,6 +145,7 @@ public final class BalancerServer implements AutoCloseable {
       closers.push(credentials::close);
       network = network.with(credentials);
     }
+    network = network.withSecret(options.secret());
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     closers.push(registry::close);
     ThreadTimer timer = new ThreadTimer("balancer-timer");
@@ -184,14 +183,17 @@ public final class BalancerServer implements AutoCloseable {
     // Discover the leaders and open the streams before the first request arrives.
     router.warmUp();
     MetaLayout.follow(router, environment).ifPresent(follower -> closers.push(follower::close));
-    // Also poll the nodes for the layout, because the metadata group may be down or have moved.
-    List<String> seeds = options.seeds();
-    closers.push(new LayoutRefresh(router, seeds, network, environment)::close);
     GrpcClusterAdmin admin = new GrpcClusterAdmin(network, Thread::startVirtualThread);
     closers.push(admin::close);
+    NodeProtection protection = new NodeProtection(options, router, environment, network, admin);
+    closers.push(protection::close);
+    // Also poll the nodes for the layout, because the metadata group may be down or have moved.
+    List<String> seeds = options.seeds();
+    closers.push(
+        new LayoutRefresh(router, seeds, network, environment, protection::onLayout)::close);
     // Heartbeats detect which nodes this balancer cannot reach. The reachable nodes pass that list
     // on to the cluster's failure detector.
-    GrpcHeartbeats heartbeats = new GrpcHeartbeats(network);
+    GrpcHeartbeats heartbeats = new GrpcHeartbeats(network, protection::describeBalancer);
     closers.push(heartbeats::close);
     BalancerHeartbeats linkMonitor =
         new BalancerHeartbeats(router::layout, heartbeats, environment, HealthSettings.DEFAULT);
@@ -239,9 +241,7 @@ public final class BalancerServer implements AutoCloseable {
     // the nodes' status.
     clusterWatch.onView(health.andThen(loadCollector::updateDirectClientRate));
     AccessControl access =
-        new AccessControl(
-            createAccessSource(options, router, environment, closers),
-            createJwtVerifier(options.jwt(), closers));
+        new AccessControl(protection.access(), createJwtVerifier(options.jwt(), closers));
     AdmissionQueue queue =
         new AdmissionQueue(
             environment.ticker()::nanoTime, environment.timer()::after, router::wanRttNanos);
@@ -274,6 +274,7 @@ public final class BalancerServer implements AutoCloseable {
           ClusterState.valueLimitOf(copy).ifPresent(admission::updateValueLimit);
           clusterWatch.updateMetadata(copy);
           quotas.updateMetadata(copy);
+          protection.updateMetadata(copy);
         };
     meta.map(store -> store.follow(StateKeys.PREFIX, onMetadata))
         .ifPresent(follower -> closers.push(follower::close));
@@ -440,23 +441,6 @@ public final class BalancerServer implements AutoCloseable {
             registry);
     closers.push(audit::close);
     return audit;
-  }
-
-  private static AccessSource createAccessSource(
-      BalancerOptions options,
-      Router router,
-      RouterEnvironment environment,
-      Deque<Runnable> closers) {
-    if (options.access() != null) {
-      return options.access();
-    }
-    Optional<MetaStore> meta = MetaStore.of(options.cluster().groups(), router, environment);
-    if (meta.isEmpty()) {
-      return AccessSource.OPEN;
-    }
-    ClusterAccess access = new ClusterAccess(meta.get());
-    closers.push(access::close);
-    return access;
   }
 
   private static @Nullable JwtVerifier createJwtVerifier(

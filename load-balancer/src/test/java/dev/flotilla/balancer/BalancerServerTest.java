@@ -337,6 +337,7 @@ final class BalancerServerTest {
             RouterOptions.defaults(),
             AccessSource.OPEN,
             null,
+            null,
             AuditTrail.Options.DEFAULT,
             _ -> {},
             null,

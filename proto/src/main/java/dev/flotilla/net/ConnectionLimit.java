@@ -100,7 +100,13 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   /** Closes the connection with these addresses, if it is open. */
   void close(@Nullable SocketAddress local, @Nullable SocketAddress remote) {
     Channel connection = connections.get(new Endpoints(local, remote));
-    ChannelHandlerContext first = connection == null ? null : connection.pipeline().firstContext();
+    if (connection != null) {
+      abort(connection);
+    }
+  }
+
+  static void abort(Channel connection) {
+    ChannelHandlerContext first = connection.pipeline().firstContext();
     if (first != null) {
       // Bypass the HTTP/2 handler, which would wait for its streams to end.
       first.close();

@@ -29,6 +29,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
+import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -94,8 +95,11 @@ public final class Network implements AutoCloseable {
   private final PartialMessages partialMessages;
   private final boolean epoll;
 
-  /** The outbound TLS connections, which are closed if their certificate becomes invalid. */
-  private final ChannelGroup outboundTlsChannels;
+  /** The outbound connections, which are closed if their authentication no longer suffices. */
+  private final ChannelGroup outboundChannels;
+
+  /** What authenticates plain-text connections, or null. */
+  private final @Nullable ClusterSecret secret;
 
   /** The TLS credentials, or null for plain text. */
   private final @Nullable Credentials credentials;
@@ -130,13 +134,17 @@ public final class Network implements AutoCloseable {
     connectionLimit = new ConnectionLimit(maxConnections);
     replies = new ReplyBudget(maxBufferBytes, System::nanoTime);
     partialMessages = new PartialMessages(maxBufferBytes, System::nanoTime, this::disconnect);
-    outboundTlsChannels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+    outboundChannels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+    secret = null;
     credentials = null;
     pinnedLoop = null;
   }
 
   private Network(
-      Network shared, @Nullable Credentials credentials, @Nullable EventLoop pinnedLoop) {
+      Network shared,
+      @Nullable Credentials credentials,
+      @Nullable ClusterSecret secret,
+      @Nullable EventLoop pinnedLoop) {
     this.pinnedLoop = pinnedLoop;
     this.loops = shared.loops;
     this.channelType = shared.channelType;
@@ -144,7 +152,11 @@ public final class Network implements AutoCloseable {
     this.replies = shared.replies;
     this.partialMessages = shared.partialMessages;
     this.epoll = shared.epoll;
-    this.outboundTlsChannels = shared.outboundTlsChannels;
+    this.outboundChannels =
+        Objects.equals(secret, shared.secret)
+            ? shared.outboundChannels
+            : new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+    this.secret = secret;
     this.credentials = credentials;
   }
 
@@ -159,14 +171,39 @@ public final class Network implements AutoCloseable {
     }
     identity.addCheckListener(() -> {
       connectionLimit.closeInvalid(identity);
-      outboundTlsChannels.forEach(identity::closeIfInvalid);
+      outboundChannels.forEach(identity::closeIfInvalid);
     });
-    return new Network(this, identity, pinnedLoop);
+    return new Network(this, identity, secret, pinnedLoop);
+  }
+
+  /**
+   * Returns a view whose channels prove the cluster's secret to nodes, or this network if the
+   * secret is null. With TLS, the certificate counts instead.
+   */
+  public Network withSecret(@Nullable ClusterSecret shared) {
+    return shared == null || credentials != null
+        ? this
+        : new Network(this, null, shared, pinnedLoop);
+  }
+
+  /** Returns the secret of {@link #withSecret}, or null. */
+  public @Nullable ClusterSecret secret() {
+    return secret;
+  }
+
+  /**
+   * Sets whether this view calls only nodes that have its secret. Switching that on closes the open
+   * connections if a node on one of them has proved nothing.
+   */
+  public void requireSecret(boolean required) {
+    if (secret != null && secret.setRequired(required)) {
+      outboundChannels.forEach(ConnectionLimit::abort);
+    }
   }
 
   /** Returns a view whose {@link #nextLoop} always returns this loop of the network. */
   public Network pinnedTo(EventLoop loop) {
-    return new Network(this, credentials, loop);
+    return new Network(this, credentials, secret, loop);
   }
 
   private static boolean hasEpoll() {
@@ -277,6 +314,11 @@ public final class Network implements AutoCloseable {
    */
   public NettyChannelBuilder channelBuilder(NodeAddress address, EventLoop loop) {
     NettyChannelBuilder builder = commonChannelBuilder(address, loop);
+    if (secret != null) {
+      builder
+          .intercept(new SecretCredentials(secret, address))
+          .channelFactory(this::newOutboundChannel);
+    }
     return credentials == null
         ? builder.usePlaintext()
         : builder
@@ -293,8 +335,8 @@ public final class Network implements AutoCloseable {
 
   private Channel newOutboundChannel() {
     Channel channel = epoll ? new EpollSocketChannel() : new NioSocketChannel();
-    if (credentials != null) {
-      outboundTlsChannels.add(channel);
+    if (credentials != null || secret != null) {
+      outboundChannels.add(channel);
     }
     return channel;
   }

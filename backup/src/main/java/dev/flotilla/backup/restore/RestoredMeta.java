@@ -9,6 +9,7 @@ import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.client.v1.GroupEpoch;
 import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -52,6 +53,9 @@ final class RestoredMeta {
     SortedMap<String, ByteString> keys = new TreeMap<>();
     initialState.rawEntries().entries().forEach((key, entry) -> keys.put(key, entry.value()));
     changed.forEach((key, record) -> keys.put(key, record.toByteString()));
+    if (access.getEnabled() && initialState.featureLevel() >= Levels.V0_8) {
+      keys.put(StateKeys.SECRET_REQUIRED, ByteString.EMPTY);
+    }
     keys.put(StateKeys.GENERATION, ByteString.copyFromUtf8(Long.toHexString(generation)));
     return keys;
   }

@@ -247,6 +247,8 @@ final class RebuildTest {
     assertThat(state.slots().owners()).isEqualTo(restored.founded.slots().owners());
     assertThat(List.of(state.slots().epoch(), state.slots().epochOf(1), state.slots().epochOf(2)))
         .containsOnly(floor);
+    assertThat(state.requiresSecret()).isTrue();
+    entries.remove(StateKeys.SECRET_REQUIRED);
     entries.remove(StateKeys.GENERATION);
     assertThat(entries.keySet()).isEqualTo(restored.founded.rawEntries().entries().keySet());
   }

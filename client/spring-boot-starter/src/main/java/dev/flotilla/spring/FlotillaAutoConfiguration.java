@@ -2,6 +2,8 @@ package dev.flotilla.spring;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
+import dev.flotilla.client.NotAppliedException;
+import dev.flotilla.client.Outcome;
 import dev.flotilla.client.RequestTracer;
 import dev.flotilla.client.opentelemetry.OpenTelemetryTracer;
 import io.opentelemetry.api.OpenTelemetry;
@@ -62,26 +64,38 @@ public final class FlotillaAutoConfiguration {
       builder.throughBalancers();
     }
     tracer.ifUnique(builder::tracer);
-    configureToken(builder, properties);
-    return builder.connect();
+    if (properties.secretFile() != null) {
+      builder.secretFile(properties.secretFile());
+    }
+    return connect(builder, properties);
   }
 
-  private static void configureToken(FlotillaClientBuilder builder, FlotillaProperties properties) {
+  private static FlotillaClient connect(
+      FlotillaClientBuilder builder, FlotillaProperties properties) {
     Path file = properties.tokenFile();
     String token = properties.token();
     if (file != null) {
-      builder.token(new TokenFile(file));
-    } else if (token != null && !token.isBlank()) {
-      // Spring also binds the CLI's FLOTILLA_TOKEN variable to this property, even in applications
-      // that do not intend to use a token. Only balancers accept tokens, so ignore the variable
-      // unless some address is a balancer's, which is a URL.
-      if (token.equals(System.getenv("FLOTILLA_TOKEN"))
-          && properties.addresses().stream().noneMatch(address -> address.contains("://"))) {
+      return builder.token(new TokenFile(file)).connect();
+    }
+    if (token == null || token.isBlank()) {
+      return builder.connect();
+    }
+    // Spring also binds the CLI's FLOTILLA_TOKEN variable to this property, even in applications
+    // that do not intend to use a token. So if all addresses are those of nodes, the variable is
+    // used only when they refuse the application.
+    if (token.equals(System.getenv("FLOTILLA_TOKEN"))
+        && properties.addresses().stream().noneMatch(address -> address.contains("://"))) {
+      try {
+        FlotillaClient direct = builder.connect();
         LOG.warn("FLOTILLA_TOKEN is not used, because flotilla.addresses names no balancer");
-      } else {
-        builder.token(token);
+        return direct;
+      } catch (NotAppliedException e) {
+        if (e.reason() != Outcome.Reason.INVALID) {
+          throw e;
+        }
       }
     }
+    return builder.token(token).connect();
   }
 
   static SerializationDelegate javaSerialization(ResourceLoader classes) {

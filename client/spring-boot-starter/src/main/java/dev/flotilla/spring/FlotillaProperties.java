@@ -12,8 +12,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * The {@code flotilla.*} configuration properties.
  *
- * @param addresses Addresses of nodes (host:port) or balancers (http://host:port). Token
- *     authentication requires a balancer.
+ * @param addresses Addresses of nodes (host:port) or balancers (http://host:port).
  * @param clusterId The id of the cluster. If it is set, the client refuses any other cluster.
  * @param timeout How long a request may take, retries included.
  * @param connectTimeout How long the application waits for the cluster at startup.
@@ -22,6 +21,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param tls The TLS certificates. Without them, connections to nodes are plaintext.
  * @param token The token to log in with. The client then connects to balancers only.
  * @param tokenFile A file with the token to log in with. Changes to the file are picked up.
+ * @param secretFile A file with the cluster's secret, which gives all keys. Nodes without TLS
+ *     require it of a client without a token while access control is on.
  * @param throughBalancers Whether the client connects to balancers only, even without a token.
  * @param keyPrefix The prefix of all cache and session keys, such as shop/.
  * @param cacheTtls The TTL of cache entries, by cache name.
@@ -38,6 +39,7 @@ public record FlotillaProperties(
     @Nullable Certificates tls,
     @Nullable String token,
     @Nullable Path tokenFile,
+    @Nullable Path secretFile,
     @DefaultValue("false") boolean throughBalancers,
     @DefaultValue("") String keyPrefix,
     @DefaultValue Map<String, Duration> cacheTtls,
@@ -70,6 +72,7 @@ public record FlotillaProperties(
         healthTimeout,
         cacheTtl,
         tls,
+        null,
         null,
         null,
         /* throughBalancers= */ false,

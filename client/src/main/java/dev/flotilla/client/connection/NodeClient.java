@@ -183,6 +183,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private long lastId;
   private long redialAtNanos;
   private String disconnectReason = "not connected yet";
+  private ErrorCode disconnectCode = ErrorCode.ERROR_CODE_UNAVAILABLE;
 
   /** Creates a client for a node's gRPC {@code host:port}. Connects on first use. */
   public NodeClient(String address, Options options, Network network) {
@@ -385,7 +386,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private void failUnsent(String reason) {
     for (PendingRequest r = unsent.poll(); r != null; r = unsent.poll()) {
       if (!r.isCompleted()) {
-        finish(r, r.noResponseReply(ErrorCode.ERROR_CODE_UNAVAILABLE, reason));
+        finish(r, r.noResponseReply(disconnectCode, reason));
       }
     }
   }
@@ -511,7 +512,13 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       // A stream that worked is reopened immediately: usually the node's process has restarted.
       redialAtNanos = System.nanoTime() + (hadAnswered ? 0 : backoff.nextNanos());
       // The service ends a stream with FAILED_PRECONDITION only if it accepted no request from it.
-      boolean refused = status.getCode() == Status.Code.FAILED_PRECONDITION;
+      // The same holds for UNAUTHENTICATED, which a server outlasts: its secret may be on its way.
+      boolean unauthenticated = status.getCode() == Status.Code.UNAUTHENTICATED;
+      boolean refused = unauthenticated || status.getCode() == Status.Code.FAILED_PRECONDITION;
+      disconnectCode =
+          unauthenticated && !options.internal
+              ? ErrorCode.ERROR_CODE_UNAUTHENTICATED
+              : ErrorCode.ERROR_CODE_UNAVAILABLE;
       failSent(refused, reason);
       sendQueued();
     }
@@ -526,7 +533,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       finish(
           request,
           refused
-              ? notApplied(ErrorCode.ERROR_CODE_UNAVAILABLE, message)
+              ? notApplied(disconnectCode, message)
               : request.noResponseReply(ErrorCode.ERROR_CODE_UNAVAILABLE, message));
     }
   }

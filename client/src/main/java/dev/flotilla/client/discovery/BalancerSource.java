@@ -38,6 +38,10 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
             throw new CompletionException(explain(failure));
           }
           String type = response.headers().firstValue("Content-Type").orElse("");
+          if (response.statusCode() == 401) {
+            throw new CompletionException(
+                new DiscoveryException(reason(response), DiscoveryException.Kind.NEEDS_LOGIN));
+          }
           if (response.statusCode() != 200 || !type.equals(CONTENT_TYPE)) {
             throw discoveryFailure(reason(response));
           }

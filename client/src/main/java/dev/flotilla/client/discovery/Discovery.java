@@ -32,6 +32,9 @@ public final class Discovery {
   private final long deadlineNanos;
   private final CompletableFuture<Layout> found = new CompletableFuture<>();
 
+  /** The URLs of the balancers, from the first source with the layout of the expected cluster. */
+  private final CompletableFuture<List<String>> balancers = new CompletableFuture<>();
+
   /** The reason why each source returned no layout. */
   private final AtomicReferenceArray<String> failures;
 
@@ -39,6 +42,7 @@ public final class Discovery {
   private volatile long queryTimeoutNanos = QUERY_TIMEOUT_NANOS;
 
   private volatile boolean allTimedOut;
+  private volatile boolean needsLogin;
 
   private Discovery(
       List<LayoutSource> sources,
@@ -55,7 +59,7 @@ public final class Discovery {
 
   /**
    * Discovers the layout. The future fails with a {@link DiscoveryException} when no source answers
-   * in time, or immediately when a source belongs to another cluster.
+   * in time, or without retries when a source belongs to another cluster or needs a login.
    *
    * @param clusterId id of the expected cluster, or null to accept any
    */
@@ -67,6 +71,22 @@ public final class Discovery {
     Discovery discovery = new Discovery(sources, clusterId, timeout, environment);
     discovery.queryWithRetries();
     return discovery.found;
+  }
+
+  /** Like {@link #find}, but completes with the URLs of the balancers that a node knows. */
+  public static CompletableFuture<List<String>> findBalancers(
+      List<LayoutSource> nodes,
+      @Nullable String clusterId,
+      Duration timeout,
+      RouterEnvironment environment) {
+    Discovery discovery =
+        new Discovery(
+            nodes.stream().map(CheckedSource::withBalancers).toList(),
+            clusterId,
+            timeout,
+            environment);
+    discovery.queryWithRetries();
+    return discovery.found.thenCompose(layout -> discovery.balancers);
   }
 
   /** Like {@link #find}, but queries each source once. */
@@ -116,6 +136,12 @@ public final class Discovery {
           if (!timedOut) {
             allTimedOut = false;
           }
+          // A client with credentials for the nodes may still get the layout from one of them.
+          if (source instanceof CheckedSource
+              && cause instanceof DiscoveryException refusal
+              && refusal.needsLogin()) {
+            needsLogin = true;
+          }
           if (failures.get(i) == null || !timedOut) {
             failures.set(i, source + ": " + cause.getMessage());
           }
@@ -131,6 +157,7 @@ public final class Discovery {
                   .formatted(source, layout.getClusterId(), clusterId),
               DiscoveryException.Kind.OTHER_CLUSTER));
     } else {
+      balancers.complete(layout.getBalancersList());
       found.complete(Layout.of(layout));
     }
   }
@@ -139,7 +166,7 @@ public final class Discovery {
     if (found.isDone()) {
       return;
     }
-    if (environment.ticker().nanoTime() + PAUSE_NANOS >= deadlineNanos) {
+    if (needsLogin || environment.ticker().nanoTime() + PAUSE_NANOS >= deadlineNanos) {
       fail();
     } else {
       queryTimeoutNanos =
@@ -156,7 +183,9 @@ public final class Discovery {
             .mapToObj(failures::get)
             .collect(Collectors.joining("; "));
     found.completeExceptionally(
-        new DiscoveryException(
-            "no cluster was found within " + timeout.toMillis() + " ms. " + reasons));
+        needsLogin
+            ? new DiscoveryException(reasons, DiscoveryException.Kind.NEEDS_LOGIN)
+            : new DiscoveryException(
+                "no cluster was found within " + timeout.toMillis() + " ms. " + reasons));
   }
 }

@@ -13,6 +13,8 @@ public final class DiscoveryException extends Exception {
     TIMEOUT,
     /** The address belongs to a different cluster than the expected one. */
     OTHER_CLUSTER,
+    /** The cluster refuses a client without credentials. */
+    NEEDS_LOGIN,
     OTHER
   }
 
@@ -33,6 +35,10 @@ public final class DiscoveryException extends Exception {
 
   boolean isOtherCluster() {
     return kind == Kind.OTHER_CLUSTER;
+  }
+
+  public boolean needsLogin() {
+    return kind == Kind.NEEDS_LOGIN;
   }
 
   /** Returns whether the connection was refused or the host name is unknown. */

@@ -207,7 +207,10 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
     }
 
     boolean isDenied() {
-      return status.getCode() == Status.Code.PERMISSION_DENIED;
+      return switch (status.getCode()) {
+        case PERMISSION_DENIED, UNAUTHENTICATED, FAILED_PRECONDITION -> true;
+        default -> false;
+      };
     }
 
     String description() {
@@ -232,6 +235,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
                 .map(Unreachable::new)
                 .orElse(Unreachable.DOWN);
         case INVALID_ARGUMENT -> Unreachable.other(description());
+        case UNAUTHENTICATED -> Unreachable.OTHER_SECRET;
         default -> Unreachable.TIMED_OUT;
       };
     }

@@ -4,6 +4,7 @@ import dev.flotilla.control.health.HeartbeatCalls;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.net.Retransmissions;
+import dev.flotilla.proto.health.v1.BalancerInfo;
 import dev.flotilla.proto.health.v1.HeartbeatsGrpc;
 import dev.flotilla.proto.health.v1.LinkHeartbeat;
 import dev.flotilla.proto.health.v1.LinkHeartbeatReply;
@@ -13,6 +14,8 @@ import io.grpc.stub.StreamObserver;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends health-monitoring heartbeats over a dedicated gRPC connection to each node. The result of a
@@ -20,13 +23,20 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class GrpcHeartbeats implements HeartbeatCalls, AutoCloseable {
   private final Network network;
+  private final @Nullable Supplier<BalancerInfo> self;
 
   // Guarded by this.
   private final Map<String, Connection> connections = new HashMap<>();
   private boolean closed;
 
   public GrpcHeartbeats(Network network) {
+    this(network, null);
+  }
+
+  /** Creates a balancer's sender, whose heartbeats also describe that balancer. */
+  public GrpcHeartbeats(Network network, @Nullable Supplier<BalancerInfo> self) {
     this.network = network;
+    this.self = self;
   }
 
   @Override
@@ -34,8 +44,12 @@ public final class GrpcHeartbeats implements HeartbeatCalls, AutoCloseable {
     if (closed) {
       return CompletableFuture.failedFuture(Status.CANCELLED.asException());
     }
+    LinkHeartbeat.Builder complete = heartbeat.toBuilder();
+    if (self != null) {
+      complete.getBalancerBuilder().setInfo(self.get());
+    }
     try {
-      return connections.computeIfAbsent(address, Connection::new).send(heartbeat);
+      return connections.computeIfAbsent(address, Connection::new).send(complete.build());
     } catch (IllegalArgumentException notAnAddress) {
       return CompletableFuture.failedFuture(notAnAddress);
     }

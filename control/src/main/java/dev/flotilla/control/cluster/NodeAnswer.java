@@ -20,11 +20,14 @@ public sealed interface NodeAnswer {
     public static final Unreachable DOWN = new Unreachable(Kind.DOWN, "down", null);
     public static final Unreachable TIMED_OUT =
         new Unreachable(Kind.TIMED_OUT, "does not answer", null);
+    public static final Unreachable OTHER_SECRET =
+        new Unreachable(Kind.OTHER_SECRET, "lacks the cluster's secret", null);
 
     public enum Kind {
       /** The connection was refused or broke. */
       DOWN,
       TIMED_OUT,
+      OTHER_SECRET,
       OTHER
     }
 

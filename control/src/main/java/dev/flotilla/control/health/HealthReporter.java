@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 public final class HealthReporter {
   private static final int NEIGHBOURS = 2;
   private static final int MAX_BALANCERS = 64;
+  private static final int MAX_INFO_BYTES = 1_024;
 
   /**
    * A node with fewer requests and fsyncs per window counts as idle, and sends fewer heartbeats.
@@ -177,6 +178,9 @@ public final class HealthReporter {
           .distinct()
           .limit(BalancerHeartbeats.MAX_UNREACHABLE)
           .forEach(kept::addUnreachable);
+      if (report.hasInfo() && report.getInfo().getSerializedSize() <= MAX_INFO_BYTES) {
+        kept.setInfo(report.getInfo());
+      }
       balancers.put(connectionId, new ReceivedReport(kept.build(), runNanos));
     }
   }

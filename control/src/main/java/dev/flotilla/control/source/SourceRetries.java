@@ -54,7 +54,11 @@ final class SourceRetries {
   /** Returns the reason if the status is a permanent failure, or empty if a retry may succeed. */
   private static Optional<Reason> permanentFailure(Status status) {
     return switch (status.getCode()) {
-      case PERMISSION_DENIED, FAILED_PRECONDITION, INVALID_ARGUMENT, UNIMPLEMENTED ->
+      case PERMISSION_DENIED,
+          UNAUTHENTICATED,
+          FAILED_PRECONDITION,
+          INVALID_ARGUMENT,
+          UNIMPLEMENTED ->
           Optional.of(Reason.REFUSED);
       case OUT_OF_RANGE -> Optional.of(Reason.COMPACTED);
       case NOT_FOUND -> Optional.of(Reason.CHECKPOINT_LOST);

@@ -116,6 +116,11 @@ public final class ClusterState {
     return level.getLevel();
   }
 
+  /** Returns whether access control is on, so that nodes without TLS require the secret. */
+  public boolean requiresSecret() {
+    return copy.entries().containsKey(StateKeys.SECRET_REQUIRED);
+  }
+
   /** Returns the random id that a restore assigned, or 0 if the cluster was never restored. */
   public long generation() {
     return generationOf(copy);

@@ -27,6 +27,9 @@ public final class StateKeys {
   /** A requested higher maximum value size, until every group has adopted it. */
   public static final String PENDING_VALUE_LIMIT = PREFIX + "raise";
 
+  /** An empty record that exists while nodes without TLS require the cluster's secret. Level 9. */
+  public static final String SECRET_REQUIRED = PREFIX + "secret-required";
+
   /** The id, in hexadecimal, that a restore assigned. Only a restored cluster has this key. */
   public static final String GENERATION = PREFIX + "generation";
 

@@ -115,7 +115,7 @@ public final class AccessCommand implements Callable<Integer> {
       name = "recover",
       description = {
         "Prints a new token for root when all its tokens are lost, and enables access control.",
-        "It needs no token: it connects to the nodes, with the admin certificate if they have TLS."
+        "It needs no token: it connects to the nodes, with the admin certificate or the cluster's secret."
       })
   int recover(@Mixin ClusterOptions options) {
     try (ClusterConnection cluster =

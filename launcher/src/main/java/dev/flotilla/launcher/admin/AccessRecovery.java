@@ -2,8 +2,11 @@ package dev.flotilla.launcher.admin;
 
 import dev.flotilla.balancer.access.AccessChanges;
 import dev.flotilla.balancer.access.ClusterAccess;
+import dev.flotilla.balancer.access.NodeGuard;
 import dev.flotilla.balancer.access.Tokens;
 import dev.flotilla.client.meta.MetaConnection;
+import dev.flotilla.control.secret.SecretException;
+import dev.flotilla.control.secret.SecretRequirement;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.layout.FileLayout;
@@ -13,9 +16,9 @@ import java.util.concurrent.CompletionException;
 
 /**
  * Issues a new token for the user {@code root} when all existing tokens are lost. The token's hash
- * is written to the metadata group directly through the nodes, which check certificates but not
- * tokens. Anyone whom the nodes allow this write can already change all users and roles, so
- * recovery grants no additional access.
+ * is written to the metadata group directly through the nodes, which check a certificate or the
+ * cluster's secret, but no token. Anyone whom the nodes allow this write can already change all
+ * users and roles, so recovery grants no additional access.
  */
 final class AccessRecovery {
   private AccessRecovery() {}
@@ -28,12 +31,19 @@ final class AccessRecovery {
           "The users of this cluster are in " + file + ".",
           "Add the hash of a new token there; see docs/operate/access.md.");
     }
+    cluster.requireSecret();
     String token = Tokens.create(new SecureRandom());
     try (MetaConnection meta =
             new MetaConnection(FileLayout.of(cluster.config()), cluster.network());
         ClusterAccess access = new ClusterAccess(meta.store())) {
-      access.change(AccessChanges.enableWithRootToken(Tokens.hash(token))).join();
+      SecretRequirement nodes = new SecretRequirement(meta.store(), cluster.secretServers());
+      new NodeGuard(access, nodes, /* fromFile= */ false)
+          .change(AccessChanges.enableWithRootToken(Tokens.hash(token)))
+          .join();
     } catch (CompletionException e) {
+      if (e.getCause() instanceof SecretException refused) {
+        throw CommandFailure.failed("Access is not enabled.", String.valueOf(refused.getMessage()));
+      }
       throw CommandFailure.noQuorum(
           "The new token was not confirmed: "
               + (e.getCause() == null ? e : e.getCause()).getMessage(),

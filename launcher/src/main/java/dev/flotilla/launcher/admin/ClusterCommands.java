@@ -94,7 +94,7 @@ public interface ClusterCommands {
       if (cluster.config().isInsecure()) {
         terminal()
             .printErr(
-                "warning: insecure: everybody who reaches the ports is served; see --insecure");
+                "warning: insecure: nothing is encrypted, and without access control everybody is served");
       }
       return exitCode(table.isServing());
     }

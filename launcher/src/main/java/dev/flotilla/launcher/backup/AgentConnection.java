@@ -36,7 +36,7 @@ final class AgentConnection implements AutoCloseable {
     credentials =
         ProcessCredentials.load(
             config, asAdmin ? ProcessCredentials.ADMIN : ProcessCredentials.BACKUP);
-    network = new Network(1).with(credentials);
+    network = new Network(1).with(credentials).withSecret(ProcessCredentials.secret(config));
     source = new GrpcClusterSource(config.clusterId(), config.grpcAddresses().values(), network);
   }
 

@@ -9,10 +9,14 @@ import dev.flotilla.launcher.cluster.SupervisorInbox;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.TlsOptions;
+import dev.flotilla.net.ClusterSecret;
+import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.Overrides;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -141,13 +145,20 @@ public final class LocalCluster implements LocalNodes {
   private static String setNetworkFault(
       ProcessFile cluster, ProcessFile.NodeEntry node, String operation, String resultText)
       throws RefusedException {
+    Path secretFile =
+        ClusterYaml.read(
+                Path.of(cluster.configuration()),
+                Overrides.of(List.of(), System.getenv()).inherit(cluster.activeOverrides()))
+            .secretFile();
+    ClusterSecret.Key secret = ClusterSecret.follow(secretFile).current();
     HttpApi.Response reply;
     try {
       reply =
           new HttpApi(
                   URI.create(cluster.url(node.http())),
                   HTTP_TIMEOUT,
-                  new TlsOptions().context(cluster.adminFiles()))
+                  new TlsOptions().context(cluster.adminFiles()),
+                  secret == null ? null : secret.httpToken())
               .postToNode("/chaos/" + operation);
     } catch (CommandFailure e) {
       throw new RefusedException(node.name() + " does not answer at " + node.http());

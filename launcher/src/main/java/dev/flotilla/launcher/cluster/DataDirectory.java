@@ -2,6 +2,7 @@ package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.net.ClusterSecret;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.raft.env.AtomicFile;
@@ -253,7 +254,8 @@ public final class DataDirectory {
     ClusterConfig.Security before = config.security();
     ClusterConfig.Tls tls =
         ClusterConfig.Tls.inDirectory(path.resolve(ClusterConfig.Tls.DIRECTORY));
-    return config.with(new ClusterConfig.Security(before.admin(), before.insecure(), tls));
+    return config.with(
+        new ClusterConfig.Security(before.admin(), before.insecure(), tls, before.secretFile()));
   }
 
   /**
@@ -389,6 +391,7 @@ public final class DataDirectory {
       String name = String.valueOf(entry.getFileName());
       if (!known.contains(entry)
           && !name.equals(CONFIG_NAME + AtomicFile.SUFFIX)
+          && !name.equals(ClusterSecret.FILE_NAME)
           && !List.of(
                   LOCK_NAME, CONFIG_LOCK_NAME, SupervisorInbox.DIRECTORY_NAME, RESTORE_NAME, "logs")
               .contains(name)
@@ -463,6 +466,7 @@ public final class DataDirectory {
     data.addAll(
         List.of(
             stored.logDirectory(),
+            path.resolve(ClusterSecret.FILE_NAME),
             path.resolve(ProcessFile.NAME),
             restoreDirectory(),
             configFile()));

@@ -29,7 +29,8 @@ public final class FailureRelay {
     }
     StatusRequest request = StatusRequest.newBuilder().addAllFailingTasks(failing).build();
     try (Credentials credentials = ProcessCredentials.load(config, ProcessCredentials.ADMIN);
-        Network network = new Network(1).with(credentials);
+        Network network =
+            new Network(1).with(credentials).withSecret(ProcessCredentials.secret(config));
         GrpcClusterAdmin admin = new GrpcClusterAdmin(network)) {
       Deadline deadline = Deadline.after(REPORT_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
       config.grpcAddresses().values().stream()

@@ -5,6 +5,8 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Installation;
+import dev.flotilla.control.secret.SecretException;
+import dev.flotilla.control.secret.SecretServers;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -161,6 +163,22 @@ public record BootstrapChecks(
       throw CommandFailure.noQuorum(
           "Nothing was changed: a node stopped answering (" + Failures.describe(e) + ").",
           "Try again.");
+    }
+  }
+
+  /** Without TLS, fails unless all servers have the secret that access control needs. */
+  public void requireSameSecret() {
+    SecretServers servers = cluster.secretServers();
+    try {
+      if (servers != null) {
+        servers.requireEverywhere(
+            config.nodes().stream()
+                .collect(
+                    Collectors.toMap(ClusterConfig.Node::name, ClusterConfig.Node::grpcAddress)));
+      }
+    } catch (SecretException e) {
+      throw preconditionFailed(
+          "the cluster will have access control.", String.valueOf(e.getMessage()));
     }
   }
 

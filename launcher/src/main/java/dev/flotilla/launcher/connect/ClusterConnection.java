@@ -9,7 +9,9 @@ import dev.flotilla.control.cluster.GrpcClusterAdmin;
 import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.control.cluster.LayoutRefresh;
 import dev.flotilla.control.cluster.NodeAnswer;
+import dev.flotilla.control.secret.SecretServers;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.net.ClusterSecret;
 import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.StatusRequest;
@@ -82,7 +84,7 @@ public final class ClusterConnection implements AutoCloseable {
     this.fileConfig = config;
     this.timeout = timeout;
     this.credentials = ProcessCredentials.load(config, certificate);
-    this.network = new Network(1).with(credentials);
+    this.network = new Network(1).with(credentials).withSecret(ProcessCredentials.secret(config));
     this.admin = new GrpcClusterAdmin(network);
     this.monitor =
         new ClusterMonitor(
@@ -241,6 +243,25 @@ public final class ClusterConnection implements AutoCloseable {
 
   public GrpcClusterAdmin admin() {
     return admin;
+  }
+
+  /** Fails if the nodes require the cluster's secret, and this machine does not have it. */
+  public void requireSecret() {
+    if (layoutMessage().getSecretRequired()
+        && fetchView().nodes().stream()
+            .noneMatch(node -> node.answers() && node.status().getCallerHasSecret())) {
+      throw CommandFailure.failed(
+          "Access control is on, so this command needs the cluster's secret, which is not in %s."
+              .formatted(fileConfig.secretFile()),
+          "Run it on a server as the servers' user, or name a copy of their %s with FLOTILLA_SECRET_FILE."
+              .formatted(ClusterSecret.FILE_NAME));
+    }
+  }
+
+  /** Returns what asks the servers about the cluster's secret, or null with TLS. */
+  public @Nullable SecretServers secretServers() {
+    ClusterSecret secret = network.secret();
+    return secret == null ? null : new SecretServers(secret, admin);
   }
 
   public Network network() {

@@ -3,6 +3,8 @@ package dev.flotilla.launcher.connect;
 import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.client.meta.MetaException;
 import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.secret.SecretException;
+import dev.flotilla.control.secret.SecretRequirement;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.control.upgrade.Finalization;
 import dev.flotilla.control.upgrade.UpgradeReport;
@@ -114,17 +116,29 @@ public final class ClusterUpgrade {
       ClusterConnection cluster, UpgradeReport report, boolean force) {
     ClusterConfig config = cluster.config();
     try (MetaConnection meta = new MetaConnection(FileLayout.of(config), cluster.network())) {
-      return new Finalization(
-              StateStore.backedBy(meta.store()),
-              (node, format) ->
-                  cluster
-                      .admin()
-                      .raiseFormat(
-                          node.address(),
-                          format,
-                          Deadline.after(RPC_TIMEOUT_SECONDS, TimeUnit.SECONDS)))
-          .run(report, force)
-          .join();
+      SecretRequirement secret = new SecretRequirement(meta.store(), cluster.secretServers());
+      boolean needsSecret =
+          (report.level() >= Levels.NEWEST || report.obstacles(force).isEmpty())
+              && (config.balancer().access() != null || secret.isAccessControlled());
+      if (needsSecret && report.level() < Levels.NEWEST) {
+        explain("Not finalized. Nothing was changed.", secret::check);
+      }
+      Finalization.Result result =
+          new Finalization(
+                  StateStore.backedBy(meta.store()),
+                  (node, format) ->
+                      cluster
+                          .admin()
+                          .raiseFormat(
+                              node.address(),
+                              format,
+                              Deadline.after(RPC_TIMEOUT_SECONDS, TimeUnit.SECONDS)))
+              .run(report, force)
+              .join();
+      if (needsSecret && result instanceof Finalization.Done) {
+        explain("The upgrade is finalized, but nodes may still serve everybody.", secret::begin);
+      }
+      return result;
     } catch (CompletionException e) {
       if (e.getCause() instanceof MetaException failure) {
         throw CommandFailure.noQuorum(
@@ -132,6 +146,14 @@ public final class ClusterUpgrade {
             "Run this again when flotilla status shows a leader of meta.");
       }
       throw e;
+    }
+  }
+
+  private static void explain(String outcome, Runnable step) {
+    try {
+      step.run();
+    } catch (SecretException e) {
+      throw CommandFailure.failed(outcome, String.valueOf(e.getMessage()));
     }
   }
 }

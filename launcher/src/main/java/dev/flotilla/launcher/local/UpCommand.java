@@ -82,7 +82,7 @@ public final class UpCommand implements Callable<Integer> {
   private static final Logger LOG = LoggerFactory.getLogger(UpCommand.class);
 
   static final String INSECURE_WARNING =
-      "warning: insecure: everybody who reaches the ports reads and changes everything";
+      "warning: insecure: nothing is encrypted, and without access control everybody is served";
 
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
   private static final Duration UPGRADE_TIMEOUT = Duration.ofSeconds(30);

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.restore;
 
+import com.google.protobuf.Empty;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Workspace;
 import dev.flotilla.backup.restore.Rebuild;
@@ -12,6 +13,7 @@ import dev.flotilla.backup.seed.SeedDistributor;
 import dev.flotilla.backup.seed.SeedNodeException;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.upgrade.UpgradeReport;
 import dev.flotilla.kv.KvCopy;
 import dev.flotilla.kv.KvSettings;
@@ -304,12 +306,19 @@ public final class RestoreCommand implements Callable<Integer> {
         requireOpenAccessAllowed(checks, "an RDB file");
       }
       ProgressMeter progress = ProgressDisplay.meter(textTerminal());
-      ClusterState stateAtLevel =
-          new StateChange(initialState).put(ClusterState.levelRecord(featureLevel)).result();
-      try (RestoredCluster built = build(source, stateAtLevel, workspace, progress)) {
+      StateChange atLevel =
+          new StateChange(initialState).put(ClusterState.levelRecord(featureLevel));
+      boolean hasAccessFile = checks.config().balancer().access() != null;
+      if (hasAccessFile && featureLevel >= Levels.V0_8) {
+        atLevel.put(StateKeys.SECRET_REQUIRED, Empty.getDefaultInstance());
+      }
+      try (RestoredCluster built = build(source, atLevel.result(), workspace, progress)) {
         built.requireWithin(limits(checks.config()));
         if (!built.access().getEnabled()) {
           requireOpenAccessAllowed(checks, "the backup");
+        }
+        if ((hasAccessFile || built.access().getEnabled()) && featureLevel >= Levels.V0_8) {
+          checks.requireSameSecret();
         }
         seeds = nodes.stage(built.seeds(workspace, source.description()), progress);
       }

@@ -79,10 +79,11 @@ class PreflightTest {
           });
       ClusterConfig.Admin admin = ClusterConfig.Admin.LOOPBACK;
       Preflight.requireTlsIfExposed(
-          open.with(new ClusterConfig.Security(admin, true, null)), wanted);
+          open.with(new ClusterConfig.Security(admin, true, null, null)), wanted);
       Preflight.requireTlsIfExposed(
           open.with(
-              new ClusterConfig.Security(admin, false, ClusterConfig.Tls.inDirectory(directory))),
+              new ClusterConfig.Security(
+                  admin, false, ClusterConfig.Tls.inDirectory(directory), null)),
           wanted);
     }
   }

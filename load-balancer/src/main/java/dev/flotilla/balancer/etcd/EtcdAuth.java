@@ -11,6 +11,7 @@ import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.http.JsonBody;
+import dev.flotilla.control.secret.SecretException;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
 import dev.flotilla.proto.access.v1.Role;
@@ -329,6 +330,8 @@ record EtcdAuth(EtcdStore store, HostCluster host, AccessControl access, MethodT
                 default -> Status.FAILED_PRECONDITION;
               },
               refused.reason().text());
+      case SecretException refused ->
+          EtcdErrors.error(Status.FAILED_PRECONDITION, String.valueOf(refused.getMessage()));
       case RejectedExecutionException _ -> EtcdErrors.tooManyRequests();
       default -> EtcdErrors.statusOf(cause).asRuntimeException();
     };

@@ -18,6 +18,7 @@ import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.control.secret.SecretException;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
 import dev.flotilla.proto.access.v1.KeyspaceGrant;
@@ -185,6 +186,9 @@ public final class AccessController {
   private static HttpProblem problem(Throwable error) {
     Throwable cause =
         error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
+    if (cause instanceof SecretException) {
+      return HttpProblem.conflict(String.valueOf(cause.getMessage()));
+    }
     if (!(cause instanceof AccessChangeException refused)) {
       return HttpProblem.outcomeUnknown("the change was not confirmed: " + cause.getMessage());
     }

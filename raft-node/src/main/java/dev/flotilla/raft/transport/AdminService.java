@@ -47,6 +47,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   private final NodeHandler node;
   private final NodeLevel versionState;
   private final Supplier<List<MemoryAccount>> memory;
+  private final SecretCheck secrets;
   private final HealthSource health;
 
   /** The balancers that request the status. A supervisor reports its failing tasks that way too. */
@@ -57,7 +58,9 @@ final class AdminService extends AdminGrpc.AdminImplBase {
       NodeHandler node,
       NodeLevel versionState,
       Supplier<List<MemoryAccount>> memory,
+      SecretCheck secrets,
       HealthSource health) {
+    this.secrets = secrets;
     this.cluster = cluster;
     this.clientDeletions = new DeletionLogLimiter(System::nanoTime, node::recordDeletion);
     this.health = health;
@@ -68,12 +71,15 @@ final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void status(StatusRequest request, StreamObserver<NodeStatus> reply) {
-    balancers.onStatusRequest(MethodAccess.caller(), request);
+    boolean hasSecret = SecretCheck.callerHasSecret();
+    if (hasSecret || secrets.mode() != SecretCheck.Mode.REQUIRED) {
+      balancers.onStatusRequest(MethodAccess.caller(), request);
+    }
     // Balancers request the status every few seconds, so this call serves as the timer for the
     // summary of deletions that exceeded the log's rate limit.
     clientDeletions.flushIfDue();
     CompletableFuture<NodeStatus> status =
-        node.status(request.getStateHash()).thenApply(this::addProcessInfo);
+        node.status(request.getStateHash()).thenApply(found -> addProcessInfo(found, hasSecret));
     respond(
         request.hasEventsAfter()
             ? status.thenApply(found ->
@@ -82,10 +88,12 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         reply);
   }
 
-  private NodeStatus addProcessInfo(NodeStatus status) {
+  private NodeStatus addProcessInfo(NodeStatus status, boolean callerHasSecret) {
     NodeStatus.Builder completed = status.toBuilder();
     health.report().ifPresent(completed::setHealth);
     return completed
+        .setSecretRequired(secrets.mode() == SecretCheck.Mode.REQUIRED)
+        .setCallerHasSecret(callerHasSecret)
         .setNewestLevel(Levels.NEWEST)
         .setFormat(versionState.format())
         .setLevel(versionState.level())

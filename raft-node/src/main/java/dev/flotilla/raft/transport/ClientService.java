@@ -20,6 +20,7 @@ import io.grpc.BindableService;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
@@ -96,10 +97,20 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     // Only the members are needed, not the state hashes, which are slow to compute.
     node.status(/* stateHash= */ false)
         .whenComplete((status, failure) -> {
-          response.onNext(
-              status == null ? layout.get() : CurrentMembers.addTo(layout.get(), status));
+          ClusterLayout known =
+              status == null ? layout.get() : CurrentMembers.addTo(layout.get(), status);
+          response.onNext(known.toBuilder().addAllBalancers(balancerUrls()).build());
           response.onCompleted();
         });
+  }
+
+  private List<String> balancerUrls() {
+    return health.report().stream()
+        .flatMap(report -> report.getBalancersList().stream())
+        .map(balancer -> balancer.getInfo().getUrl())
+        .filter(url -> !url.isEmpty())
+        .distinct()
+        .toList();
   }
 
   void endStreams() {

@@ -11,6 +11,7 @@ import dev.flotilla.net.CallAttributes;
 import dev.flotilla.net.LocalCaller;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
+import dev.flotilla.proto.client.v1.AuthenticationGrpc;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.control.v1.ControlGrpc;
 import dev.flotilla.proto.health.v1.HeartbeatsGrpc;
@@ -43,8 +44,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Authorizes calls to a node. With TLS the caller's certificate determines its role, and methods
- * missing from the table are denied. Without TLS callers are unauthenticated, so only local callers
- * may change the node and its groups, unless the configuration trusts the network.
+ * missing from the table are denied. Without TLS the {@link SecretCheck} decides, and only local
+ * callers may change the node and its groups, unless the configuration trusts the network.
  */
 final class MethodAccess implements ServerInterceptor {
   static final Map<String, Set<Role>> ROLES =
@@ -60,6 +61,14 @@ final class MethodAccess implements ServerInterceptor {
           allow(LoadBoardsGrpc.getPostMethod(), BALANCER),
           allow(LoadBoardsGrpc.getReadMethod(), BALANCER, ADMIN),
           allow(ClientGrpc.getLayoutMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
+          allow(
+              AuthenticationGrpc.getChallengeMethod(),
+              NODE,
+              BALANCER,
+              ADMIN,
+              CLIENT,
+              MONITOR,
+              BACKUP),
           // The driver runs on a node, and needs to read the status and change members.
           allow(AdminGrpc.getStatusMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
           allow(AdminGrpc.getRecordDeletionMethod(), NODE, BALANCER, ADMIN, CLIENT),

@@ -64,6 +64,7 @@ public final class NodeServer implements AutoCloseable {
         node,
         network,
         adminFromAnywhere,
+        new SecretCheck(network, listen),
         CallRules.NONE,
         HealthSource.NONE);
   }
@@ -79,6 +80,7 @@ public final class NodeServer implements AutoCloseable {
       NodeHandler node,
       Network network,
       boolean adminFromAnywhere,
+      SecretCheck secrets,
       CallRules rules,
       HealthSource health,
       BindableService... extraServices)
@@ -96,7 +98,10 @@ public final class NodeServer implements AutoCloseable {
             .addStreamTracerFactory(refused)
             .addService(transport.service())
             .intercept(new MethodAccess(layout.get().getClusterId(), adminFromAnywhere, rules))
+            .addTransportFilter(secrets)
+            .intercept(secrets)
             .intercept(new CallAttributes())
+            .addService(secrets.service())
             .addService(clients)
             .addService(clients.controlService())
             .addServices(Stream.of(extraServices).map(BindableService::bindService).toList())
@@ -106,6 +111,7 @@ public final class NodeServer implements AutoCloseable {
                     node,
                     transport.level(),
                     transport::memoryAccounts,
+                    secrets,
                     health))
             .addService(heartbeats)
             .build();

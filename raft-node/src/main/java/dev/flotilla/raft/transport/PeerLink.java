@@ -352,7 +352,8 @@ final class PeerLink<M extends MessageLite> {
     @Override
     public void onError(Throwable failure) {
       Status status = Status.fromThrowable(failure);
-      if (status.getCode() == Status.Code.FAILED_PRECONDITION) {
+      if (status.getCode() == Status.Code.FAILED_PRECONDITION
+          || status.getCode() == Status.Code.UNAUTHENTICATED) {
         refused = true;
       }
       onEnded(describe(status));

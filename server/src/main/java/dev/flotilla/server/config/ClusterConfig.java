@@ -8,6 +8,7 @@ import dev.flotilla.balancer.access.JwtOptions;
 import dev.flotilla.balancer.admission.AuditTrail;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.net.ClusterSecret;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.ServerException.Reason;
 import dev.flotilla.text.DidYouMean;
@@ -57,9 +58,12 @@ public record ClusterConfig(
    *     a certificate
    * @param insecure whether non-loopback addresses are allowed without TLS
    * @param tls the TLS files, or null for plaintext
+   * @param secretFile the file with the cluster's secret, or null for that in the data directory
    */
-  public record Security(Admin admin, boolean insecure, @Nullable Tls tls) {
-    public static final Security LOCAL = new Security(Admin.LOOPBACK, /* insecure= */ false, null);
+  public record Security(
+      Admin admin, boolean insecure, @Nullable Tls tls, @Nullable Path secretFile) {
+    public static final Security LOCAL =
+        new Security(Admin.LOOPBACK, /* insecure= */ false, null, null);
   }
 
   /**
@@ -532,6 +536,12 @@ public record ClusterConfig(
 
   public boolean adminFromAnywhere() {
     return security.admin == Admin.ANY;
+  }
+
+  public Path secretFile() {
+    return security.secretFile == null
+        ? directory.resolve(ClusterSecret.FILE_NAME)
+        : security.secretFile;
   }
 
   public Path logDirectory() {

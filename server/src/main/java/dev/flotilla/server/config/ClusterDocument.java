@@ -36,6 +36,7 @@ public record ClusterDocument(
     @Setting("loopback") ClusterConfig.Admin admin,
     @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean insecure,
     ClusterConfig.@Nullable Tls tls,
+    @Nullable Path secretFile,
     Timings timings,
     Limits limits,
     Reads reads,
@@ -99,6 +100,7 @@ public record ClusterDocument(
         config.security().admin(),
         config.security().insecure(),
         config.security().tls(),
+        config.security().secretFile(),
         config.tuning().timings(),
         config.tuning().limits(),
         config.tuning().reads(),
@@ -175,7 +177,7 @@ public record ClusterDocument(
             allNodes,
             balancer,
             balancers,
-            new ClusterConfig.Security(admin, insecure, tls),
+            new ClusterConfig.Security(admin, insecure, tls, secretFile),
             new Tuning(timings, limits, reads, placement));
     // Called only to validate the placement section.
     var _ = config.tuning().initialPlacement();

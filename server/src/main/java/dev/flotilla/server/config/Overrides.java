@@ -51,7 +51,8 @@ public final class Overrides {
    * group.
    */
   private static final Pattern INHERITABLE_PATHS =
-      Pattern.compile("cluster|data-dir|(nodes|groups)\\..*|tls(\\.(?!certificate|key).*)?");
+      Pattern.compile(
+          "cluster|data-dir|secret-file|(nodes|groups)\\..*|tls(\\.(?!certificate|key).*)?");
 
   private final Map<String, String> flags;
   private final Map<String, String> environment;

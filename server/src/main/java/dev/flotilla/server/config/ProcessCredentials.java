@@ -1,6 +1,7 @@
 package dev.flotilla.server.config;
 
 import dev.flotilla.control.cluster.Installation;
+import dev.flotilla.net.ClusterSecret;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.ServerException.Reason;
 import dev.flotilla.text.Failures;
@@ -10,7 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import org.jspecify.annotations.Nullable;
 
-/** Loads the TLS certificates that the cluster file configures for a process. */
+/** Loads the TLS certificates or the secret that the cluster file configures for a process. */
 public final class ProcessCredentials {
   /** The name of the operator's certificate, which the CLI uses. */
   public static final String ADMIN = "admin";
@@ -56,6 +57,11 @@ public final class ProcessCredentials {
           advice(config, tls, name, e),
           e);
     }
+  }
+
+  /** Returns the secret that takes the place of certificates, or null with TLS. */
+  public static @Nullable ClusterSecret secret(ClusterConfig config) {
+    return config.security().tls() == null ? ClusterSecret.follow(config.secretFile()) : null;
   }
 
   private static String advice(

@@ -44,6 +44,7 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
     ClusterLayout.Builder message =
         state.slotTableRecord().toBuilder()
             .setClusterId(file.clusterId())
+            .setSecretRequired(state.requiresSecret() && file.security().tls() == null)
             .addAllGroups(state.groups().values())
             .addAllSites(PlacementSettings.of(state.placement()).sites());
     message.getLevelBuilder().setLevel(state.featureLevel());

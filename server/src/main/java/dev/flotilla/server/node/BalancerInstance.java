@@ -119,6 +119,7 @@ public final class BalancerInstance implements AutoCloseable {
         network == null ? admission : admission.inSharedHeap(),
         ROUTING,
         access,
+        ProcessCredentials.secret(config),
         config.balancer().jwtOptions(),
         config.balancer().auditOptions(),
         LogFiles::writeAudit,

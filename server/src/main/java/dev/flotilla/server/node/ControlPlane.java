@@ -106,6 +106,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
 
   private final Registration registration;
 
+  private final AtomicBoolean hasState = new AtomicBoolean();
   private final AtomicBoolean wakePending = new AtomicBoolean();
   private final CompletableFuture<NodeStopReason> stopRequested = new CompletableFuture<>();
 
@@ -128,6 +129,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
       RaftNode node,
       HostedGroups groups,
       LayoutTracker layoutTracker,
+      SecretPolicy secretPolicy,
       Network network,
       GrpcTransport transport,
       UnaryOperator<GroupCalls> faultInjector,
@@ -172,6 +174,10 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
                 layoutTracker.follow(
                     store,
                     state -> {
+                      secretPolicy.onState(state);
+                      if (!hasState.getAndSet(true)) {
+                        confirm(secretPolicy);
+                      }
                       directory.recordFeatureLevel(state.featureLevel());
                       serialExecutor.execute(() -> update(state));
                     }))));
@@ -185,10 +191,22 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
             network,
             environment,
             response -> {
+              secretPolicy.onPeerLayout(response);
               if (removal.isRemovedIn(response)) {
                 stopRequested.complete(Registration.removedReason(self.name()));
               }
             }));
+  }
+
+  /** Reads the state linearizably until that succeeds, or the node's timer ends. */
+  private void confirm(SecretPolicy policy) {
+    if (policy.needsConfirmation()) {
+      var _ =
+          store
+              .read()
+              .thenAccept(policy::onCurrentState)
+              .whenComplete((_, _) -> meta.retryLater(() -> confirm(policy)));
+    }
   }
 
   /**

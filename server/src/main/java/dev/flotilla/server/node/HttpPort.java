@@ -199,8 +199,9 @@ final class HttpPort implements AutoCloseable {
 
     @Override
     public void onCommand(Channel connection, ByteString line) {
-      if (!access.caller(connection).mayUseLineProtocol()) {
-        write(connection, LineProtocol.denied());
+      NodeHttpAccess.Caller caller = access.caller(connection, null);
+      if (!caller.mayUseLineProtocol()) {
+        write(connection, LineProtocol.denied(caller));
       } else if (activeRequests >= MAX_ACTIVE_REQUESTS) {
         write(connection, LineProtocol.tooManyRequests());
       } else if (waiting.remove(connection)) {
@@ -219,7 +220,8 @@ final class HttpPort implements AutoCloseable {
 
     @Override
     public boolean reserveLargeBuffer(Channel connection) {
-      return access.caller(connection).mayUseLineProtocol() && tryAcquireLargeBuffer(connection);
+      return access.caller(connection, null).mayUseLineProtocol()
+          && tryAcquireLargeBuffer(connection);
     }
 
     private boolean tryAcquireLargeBuffer(Channel connection) {
@@ -289,7 +291,7 @@ final class HttpPort implements AutoCloseable {
               target[0],
               target.length == 1 ? "" : target[1].replace("%2C", ","),
               connection.remoteAddress(),
-              access.caller(connection));
+              access.caller(connection, message.headers().get(HttpHeaderNames.AUTHORIZATION)));
       beginRequest(connection);
       workers.execute(() -> write(connection, handler.apply(request)));
     }

@@ -73,8 +73,12 @@ final class LineProtocol {
     return error("TOO_LARGE", "the line is longer than any command");
   }
 
-  static Map<String, ?> denied() {
-    return error("UNAUTHENTICATED", "this port needs TLS and a certificate of admin or a client");
+  static Map<String, ?> denied(NodeHttpAccess.Caller caller) {
+    return error(
+        "UNAUTHENTICATED",
+        caller == NodeHttpAccess.Caller.WITHOUT_SECRET
+            ? "this node requires the cluster's secret; send keys to a balancer, with a token"
+            : "this port needs TLS and a certificate of admin or a client");
   }
 
   static Map<String, ?> tooManyRequests() {

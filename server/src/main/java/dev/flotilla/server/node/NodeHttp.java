@@ -18,7 +18,6 @@ import dev.flotilla.server.json.Json;
 import dev.flotilla.server.layout.CurrentLayout;
 import dev.flotilla.server.node.HttpPort.Request;
 import dev.flotilla.server.node.HttpPort.Response;
-import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -66,7 +65,7 @@ public final class NodeHttp implements AutoCloseable {
 
   /**
    * Binds the node's HTTP address and starts serving. A null {@code chaos} disables the {@code
-   * /chaos} endpoints, and null {@code credentials} mean plaintext.
+   * /chaos} endpoints.
    */
   NodeHttp(
       Supplier<CurrentLayout> layout,
@@ -75,7 +74,7 @@ public final class NodeHttp implements AutoCloseable {
       CatchUpCheck catchUp,
       Supplier<String> meters,
       @Nullable NodeChaos chaos,
-      @Nullable Credentials credentials)
+      NodeHttpAccess access)
       throws IOException {
     this.node = node;
     this.catchUp = catchUp;
@@ -112,7 +111,7 @@ public final class NodeHttp implements AutoCloseable {
               REQUEST_TIMEOUT,
               this::handle,
               new LineProtocol(layout, self, node),
-              new NodeHttpAccess(config, credentials),
+              access,
               new HostAndOriginCheck(config.hostNames()));
     } catch (IOException e) {
       throw new IOException(

@@ -1,6 +1,8 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.net.ClusterSecret;
 import dev.flotilla.net.LocalCaller;
+import dev.flotilla.raft.transport.SecretCheck;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.tls.CertificateIdentity;
 import dev.flotilla.tls.CertificateIdentity.Role;
@@ -10,25 +12,36 @@ import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Access control for a node's HTTP port. With TLS, the client certificate determines the caller's
- * permissions, and only health probes need none. Without TLS, any caller may read the status and
- * use the line protocol, but administration requires a local caller or {@code admin: any}.
+ * permissions, and only health probes need none. Without TLS, any caller may read the status, and
+ * administration requires a local caller or {@code admin: any}. While the node requires the
+ * cluster's secret, administration needs it as a bearer token, and the line protocol is closed.
  */
 final class NodeHttpAccess {
   /** The roles of a {@code READER}, who may read the status, but has no access to keys. */
   private static final Set<Role> READERS = Set.of(Role.BALANCER, Role.MONITOR, Role.NODE);
 
+  private static final String BEARER = "Bearer ";
   private static final String NEEDS_ADMIN = "this needs a certificate of the role admin";
 
   private final ClusterConfig config;
   private final @Nullable Credentials credentials;
   private final @Nullable SslContext tls;
+  private final @Nullable ClusterSecret secret;
+  private final Supplier<SecretCheck.Mode> mode;
 
-  NodeHttpAccess(ClusterConfig config, @Nullable Credentials credentials) {
+  NodeHttpAccess(
+      ClusterConfig config,
+      @Nullable Credentials credentials,
+      @Nullable ClusterSecret secret,
+      Supplier<SecretCheck.Mode> mode) {
+    this.secret = secret;
+    this.mode = mode;
     this.config = config;
     this.credentials = credentials;
     // A public server completes the handshake even without a client certificate.
@@ -42,9 +55,24 @@ final class NodeHttpAccess {
     }
   }
 
-  /** Identifies the caller. Call on the event loop, after the first bytes have arrived. */
-  Caller caller(Channel connection) {
+  private boolean hasSecret(@Nullable String authorization) {
+    ClusterSecret.Key key = secret == null ? null : secret.current();
+    return key != null
+        && authorization != null
+        && authorization.regionMatches(/* ignoreCase= */ true, 0, BEARER, 0, BEARER.length())
+        && key.acceptsBearer(authorization.substring(BEARER.length()).strip());
+  }
+
+  /**
+   * Identifies the caller. Call on the event loop, after the first bytes have arrived.
+   *
+   * @param authorization the HTTP header of that name, or null
+   */
+  Caller caller(Channel connection, @Nullable String authorization) {
     if (credentials == null) {
+      if (mode.get() != SecretCheck.Mode.OPEN && !hasSecret(authorization)) {
+        return Caller.WITHOUT_SECRET;
+      }
       boolean isTrusted =
           config.adminFromAnywhere()
               || LocalCaller.isLocal(connection.remoteAddress(), connection.localAddress());
@@ -75,6 +103,9 @@ final class NodeHttpAccess {
     ADMIN,
     /** A caller from another machine, when TLS is off. */
     REMOTE,
+    /** A caller without the secret that the node requires. */
+    WITHOUT_SECRET,
+
     CLIENT,
     READER,
     /** A TLS caller without an accepted certificate. */
@@ -89,6 +120,11 @@ final class NodeHttpAccess {
         case REMOTE ->
             isMutation
                 ? "call from the node's own machine, or set admin: any in its cluster file"
+                : null;
+        case WITHOUT_SECRET ->
+            isMutation
+                ? "this needs the content of %s as a bearer token"
+                    .formatted(ClusterSecret.FILE_NAME)
                 : null;
         case CLIENT, READER -> isMutation ? NEEDS_ADMIN : null;
         case ANONYMOUS ->

@@ -21,6 +21,7 @@ import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.raft.replica.Seeds;
 import dev.flotilla.raft.transport.GrpcTransport;
 import dev.flotilla.raft.transport.NodeServer;
+import dev.flotilla.raft.transport.SecretCheck;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.ServerException.Reason;
 import dev.flotilla.server.Version;
@@ -92,7 +93,8 @@ public final class NodeInstance {
       if (credentials != null) {
         cleanup.add(credentials);
       }
-      Network network = shared.network().with(credentials);
+      Network network =
+          shared.network().with(credentials).withSecret(ProcessCredentials.secret(config));
       lock = cleanup.add(lock(self));
       NioDisk disk = new NioDisk(self.directory());
       RandomStreams random = new SystemStreams();
@@ -113,6 +115,9 @@ public final class NodeInstance {
       layoutTracker = cleanup.add(new LayoutTracker(config, self.name(), disk, stored));
       stored.ifPresent(
           state -> transport.refuseRemovedNodes(RemovalCheck.removedIncarnations(state)));
+      SecretCheck secrets = new SecretCheck(network, NodeAddress.parse(self.grpcAddress()));
+      SecretPolicy secretPolicy =
+          new SecretPolicy(network, secrets, stored, directory.level().format());
       CompletableFuture<Boolean> removedLater = checkRemovalWithPeers(directory, network);
       StateMachines stateMachines = new StateMachines(self.id(), config.tuning(), shared, disk);
       HostedGroups groups = new HostedGroups(config, self, directory.incarnation(), stateMachines);
@@ -159,6 +164,7 @@ public final class NodeInstance {
                   node.handler(),
                   network,
                   config.adminFromAnywhere(),
+                  secrets,
                   new MetaRules(layoutTracker.current().config().meta().id(), layoutTracker::state),
                   health,
                   new LoadAggregatorService(config.clusterId(), health.loadAggregator()),
@@ -204,7 +210,7 @@ public final class NodeInstance {
                   catchUp,
                   meters::scrape,
                   faults,
-                  credentials));
+                  new NodeHttpAccess(config, credentials, network.secret(), secrets::mode)));
       control =
           cleanup.add(
               new ControlPlane(
@@ -214,6 +220,7 @@ public final class NodeInstance {
                   node,
                   groups,
                   layoutTracker,
+                  secretPolicy,
                   network,
                   transport,
                   faults == null ? UnaryOperator.identity() : faults.slotMigrations()::wrap,

@@ -16,6 +16,7 @@ import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.MemberChangeListener;
 import dev.flotilla.raft.NodeHandler;
+import dev.flotilla.raft.transport.SecretCheck;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.layout.CurrentLayout;
@@ -65,7 +66,7 @@ class NodeHttpTest {
             new CatchUpCheck(this::leader),
             () -> METERS,
             null,
-            null);
+            new NodeHttpAccess(config, null, null, () -> SecretCheck.Mode.OPEN));
   }
 
   private CompletableFuture<Optional<NodeStatus>> leader(int id) {

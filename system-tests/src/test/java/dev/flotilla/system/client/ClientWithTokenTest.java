@@ -450,9 +450,8 @@ final class ClientWithTokenTest {
   @Test
   void aWrongTokenAddressOrClusterIsNamedAtOnce() {
     assertDenied("the token is unknown", () -> cluster.connectAs("nobody"));
-    assertThatThrownBy(() -> patient(cluster.node()).token("ann").connect())
-        .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("only balancers take a token");
+    assertThatThrownBy(() -> patient(cluster.node()).connect())
+        .hasMessageContaining("Log in with a token");
     assertThatThrownBy(() -> patient(cluster.url()).token("ann").clusterId("other").connect())
         .hasMessageContaining("not to 'other'");
     assertThatThrownBy(() -> patient(cluster.url()).token("two secrets"))

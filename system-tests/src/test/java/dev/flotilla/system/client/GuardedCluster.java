@@ -12,12 +12,14 @@ import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.control.cluster.Installation;
+import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
 import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.access.v1.User;
 import dev.flotilla.proto.control.v1.BalancerRecord;
 import dev.flotilla.range.KeyInterval;
+import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.server.layout.FileLayout;
 import dev.flotilla.system.cluster.SmallCluster;
 import java.io.IOException;
@@ -27,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.awaitility.Awaitility;
 
 /**
  * A small cluster whose balancers check tokens. A user's token equals the user's name. The users
@@ -49,9 +52,16 @@ final class GuardedCluster implements AutoCloseable {
     for (int i = 0; i < balancerCount; i++) {
       balancers.add(BalancerServer.start(options()));
     }
-    direct = patient(cluster.node).connect();
+    balancers.forEach(GuardedCluster::awaitReady);
+    direct = patient(cluster.node).secretFile(cluster.config.secretFile()).connect();
     direct.put("ready", "");
     direct.keyspace().put("ready", "");
+  }
+
+  private static void awaitReady(BalancerServer balancer) {
+    Awaitility.await()
+        .atMost(TIMEOUT)
+        .until(() -> HttpProbe.isReady("127.0.0.1:" + balancer.port()));
   }
 
   private BalancerOptions options() {
@@ -66,6 +76,7 @@ final class GuardedCluster implements AutoCloseable {
         AdmissionLimits.of(4_096, 1 << 20, TIMEOUT),
         RouterOptions.defaults(),
         () -> rules,
+        ProcessCredentials.secret(cluster.config),
         null,
         new AuditTrail.Options(AuditTrail.Operations.WRITES, false),
         audit::add,

@@ -304,6 +304,21 @@ class HelmChartTest {
   }
 
   @Test
+  void withoutTlsEveryPodMayHaveTheClustersSecret() throws IOException {
+    assertThat(
+            render("{tls: {insecure: true}, backup: {enabled: true, targetClaim: disk}}")
+                .workloads())
+        .isNotEmpty()
+        .allSatisfy(workload ->
+            assertThat(workload.toString())
+                .contains(
+                    "\"FLOTILLA_SECRET_FILE\",\"value\":\"/etc/flotilla-secret/cluster.secret\"",
+                    "\"mountPath\":\"/etc/flotilla-secret\"",
+                    "\"secretName\":\"flotilla-secret\",\"optional\":true"));
+    assertThat(render(DEFAULTS).workloads().toString()).doesNotContain("flotilla-secret");
+  }
+
+  @Test
   void aSecretWithCertificatesTurnsTlsOnEverywhere() throws IOException {
     Manifests manifests =
         render("{tls: {secret: certs}, metrics: {serviceMonitor: {enabled: true}}}");

@@ -54,6 +54,10 @@ final class OutsideProjectsIT {
 
   @TempDir private static Path temp;
   private static SmallCluster cluster;
+
+  /** A cluster without access control, for programs that call the nodes. */
+  private static SmallCluster open;
+
   private static String version;
 
   /** A token that is restricted to the prefix shop/. */
@@ -65,6 +69,7 @@ final class OutsideProjectsIT {
       version = entries.filter(Files::isDirectory).findAny().orElseThrow().getFileName().toString();
     }
     cluster = new SmallCluster(Files.createDirectory(temp.resolve("cluster")));
+    open = new SmallCluster(Files.createDirectory(temp.resolve("open")));
     token = addAnn(temp, "--cluster " + cluster.balancer);
     awaitToken(FlotillaClient.builder(cluster.balancer).token(token));
   }
@@ -83,6 +88,7 @@ final class OutsideProjectsIT {
   @AfterAll
   static void stop() {
     cluster.close();
+    open.close();
   }
 
   /**
@@ -92,7 +98,7 @@ final class OutsideProjectsIT {
   @Test
   void theReadmesProgramNeedsTwoJarsAndPrintsNoWarning(@TempDir Path folder) throws Exception {
     Files.writeString(
-        folder.resolve("Example.java"), readmesProgram().replace("127.0.0.1:7001", cluster.node));
+        folder.resolve("Example.java"), readmesProgram().replace("127.0.0.1:7001", open.node));
 
     Workplace.Result result =
         new Workplace(folder, Map.of())
@@ -121,7 +127,7 @@ final class OutsideProjectsIT {
                 twoJars(),
                 PROJECT.resolveSibling("upgrade/Application.java"),
                 "old/",
-                cluster.node);
+                open.node);
 
     assertThat(result.out()).matches("progress: ok\nlist: 40\nwatch: .*old/.*\nstop: ok\n");
     assertThat(result.err()).isEmpty();
@@ -157,7 +163,7 @@ final class OutsideProjectsIT {
             "-cp",
             "classes" + File.pathSeparator + twoJars(),
             program,
-            cluster.node)) {
+            open.node)) {
       running.process().outputWriter().append(input).close();
       Workplace.Result result = running.await();
       assertThat(result.exitCode()).as("%s: %s", program, result).isZero();
@@ -207,7 +213,7 @@ final class OutsideProjectsIT {
         folder.resolve("Example.java"),
         "package shop;\n"
             + readmesProgram()
-                .replace("127.0.0.1:7001", cluster.node)
+                .replace("127.0.0.1:7001", open.node)
                 .replace("\"visits", "\"module/visits")
                 .replace("void main()", "class Example { void main()")
             + "}");

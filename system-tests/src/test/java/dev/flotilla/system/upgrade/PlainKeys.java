@@ -5,18 +5,24 @@ import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.StoredKey;
+import dev.flotilla.server.config.ClusterConfig;
+import java.nio.file.Files;
 import java.util.Map;
 
 /** The values of all keys in a cluster, except the keys of the Redis port. */
 record PlainKeys(Map<String, String> values) {
-  static PlainKeys read(String node) {
-    try (FlotillaClient client =
-        FlotillaClient.builder(node)
+  static PlainKeys read(ClusterConfig cluster) {
+    FlotillaClientBuilder builder =
+        FlotillaClient.builder(cluster.node(1).grpcAddress())
             .timeout(UpgradedCluster.PATIENCE)
-            .connectTimeout(UpgradedCluster.PATIENCE)
-            .connect()) {
+            .connectTimeout(UpgradedCluster.PATIENCE);
+    if (Files.exists(cluster.secretFile())) {
+      builder.secretFile(cluster.secretFile());
+    }
+    try (FlotillaClient client = builder.connect()) {
       return new PlainKeys(
           client
               .scan(Request.scan("").withValues())

@@ -29,7 +29,11 @@ final class RetriedRequests {
   RetriedRequests(
       NumberedRequests http, List<ClientApplication> direct, List<ClientApplication> withToken) {
     this.http = http;
-    programs = Map.of("direct", direct, "token", withToken);
+    programs = new HashMap<>(Map.of("direct", direct, "token", withToken));
+  }
+
+  void omitDirectPrograms() {
+    programs.remove("direct");
   }
 
   /** Sends this stage's requests, then retries the requests of this and all earlier stages. */

@@ -3,6 +3,7 @@ package dev.flotilla.system.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.net.ClusterSecret;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.json.Json;
@@ -49,6 +50,7 @@ final class RollingUpgradeIT {
     cluster.found();
     awaitBalancer("g5");
     String token = addUser();
+    ClusterSecret.follow(cluster.config().secretFile()).createIfAbsent();
     String url = "http://" + cluster.balancerAddress();
     int port = cluster.config().balancer().redis().listen().port();
     collections = new RedisCollections(port, "ann", token);
@@ -109,16 +111,17 @@ final class RollingUpgradeIT {
           .contains("the balancer at", "release " + version, "--force");
       cluster.restartBalancer(Release.THIS);
       awaitOnlyTheNewBalancer();
+      // From now on, the nodes refuse programs without a token or the secret.
+      cluster.stopLoad();
+      retries.omitDirectPrograms();
       finalizeUpgrade();
       assertAllWorks.accept("finalized");
       backups.add(backUp(Release.THIS, "finalized"));
     }
-    PlainKeys finalized = PlainKeys.read(cluster.grpcAddress(1));
-    cluster.stopLoad();
+    PlainKeys finalized = PlainKeys.read(cluster.config());
     int stored = orders.stop();
     assertThat(readRedisKeys(port, token, collections.size())).isEqualTo(stored);
-    finalized.assertBetween(
-        backups.getFirst().after().keys(), PlainKeys.read(cluster.grpcAddress(1)));
+    finalized.assertBetween(backups.getFirst().after().keys(), PlainKeys.read(cluster.config()));
     assertEndsWholeAndRefuses(old);
     cluster.processes().forEach(ServerProcess::kill);
     for (Backup backup : backups) {
@@ -147,7 +150,7 @@ final class RollingUpgradeIT {
 
   private Contents contents() {
     return new Contents(
-        orders.awaitProgress(), collections.size(), PlainKeys.read(cluster.grpcAddress(1)));
+        orders.awaitProgress(), collections.size(), PlainKeys.read(cluster.config()));
   }
 
   private Backup backUp(Release release, String name) throws Exception {
@@ -197,8 +200,7 @@ final class RollingUpgradeIT {
     int port = restored.balancer().redis().listen().port();
     assertThat(readRedisKeys(port, token, backup.before().elements()))
         .isBetween(backup.before().orders(), backup.after().orders());
-    PlainKeys.read(restored.node(1).grpcAddress())
-        .assertBetween(backup.before().keys(), backup.after().keys());
+    PlainKeys.read(restored).assertBetween(backup.before().keys(), backup.after().keys());
   }
 
   /** Turns access control on, and returns the token of a user who may use all keys. */
@@ -236,7 +238,6 @@ final class RollingUpgradeIT {
     assertThat(cluster.run(0, command)).contains("already");
     cluster.assertRunning(Integer.toString(Levels.NEWEST));
     assertThat(cluster.report().path("level").asInt()).isEqualTo(Levels.NEWEST);
-    cluster.assertLoadGoesOn();
   }
 
   private void assertEndsWholeAndRefuses(Release old) throws Exception {

@@ -28,6 +28,7 @@ final class TransactionsAndLevel implements AutoCloseable {
     clients =
         List.of(
             FlotillaClient.builder(cluster.grpcAddress(1))
+                .secretFile(cluster.config().secretFile())
                 .timeout(UpgradedCluster.PATIENCE)
                 .connect(),
             FlotillaClient.builder(url).token(token).timeout(UpgradedCluster.PATIENCE).connect());

@@ -175,7 +175,10 @@ final class RouteCall<A extends GroupAnswer> {
         router.events.leaderCacheMiss(group.id);
       }
       group.finder.find(() -> {
-        if (isAt(atStep)) {
+        String refusal = group.finder.refusal();
+        if (!refusal.isEmpty()) {
+          fail(atStep, FailureCode.FORBIDDEN, refusal);
+        } else if (isAt(atStep)) {
           proceed(atStep, false);
         }
       });
@@ -317,6 +320,10 @@ final class RouteCall<A extends GroupAnswer> {
           fail(sent, FailureCode.TIMEOUT, "the node had no time left for the request");
       case ERROR_CODE_TOO_LARGE -> fail(sent, FailureCode.TOO_LARGE, reply.getMessage());
       case ERROR_CODE_MALFORMED -> fail(sent, FailureCode.INTERNAL, reply.getMessage());
+      case ERROR_CODE_UNAUTHENTICATED -> {
+        router.leaders.forget(group.id, from);
+        fail(sent, FailureCode.FORBIDDEN, reply.getMessage());
+      }
       case ERROR_CODE_DISK_FULL ->
           fail(sent, FailureCode.UNAVAILABLE, "the leader's disk is full", new Cause.DiskFull());
       case ERROR_CODE_UNKNOWN_GROUP, ERROR_CODE_REPLICA_FAILED -> {

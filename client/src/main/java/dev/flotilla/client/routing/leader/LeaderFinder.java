@@ -64,6 +64,7 @@ public final class LeaderFinder {
   /** Why the last round found no leader, or empty for an ordinary cause such as an election. */
   private volatile String failureCause = "";
 
+  private volatile String refusal = "";
   private volatile boolean termRegressed;
 
   // Guarded by this.
@@ -118,6 +119,11 @@ public final class LeaderFinder {
     return failureCause;
   }
 
+  /** Returns why all members that the last round reached refused this client, or else nothing. */
+  public String refusal() {
+    return refusal;
+  }
+
   /** The pause has jitter, so that balancers that lost one leader do not query in lockstep. */
   private long pauseNanos() {
     return Backoff.jittered(
@@ -129,6 +135,7 @@ public final class LeaderFinder {
     final List<Runnable> waiting = new ArrayList<>();
     private int unanswered;
     private boolean anyReached;
+    private String refused = "";
     private volatile long termAtStart;
 
     void start() {
@@ -169,6 +176,7 @@ public final class LeaderFinder {
           return;
         }
         failureCause = "";
+        refusal = "";
         termRegressed = false;
         Leader leader = new Leader(member.node(), reply.getTerm());
         // The leader may be missing in the known membership.
@@ -185,7 +193,14 @@ public final class LeaderFinder {
       boolean last;
       synchronized (LeaderFinder.this) {
         last = --unanswered == 0;
-        anyReached |= reply.getError() != ErrorCode.ERROR_CODE_UNAVAILABLE;
+        if (reply.getError() == ErrorCode.ERROR_CODE_UNAUTHENTICATED) {
+          refused = reply.getMessage();
+        } else {
+          anyReached |= reply.getError() != ErrorCode.ERROR_CODE_UNAVAILABLE;
+        }
+        if (last) {
+          refusal = anyReached ? "" : refused;
+        }
         if (last && !termRegressed) {
           failureCause = anyReached ? "" : reply.getMessage();
         }
