@@ -7,6 +7,7 @@ import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.InvalidCause;
 import dev.flotilla.proto.kv.v1.Status;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.regex.Matcher;
@@ -24,11 +25,11 @@ public final class UntypedMessages {
   private static final Pattern OPERATION = Pattern.compile("operation (\\d{1,9}): ");
 
   private static final Pattern STARTED = Pattern.compile("\\S+ runs (\\S+) for .*");
-  private static final Map<BackupAction, String> BACKUP_ACTIONS =
-      Map.of(
-          BackupAction.BACKUP_ACTION_CHECKPOINT, "take a checkpoint of ",
-          BackupAction.BACKUP_ACTION_TAKE_LEASE, "take the lease for backups to ",
-          BackupAction.BACKUP_ACTION_RELEASE_LEASE, "release the lease for backups to ");
+  private static final List<Map.Entry<BackupAction, String>> BACKUP_ACTIONS =
+      List.of(
+          Map.entry(BackupAction.BACKUP_ACTION_CHECKPOINT, "take a checkpoint of "),
+          Map.entry(BackupAction.BACKUP_ACTION_TAKE_LEASE, "take the lease for backups to "),
+          Map.entry(BackupAction.BACKUP_ACTION_RELEASE_LEASE, "release the lease for backups to "));
 
   private UntypedMessages() {}
 
@@ -71,9 +72,10 @@ public final class UntypedMessages {
     if (event.getKind() == EventKind.EVENT_KIND_STARTED && started.matches()) {
       typed.setSubject(started.group(1));
     }
-    BACKUP_ACTIONS.forEach((action, start) -> {
+    BACKUP_ACTIONS.forEach(action -> {
+      String start = action.getValue();
       if (message.startsWith(start)) {
-        typed.setBackupAction(action).setSubject(message.substring(start.length()));
+        typed.setBackupAction(action.getKey()).setSubject(message.substring(start.length()));
       }
     });
     return typed.build();

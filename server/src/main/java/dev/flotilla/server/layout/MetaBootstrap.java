@@ -5,6 +5,7 @@ import dev.flotilla.client.meta.MetaTransaction;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
@@ -57,6 +58,10 @@ public final class MetaBootstrap {
   public CompletableFuture<Boolean> restore(ClusterState last) {
     MetaTransaction write = ifEmpty();
     LayoutFile.entriesOf(last).forEach((key, entry) -> write.put(key, entry.value()));
+    if (last.requiresSecret()) {
+      // The users are lost. Nobody gets in until flotilla access recover has made a token.
+      write.put(StateKeys.ACCESS, AccessTable.newBuilder().setEnabled(true).build().toByteString());
+    }
     Command.Builder raise =
         Command.newBuilder()
             .setLevel(Levels.MINIMUM)

@@ -3,6 +3,7 @@ package dev.flotilla.server.layout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateChange;
@@ -10,6 +11,7 @@ import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
+import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.level.Levels;
@@ -22,12 +24,16 @@ import dev.flotilla.server.config.LocalLayout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class MetaBootstrapTest {
   private final InitialClusterState genesis =
@@ -73,19 +79,30 @@ final class MetaBootstrapTest {
     assertThat(founding.bootstrap(genesis, MetaBootstrap.commonLevel(peers)))
         .isCompletedWithValue(true);
 
+    assertThat(ClusterLevel.parseFrom(stored(StateKeys.FEATURE_LEVEL)).getLevel())
+        .isEqualTo(Levels.MINIMUM);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void accessControlStaysOnWhenTheUsersAreLost(boolean wasOn) throws IOException {
+    SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(last.rawEntries().entries());
+    if (wasOn) {
+      entries.put(StateKeys.SECRET_REQUIRED, entries.get(StateKeys.FEATURE_LEVEL));
+    }
+
+    assertThat(founding.restore(ClusterState.of(new MetaCopy(5_000, entries)).orElseThrow()))
+        .isCompletedWithValue(true);
+
+    assertThat(AccessTable.parseFrom(stored(StateKeys.ACCESS)).getEnabled()).isEqualTo(wasOn);
+  }
+
+  private ByteString stored(String key) throws IOException {
     TxnRequest.Builder read = TxnRequest.newBuilder();
-    read.addSuccessBuilder()
-        .getRequestRangeBuilder()
-        .setKey(ByteString.copyFromUtf8(StateKeys.FEATURE_LEVEL));
+    read.addSuccessBuilder().getRequestRangeBuilder().setKey(ByteString.copyFromUtf8(key));
     byte[] result = apply(Command.newBuilder().setTxn(read).build().toByteArray());
-    ByteString stored =
-        CommandResult.parseFrom(result)
-            .getTxn()
-            .getResponses(0)
-            .getResponseRange()
-            .getKvs(0)
-            .getValue();
-    assertThat(ClusterLevel.parseFrom(stored).getLevel()).isEqualTo(Levels.MINIMUM);
+    var found = CommandResult.parseFrom(result).getTxn().getResponses(0).getResponseRange();
+    return found.getKvsCount() == 0 ? ByteString.EMPTY : found.getKvs(0).getValue();
   }
 
   private long revision() throws IOException {

@@ -71,6 +71,7 @@ final class DeterminismTest {
     OUTSIDE.put("dev/flotilla/raft/env/NioDisk", "is the real disk");
     OUTSIDE.put("dev/flotilla/raft/env/NioDiskFile", "is the real disk");
     OUTSIDE.put("dev/flotilla/raft/env/FileTree", "deletes real files");
+    OUTSIDE.put("dev/flotilla/raft/env/AtomicFile", "replaces real files");
     OUTSIDE.put("dev/flotilla/raft/env/SystemClock", "is the real clock");
     OUTSIDE.put("dev/flotilla/raft/env/SystemStreams", "is real chance");
     OUTSIDE.put("dev/flotilla/raft/env/DirectoryLock", "locks a real folder");
@@ -81,6 +82,8 @@ final class DeterminismTest {
     OUTSIDE.put("dev/flotilla/kv/engine/EngineDirectory", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbReclaimer", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbResources", "keeps real files");
+    OUTSIDE.put("dev/flotilla/kv/engine/RocksDbIngestion", "keeps real files");
+    OUTSIDE.put("dev/flotilla/control/secret/SecretServers", "waits for a real cluster");
     OUTSIDE.put("dev/flotilla/client/meta/MetaConnection", "opens real connections");
     for (String client :
         List.of(
@@ -113,6 +116,9 @@ final class DeterminismTest {
     HARMLESS.put(
         "dev/flotilla/redis/lua/vm/LiveMemory refers to java/util/IdentityHashMap",
         "is asked which objects are counted, and never walked");
+    HARMLESS.put(
+        "dev/flotilla/kv/state/WriteBatch refers to java/util/IdentityHashMap",
+        "is asked for a change's earliest value, and never walked");
     for (String key : List.of("pubsub/MessageBatch", "resp/Broadcast")) {
       HARMLESS.put(
           "dev/flotilla/redis/"

@@ -172,7 +172,7 @@ final class MaintenanceMutants {
         of("history-without-floor", Focus.HISTORY_COMPACTION, "it yields as much as cleanup")
             .edit("BackgroundKind", "HISTORY(0.5,", "HISTORY(0,"),
         of("history-ignores-bytes", Focus.MVCC_CLEANUP, "a tick reads megabytes of values")
-            .edit("Compaction", "bytes >= maxBytes", "false"),
+            .edit("Compaction", "bytesLeft <= 0", "false"),
         of("clients-remove-history", Focus.MVCC_CLEANUP, "a client's entry acts as a tick")
             .edit("MvccStateMachine", "!entry.fromClients()", "true"),
         of("history-without-debt", Focus.MVCC_CLEANUP, "writers outpace compaction")
