@@ -180,6 +180,17 @@ groups:
             waits for one.
           runbook_url: docs/operate/runbook.md#flotillaslowfsync
 
+      - alert: FlotillaWriteStall
+        expr: max by (node) (rate(flotilla_state_write_stall_seconds_total[5m])) > 0.1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Writes stall on {{ $labels.node }}.
+          description: >-
+            Writes on {{ $labels.node }} wait for flushes and compactions {{ $value | humanizePercentage }} of the time.
+          runbook_url: docs/operate/runbook.md#flotillawritestall
+
       # Round trip and fsync of a majority: a few milliseconds in one data centre. Raise the threshold between distant sites.
       - alert: FlotillaSlowCommits
         expr: group:flotilla_raft_commit_duration_seconds:p99_rate5m > 0.25

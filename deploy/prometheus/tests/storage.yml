@@ -70,6 +70,28 @@ tests:
                 One in a hundred fsyncs of n1 takes 255ms or longer. Every write waits for one.
               runbook_url: docs/operate/runbook.md#flotillaslowfsync
 
+  - name: writes stall a fifth of the time
+    interval: 15s
+    input_series:
+      - series: flotilla_state_write_stall_seconds_total{job="flotilla-node", instance="n1:8081", node="n1", group="g1"}
+        values: 0+3x80
+      # Short stalls.
+      - series: flotilla_state_write_stall_seconds_total{job="flotilla-node", instance="n2:8081", node="n2", group="g1"}
+        values: 0+1x80
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: FlotillaWriteStall
+      - eval_time: 15m
+        alertname: FlotillaWriteStall
+        exp_alerts:
+          - exp_labels:
+              node: n1
+              severity: warning
+            exp_annotations:
+              summary: Writes stall on n1.
+              description: Writes on n1 wait for flushes and compactions 20% of the time.
+              runbook_url: docs/operate/runbook.md#flotillawritestall
+
   - name: one commit in ten takes half a second, on the current leader
     interval: 15s
     input_series:

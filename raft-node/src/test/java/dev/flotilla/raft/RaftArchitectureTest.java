@@ -18,6 +18,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import dev.flotilla.proto.task.BackgroundKind;
+import dev.flotilla.raft.env.StorageError;
 import org.junit.jupiter.api.Test;
 
 /** Enforces the dependency rules between the packages of this module. */
@@ -226,7 +227,7 @@ final class RaftArchitectureTest {
             resideInAPackage("dev.flotilla.raft.fsm..")
                 .or(resideInAPackage("java.."))
                 .or(resideInAPackage("org.jspecify.."))
-                .or(belongToAnyOf(ByteString.class, BackgroundKind.class)))
+                .or(belongToAnyOf(ByteString.class, BackgroundKind.class, StorageError.class)))
         .check(MODULE);
   }
 }

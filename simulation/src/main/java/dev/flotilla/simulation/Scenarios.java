@@ -12,6 +12,7 @@ import dev.flotilla.simulation.workload.WorkloadPlan;
 import dev.flotilla.simulation.world.ClusterPlan;
 import dev.flotilla.simulation.world.LinkConditions;
 import dev.flotilla.simulation.world.Topology;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -43,6 +44,19 @@ public final class Scenarios {
           };
       int threads = 2 << new SplittableRandom(~seed).nextInt(3);
       return serial.withCluster(serial.cluster().withApplyThreads(threads));
+    }
+    if (profile == Profile.STORAGE) {
+      Scenario base = generate(seed, Math.floorMod(seed, 4) == 0 ? Profile.ELASTIC : Profile.SWARM);
+      FaultPlanner planner =
+          new FaultPlanner(
+              new SplittableRandom(~seed),
+              base.cluster().topology(),
+              FIRST_FAULT_MILLIS,
+              base.faultsEndMillis());
+      return base.withFaults(
+          Stream.concat(base.faults().stream(), planner.generateForEngines().stream())
+              .sorted(Comparator.comparingInt(Fault::atMillis))
+              .toList());
     }
     if (profile == Profile.PLACEMENT) {
       return PlacementScenarios.generate(seed, profile);
@@ -283,6 +297,8 @@ public final class Scenarios {
      * in eight is based on {@link #ELASTIC} instead, and one in eight has many groups.
      */
     PARALLEL(Store.KV, EnumSet.allOf(Fault.Kind.class), /* unreliableLinks= */ true),
+    /** Like {@link #SWARM} or {@link #ELASTIC}, with storage engines that stall and fail. */
+    STORAGE(Store.KV, EnumSet.noneOf(Fault.Kind.class), /* unreliableLinks= */ true),
 
     /**
      * Distant sites (data centers) that are partitioned, slowed and destroyed during transactions

@@ -115,7 +115,9 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
    * are at least {@code scannedPrefix} need fast range scans.
    */
   private KvEngine engine(Host host, String directory, int scannedPrefix) {
-    KvEngine store = new InMemoryEngine(host.disk(), directory, memtableBytes());
+    KvEngine store =
+        new FaultyEngine(
+            host.diskFaults(), () -> new InMemoryEngine(host.disk(), directory, memtableBytes()));
     return scenario.features().contains(Scenario.Feature.WORK_COSTS)
         ? new WorkCosts(host, /* recordNanos= */ 10_000, /* diskReadNanos= */ 500_000)
             .engine(store, flushExecutor(), cacheBytes(), scannedPrefix)

@@ -19,6 +19,7 @@
  *   <li>{@code MVCC} compares the etcd-compatible store with a reference model.
  *   <li>{@code PARALLEL} is the only profile in which a node applies log entries on several
  *       threads, as a real server does.
+ *   <li>{@code STORAGE} makes the storage engines stall and fail.
  *   <li>{@code ELASTIC} and {@code BATCHES} (the same with batched writes) simulate an operator who
  *       changes groups and drains a node, and inject faults at each step of a slot migration. They
  *       check that at most one group serves a slot, that a retry gets the original response in any

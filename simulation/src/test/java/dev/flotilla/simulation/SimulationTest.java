@@ -60,6 +60,11 @@ class SimulationTest {
     run(Profile.PARALLEL, Math.max(8, SEEDS / 40));
   }
 
+  @Test
+  void onlyAFailedDiskStopsANodeWhateverItsEnginesReport() {
+    run(Profile.STORAGE, Math.max(2, SEEDS / 15));
+  }
+
   private static void requireMarks(CoverageMarks marks, Stream<CoverageMark> wanted) {
     if (SEEDS >= SEEDS_FOR_ALL_MARKS) {
       assertThat(marks.hits().keySet())

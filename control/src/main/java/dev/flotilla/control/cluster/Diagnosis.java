@@ -453,6 +453,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
             installation.diskUsage(node.address()),
             Runbook.DISK_FULL);
       }
+      HealthFindings.writeStall(node).ifPresent(findings::add);
       healthFinding.ifPresent(findings::add);
     }
 

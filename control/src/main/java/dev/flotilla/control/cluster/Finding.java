@@ -93,6 +93,8 @@ public record Finding(
     CATCHING_UP("FlotillaFollowerSilent"),
     DISK_FULL("FlotillaDiskFull"),
     SLOW_FSYNC("FlotillaSlowFsync"),
+    /** RocksDB makes writes wait until its flushes and compactions have caught up. */
+    WRITE_STALL("FlotillaWriteStall"),
     /** A slot migration does not finish. */
     MOVE_STUCK("FlotillaMoveStuck"),
     /** A transaction has kept keys locked for too long. */

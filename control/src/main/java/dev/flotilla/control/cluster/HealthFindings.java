@@ -8,6 +8,7 @@ import dev.flotilla.control.cluster.NodeAnswer.Unreachable;
 import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.health.Scores;
 import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.health.v1.Symptom;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,9 @@ final class HealthFindings {
    * than the election timeout.
    */
   private static final long LEADER_CONTACT_MILLIS = 300;
+
+  /** Less time in write stalls, out of 30 seconds, is normal during a bulk load. */
+  private static final long WRITE_STALL_MILLIS = 2_000;
 
   private static final Phrase CPU_REMEDY =
       Phrase.plain("look for a CPU limit, swapping or other busy programs");
@@ -59,6 +63,27 @@ final class HealthFindings {
               summary.sinceMillis()));
     }
     return node.answers() ? checkAbsoluteThresholds(node, isWarm) : Optional.empty();
+  }
+
+  /** Returns a warning if the node's storage engine has lately made writes wait. */
+  static Optional<Finding> writeStall(Node node) {
+    List<String> groups =
+        node.status().getReplicasList().stream()
+            .filter(replica -> replica.getWriteStallMillis() >= WRITE_STALL_MILLIS)
+            .map(ReplicaStatus::getGroupName)
+            .toList();
+    return groups.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new Finding(
+                Severity.WARN,
+                groups,
+                List.of(node.name()),
+                Phrase.of("writes stall, because {its disk does|their disks do} not keep up"),
+                Phrase.of("write more slowly, or give {it a faster disk|them faster disks}"),
+                List.of(),
+                Runbook.WRITE_STALL,
+                0));
   }
 
   /**

@@ -327,6 +327,18 @@ final class DiagnosisTest {
   }
 
   @Test
+  void onlyLongWriteStallsAreNamed() {
+    group(G1, ONE_SLOT, N1, N2, N3);
+    answer(N1, N2, N3);
+    firstReplica(N1).setWriteStallMillis(1_999);
+    firstReplica(N2).setWriteStallMillis(2_000);
+    assertThat(texts())
+        .containsExactly(
+            "n2: writes stall, because its disk does not keep up;"
+                + " write more slowly, or give it a faster disk");
+  }
+
+  @Test
   void dataLossOnAMajoritySuggestsRecoveryInsteadOfStartingNodes() {
     group(G1, ONE_SLOT, N1, N2, N3);
     leads = false;

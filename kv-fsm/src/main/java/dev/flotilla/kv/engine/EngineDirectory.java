@@ -1,5 +1,6 @@
 package dev.flotilla.kv.engine;
 
+import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.FileTree;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -141,13 +142,13 @@ final class EngineDirectory {
 
   static void fsync(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      channel.force(true);
+      DiskFiles.force(channel, /* metadata= */ true);
     }
   }
 
   static void fsyncDirectory(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
+      DiskFiles.force(channel, /* metadata= */ true);
     }
   }
 

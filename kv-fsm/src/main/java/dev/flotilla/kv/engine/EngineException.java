@@ -1,33 +1,27 @@
 package dev.flotilla.kv.engine;
 
+import dev.flotilla.raft.env.StorageError;
 import dev.flotilla.raft.fsm.StateStorageException;
+import org.jspecify.annotations.Nullable;
 
-/** Thrown if the engine's disk has failed or its files are corrupt. The node must stop (H30). */
+/** Thrown if an engine's storage fails. */
 public final class EngineException extends StateStorageException {
   private static final long serialVersionUID = 1L;
 
   public EngineException(String message, Throwable cause) {
-    super(message, cause instanceof EngineException engine && engine.isDamage(), cause);
+    super(message, StorageError.of(cause), cause);
   }
 
   public EngineException(String message) {
-    super(message, /* damage= */ false);
+    super(message, StorageError.DISK_FAILURE, null);
   }
 
-  private EngineException(String message, boolean isCorruption, Throwable cause) {
-    super(message, isCorruption, cause);
-  }
-
-  private EngineException(String message, boolean isCorruption) {
-    super(message, isCorruption);
+  public EngineException(String message, StorageError error, @Nullable Throwable cause) {
+    super(message, error, cause);
   }
 
   /** Returns an exception that reports corrupt stored data. */
   static EngineException damaged(String message) {
-    return new EngineException(message, /* isCorruption= */ true);
-  }
-
-  static EngineException damaged(String message, Throwable cause) {
-    return new EngineException(message, /* isCorruption= */ true, cause);
+    return new EngineException(message, StorageError.DAMAGE, null);
   }
 }

@@ -14,10 +14,11 @@ import org.jspecify.annotations.Nullable;
  * #write}, at or after the last {@link #flush}, and never contains part of a write (H36 in
  * docs/internals/hazards.md). The caller replays lost writes.
  *
- * <p>Every method throws {@link EngineException} if the disk fails, and the engine is unusable
- * afterwards. If the disk is merely full, a write or an install throws {@link
- * dev.flotilla.raft.fsm.NoSpaceException}: nothing has changed, and reads still work. Neither the
- * engine nor the caller may modify arrays that were passed or returned.
+ * <p>Every method throws {@link EngineException} if the storage fails, and the engine is unusable
+ * until it is opened again. A write stall only makes calls wait. If the disk is merely full, a
+ * write or an install throws {@link dev.flotilla.raft.fsm.NoSpaceException}: nothing has changed,
+ * and reads still work. Neither the engine nor the caller may modify arrays that were passed or
+ * returned.
  */
 public interface KvEngine extends AutoCloseable {
   /** The sentinel value of a key that is deleted or known to be absent. Reads never return it. */
@@ -120,7 +121,7 @@ public interface KvEngine extends AutoCloseable {
 
   /** Returns the engine's statistics. May be called from any thread. */
   default Usage usage() {
-    return new Usage(0, /* reclaiming= */ false, 0, WriteStats.NONE);
+    return new Usage(0, /* reclaiming= */ false, 0, WriteStats.NONE, Stalls.NONE);
   }
 
   /**
@@ -130,7 +131,8 @@ public interface KvEngine extends AutoCloseable {
    * @param reclaiming whether the work of {@link #reclaimSpace} is unfinished
    * @param readSteps the number of records and tombstones that reads have visited since startup
    */
-  record Usage(long diskBytes, boolean reclaiming, long readSteps, WriteStats writeStats) {}
+  record Usage(
+      long diskBytes, boolean reclaiming, long readSteps, WriteStats writeStats, Stalls stalls) {}
 
   /**
    * The write statistics since the store was opened or a checkpoint was installed.
@@ -138,10 +140,18 @@ public interface KvEngine extends AutoCloseable {
    * @param receivedBytes the size of the records written to the on-disk store
    * @param writtenBytes the size of the table files that flushes and compactions have produced. The
    *     ratio to {@code receivedBytes} is the write amplification
-   * @param stalls the number of writes that had to wait for a flush or a compaction
    */
-  record WriteStats(long receivedBytes, long writtenBytes, long stalls) {
-    static final WriteStats NONE = new WriteStats(0, 0, 0);
+  record WriteStats(long receivedBytes, long writtenBytes) {
+    static final WriteStats NONE = new WriteStats(0, 0);
+  }
+
+  /**
+   * The times that a write had to wait for a flush or a compaction, the present one included.
+   *
+   * @param recentNanos the part of {@code totalNanos} in the last 30 seconds
+   */
+  record Stalls(long count, long totalNanos, long recentNanos) {
+    static final Stalls NONE = new Stalls(0, 0, 0);
   }
 
   /** Applies all operations atomically. */

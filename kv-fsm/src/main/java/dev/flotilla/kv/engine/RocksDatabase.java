@@ -208,12 +208,16 @@ final class RocksDatabase implements AutoCloseable {
 
   /** Lets later writes go on during the flush, unless the previous flush is still running. */
   void flushAsync(Runnable onDurable) throws RocksDBException {
-    pollFlush();
-    if (flushCallback != null) {
+    if (isFlushing()) {
       flush();
     }
     db.flush(asyncFlushOptions);
     flushCallback = onDurable;
+  }
+
+  boolean isFlushing() throws RocksDBException {
+    pollFlush();
+    return flushCallback != null;
   }
 
   /** RocksDB counts a memtable as immutable until its table is in the synced manifest. */
@@ -223,6 +227,17 @@ final class RocksDatabase implements AutoCloseable {
       onDurable.run();
       flushCallback = null;
     }
+  }
+
+  /**
+   * Returns whether a stall cannot end before space is freed. After a compaction has filled the
+   * disk, RocksDB starts none that does not fit, and reports only the resulting stall.
+   */
+  boolean lacksSpaceToCompact() throws RocksDBException {
+    return db.getLongProperty("rocksdb.background-errors") > 0
+        && db.getLongProperty("rocksdb.num-running-compactions") == 0
+        && db.getLongProperty("rocksdb.num-running-flushes") == 0
+        && !reclaimer.hasRoom();
   }
 
   void checkpoint(Path directory) throws RocksDBException {

@@ -1,9 +1,8 @@
 package dev.flotilla.kv.engine;
 
 import dev.flotilla.kv.engine.KvEngine.KvWrites;
-import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.env.FileTree;
-import dev.flotilla.raft.env.SystemError;
+import dev.flotilla.raft.env.StorageError;
 import dev.flotilla.raft.fsm.NoSpaceException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +19,6 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
-import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
@@ -54,9 +52,11 @@ public final class RocksDbEngine implements KvEngine {
   private final Path root;
   private final String directory;
   private final RocksDbResources resources;
+  private final boolean mayLog;
   private final EngineDirectory generations;
   private final int staggerIndex;
-  private final boolean mayLog;
+  private final WriteStalls stalls = new WriteStalls(System::nanoTime);
+  private final RocksDbSpaceProbe spaceProbe;
   private volatile RocksDatabase database;
   private long skippedTombstones;
   private boolean closed;
@@ -97,6 +97,11 @@ public final class RocksDbEngine implements KvEngine {
     this.root = root;
     this.directory = directory;
     this.resources = resources;
+    spaceProbe =
+        new RocksDbSpaceProbe(
+            root.resolve(directory).resolve("probe"),
+            resources.options().memtableBytesPerEngine(),
+            System::nanoTime);
     try {
       generations = new EngineDirectory(root.resolve(directory));
       Path active = generations.active();
@@ -226,7 +231,11 @@ public final class RocksDbEngine implements KvEngine {
     RocksDbReclaimer reclaimer = database.reclaimer;
     // This class does not count read steps (0). A caching engine that wraps it supplies them.
     return new Usage(
-        reclaimer.diskBytes(), reclaimer.isCompactionRequested(), 0, reclaimer.writeStats());
+        reclaimer.diskBytes(),
+        reclaimer.isCompactionRequested(),
+        0,
+        reclaimer.writeStats(),
+        stalls.stats());
   }
 
   @Override
@@ -239,14 +248,13 @@ public final class RocksDbEngine implements KvEngine {
     try (WriteBatch target = new WriteBatch()) {
       writes.replay((key, value) -> add(target, key, value));
       long records = Math.max(target.count(), writes.mergedWrites());
-      writeWhenPossible(target, database.nextWriteOptions(mayLog, records, target.getDataSize()));
+      WriteOptions options = database.nextWriteOptions(mayLog, records, target.getDataSize());
+      callAfterStall(() -> database.db.write(options, target));
+      spaceProbe.onWritten();
       writeCount.incrementAndGet();
       database.reclaimer.recordWrite(target.getDataSize(), writes.newBytes());
     } catch (RocksDBException e) {
-      if (isOutOfSpace(e)) {
-        throw new NoSpaceException("no room to write (store " + directory + ")", e);
-      }
-      throw failed("cannot write", e);
+      throw noSpaceOr(failed("cannot write", e));
     }
   }
 
@@ -267,6 +275,7 @@ public final class RocksDbEngine implements KvEngine {
     try (RocksDbIngestion ingestion = new RocksDbIngestion(database.options, tables)) {
       Files.createDirectories(tables);
       long bytes = ingestion.run(database.db, sorted);
+      spaceProbe.onWritten();
       writeCount.incrementAndGet();
       database.reclaimer.recordWrite(bytes, /* newBytes= */ 0);
     } catch (IOException | RocksDBException e) {
@@ -303,9 +312,13 @@ public final class RocksDbEngine implements KvEngine {
 
   /** For a failure that has changed nothing, so that the caller can try again on a full disk. */
   private RuntimeException noSpaceOr(EngineException failure) {
-    return DiskFullException.isCauseOf(failure)
-        ? new NoSpaceException("no room for a large batch (store " + directory + ")", failure)
-        : failure;
+    if (failure.error() != StorageError.DISK_FULL) {
+      return failure;
+    }
+    return spaceProbe.isRefusalOutdated()
+        ? new EngineException(
+            describe("writes have not resumed after a full disk"), StorageError.TRANSIENT, failure)
+        : new NoSpaceException(describe("no room to write"), failure);
   }
 
   /** Returns whether one of RocksDB's own compactions is due or running. */
@@ -314,40 +327,44 @@ public final class RocksDbEngine implements KvEngine {
         || database.db.getLongProperty("rocksdb.num-running-compactions") > 0;
   }
 
+  private interface Call {
+    void run() throws RocksDBException;
+  }
+
   /** Waits for flushes and compactions to catch up. If one fails, the next attempt throws. */
-  private void writeWhenPossible(WriteBatch target, WriteOptions options) throws RocksDBException {
-    for (boolean first = true; ; first = false) {
-      try {
-        database.db.write(options, target);
-        return;
-      } catch (RocksDBException e) {
-        Status status = e.getStatus();
-        if (status == null || status.getCode() != Status.Code.Incomplete) {
-          throw e;
+  private void callAfterStall(Call call) throws RocksDBException {
+    try {
+      while (true) {
+        try {
+          call.run();
+          return;
+        } catch (RocksDBException e) {
+          if (RocksDbErrors.classify(e) != StorageError.STALL) {
+            throw e;
+          }
+          if (database.lacksSpaceToCompact()) {
+            throw new NoSpaceException(describe("no room to compact"), e);
+          }
         }
+        stalls.begin();
+        expedite();
+        LockSupport.parkNanos(STALL_NANOS);
       }
-      expedite();
-      if (first) {
-        database.reclaimer.recordStall();
-      }
-      LockSupport.parkNanos(STALL_NANOS);
+    } finally {
+      stalls.end();
     }
   }
 
-  /**
-   * Returns whether the disk is full. RocksDB recovers from that automatically: every five seconds
-   * it checks whether the free space can hold its memtables. It does not detect file system quotas.
-   */
-  private static boolean isOutOfSpace(RocksDBException e) {
-    Status status = e.getStatus();
-    return status != null && status.getSubCode() == Status.SubCode.NoSpace;
+  /** For tests. */
+  RocksDatabase database() {
+    return database;
   }
 
   @Override
   public void flush() {
     checkOpen();
     try {
-      database.flush();
+      callAfterStall(database::flush);
     } catch (RocksDBException e) {
       throw failed("cannot flush", e);
     }
@@ -357,7 +374,12 @@ public final class RocksDbEngine implements KvEngine {
   public void flushAsync(Runnable onDurable) {
     checkOpen();
     try {
-      database.flushAsync(onDurable);
+      if (database.isFlushing()) {
+        // This flush waits for the previous one, and the next write for this one.
+        stalls.begin();
+        expedite();
+      }
+      callAfterStall(() -> database.flushAsync(onDurable));
     } catch (RocksDBException e) {
       throw failed("cannot flush", e);
     }
@@ -416,7 +438,7 @@ public final class RocksDbEngine implements KvEngine {
           source,
           next.getFileName());
     } catch (IOException | RocksDBException e) {
-      if (!switching && DiskFullException.isCauseOf(e)) {
+      if (!switching && classify(e) == StorageError.DISK_FULL) {
         throw new NoSpaceException("no room for the checkpoint " + source, e);
       }
       throw failed("cannot install the checkpoint " + source, e);
@@ -470,21 +492,17 @@ public final class RocksDbEngine implements KvEngine {
   }
 
   private EngineException failed(String what, Exception cause) {
-    String message = what + " (store " + directory + ")";
-    return cause instanceof RocksDBException rocks && isCorruption(rocks)
-        ? EngineException.damaged(message, cause)
-        : new EngineException(message, cause);
+    return new EngineException(describe(what), classify(cause), cause);
   }
 
-  /** Returns whether the error is a checksum mismatch or a missing file. */
-  private static boolean isCorruption(RocksDBException cause) {
-    Status status = cause.getStatus();
-    Status.Code code = status == null ? Status.Code.Undefined : status.getCode();
-    String message = cause.getMessage();
-    return code == Status.Code.Corruption
-        || code == Status.Code.NotFound
-        || (message != null
-            && (SystemError.NO_SUCH_FILE.isIn(message) || message.contains("does not exist")));
+  private static StorageError classify(Exception failure) {
+    return failure instanceof RocksDBException rocks
+        ? RocksDbErrors.classify(rocks)
+        : StorageError.of(failure);
+  }
+
+  private String describe(String problem) {
+    return problem + " (store " + directory + ")";
   }
 
   private void checkOpen() {

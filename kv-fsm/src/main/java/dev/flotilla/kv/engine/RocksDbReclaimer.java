@@ -79,7 +79,6 @@ final class RocksDbReclaimer implements AutoCloseable {
 
   private final AtomicLong freedBytes = new AtomicLong();
   private final AtomicLong receivedBytes = new AtomicLong();
-  private final AtomicLong stalls = new AtomicLong();
 
   /** The bytes written since the last full compaction. */
   private final AtomicLong recentBytes = new AtomicLong();
@@ -132,10 +131,6 @@ final class RocksDbReclaimer implements AutoCloseable {
     replacingBytes.addAndGet(Math.max(0, bytes - newBytes));
   }
 
-  void recordStall() {
-    stalls.incrementAndGet();
-  }
-
   void recordFreedBytes(long bytes) {
     freedBytes.addAndGet(bytes);
   }
@@ -165,7 +160,7 @@ final class RocksDbReclaimer implements AutoCloseable {
     try {
       if (!closed.get()) {
         compactIfDue();
-        writeStats = new KvEngine.WriteStats(receivedBytes.get(), writtenBytes(), stalls.get());
+        writeStats = new KvEngine.WriteStats(receivedBytes.get(), writtenBytes());
       }
     } catch (RocksDBException | IOException e) {
       if (!closed.get()) {
@@ -231,7 +226,8 @@ final class RocksDbReclaimer implements AutoCloseable {
     return level0Files >= RocksDatabase.LEVEL_0_STOP / 2;
   }
 
-  private boolean hasRoom() {
+  /** Returns whether any compaction would fit on the disk. */
+  boolean hasRoom() {
     return directory.toFile().getUsableSpace() > diskBytes + 2 * MAX_STEP_BYTES;
   }
 

@@ -301,7 +301,11 @@ public final class WriteBackEngine implements KvEngine {
     boolean isWaiting = !reclaimHandedOver.isDone(); // read first, or a handover could be missed
     Usage below = engine.usage();
     return new Usage(
-        below.diskBytes(), isWaiting || below.reclaiming(), readSteps.sum(), below.writeStats());
+        below.diskBytes(),
+        isWaiting || below.reclaiming(),
+        readSteps.sum(),
+        below.writeStats(),
+        below.stalls());
   }
 
   @Override

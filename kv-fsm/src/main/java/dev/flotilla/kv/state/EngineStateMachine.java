@@ -283,6 +283,11 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   }
 
   @Override
+  public final long recentStallMillis() {
+    return engine.usage().stalls().recentNanos() / 1_000_000;
+  }
+
+  @Override
   public final long clockMillis() {
     return state.clockMillis();
   }

@@ -16,6 +16,7 @@ import dev.flotilla.text.Booleans;
 import dev.flotilla.text.InvalidValueException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -25,9 +26,9 @@ final class ServerStartup {
   private ServerStartup() {}
 
   /**
-   * Starts logging, loads native libraries, warns about unknown environment variables and a
-   * world-readable directory, and installs signal handlers. FLOTILLA_LOG_LEVEL overrides the
-   * default log level INFO.
+   * Starts logging, loads native libraries, warns about unknown environment variables, makes old
+   * logs private, and installs signal handlers. FLOTILLA_LOG_LEVEL overrides the default log level
+   * INFO.
    *
    * @param directory the directory that the process writes to
    * @param overrides the flags and environment variables that override the cluster's configuration
@@ -61,13 +62,10 @@ final class ServerStartup {
     for (String variable : overrides.unusedVariables()) {
       terminal.printErr("warning: " + variable + " names no key of the cluster file");
     }
-    if (!supervised && PrivateDirectory.isWorldAccessible(directory)) {
-      terminal.printErr(
-          "warning: every user of this machine can read "
-              + directory
-              + "; close it with: chmod o-rwx "
-              + directory);
-    }
+    // "flotilla up" names its logs differently with and without --processes.
+    List<String> logNames = new ArrayList<>(List.of(logName, "flotilla", "supervisor", "balancer"));
+    cluster.nodes().forEach(node -> logNames.add(node.name()));
+    PrivateDirectory.tightenLogs(cluster.logDirectory(), logNames);
     if (StartScript.path() != null) {
       OutOfMemory.exitWhenThrashing();
     }

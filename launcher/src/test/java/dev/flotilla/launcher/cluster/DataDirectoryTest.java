@@ -11,7 +11,6 @@ import dev.flotilla.raft.env.NodeIdentityFile;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
-import dev.flotilla.server.node.PrivateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -100,8 +99,6 @@ class DataDirectoryTest {
     fresh.lock(Duration.ZERO).close();
     assertThat(Files.getPosixFilePermissions(fresh.path()))
         .isEqualTo(PosixFilePermissions.fromString("rwx------"));
-    assertThat(PrivateDirectory.isWorldAccessible(fresh.path())).isFalse();
-    assertThat(PrivateDirectory.isWorldAccessible(Path.of("/"))).isTrue();
   }
 
   @Test

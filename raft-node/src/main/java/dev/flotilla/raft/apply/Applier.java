@@ -8,6 +8,7 @@ import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.core.Entry;
 import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.env.DiskFullException;
+import dev.flotilla.raft.env.StorageError;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.NoSpaceException;
@@ -41,6 +42,7 @@ import org.slf4j.LoggerFactory;
  * <p>A state machine that throws is never called again, and its replica stops; other groups
  * continue (hazard H30). A failed disk or damaged files stop the whole node, because all groups
  * share the disk. When the disk is full, the work is kept and retried; queries are still answered.
+ * After another temporary {@link StorageError}, the replica is reopened.
  */
 public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   private static final Logger log = LoggerFactory.getLogger(Applier.class);
@@ -500,11 +502,14 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     handle.failure = "state machine failed " + operation + ": " + cause;
     boolean storage =
         cause instanceof StateStorageException || cause instanceof UncheckedIOException;
+    StorageError error = StorageError.of(cause);
     log.error(
-        "{}: state machine failed {}; {} stops",
+        "{}: state machine failed {}; {}",
         handle.name,
         operation,
-        storage ? "the node" : "its replica",
+        !storage
+            ? "its replica stops"
+            : error.isTemporary() ? "its replica is reopened" : "the node stops",
         cause);
     handle.takeQueries().forEach(query -> queries.refuse(query.calls()));
     for (ApplierWork work : handle.blocked.takeAll()) {
@@ -512,9 +517,10 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
         refuseProposals(apply.proposals());
       }
     }
-    if (storage) {
-      int damaged =
-          cause instanceof StateStorageException state && state.isDamage() ? handle.group : 0;
+    if (storage && error.isTemporary()) {
+      listener.onEvent(new ApplyEvent.ReopenNeeded(handle.group));
+    } else if (storage) {
+      int damaged = error == StorageError.DAMAGE ? handle.group : 0;
       listener.onEvent(
           new ApplyEvent.StorageFailed(handle.name + ": " + operation, damaged, cause));
     } else {

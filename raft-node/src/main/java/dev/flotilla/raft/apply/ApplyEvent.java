@@ -64,6 +64,9 @@ public sealed interface ApplyEvent {
   /** The state machine threw an exception, so its replica must stop (hazard H30). */
   record MachineFailed(int group, String reason, Throwable cause) implements OfReplica {}
 
+  /** A temporary storage error has left the state machine unusable until it is opened again. */
+  record ReopenNeeded(int group) implements ApplyEvent {}
+
   /** The disk failed, so the node must stop. {@code damagedGroup} is 0 if no state is damaged. */
   record StorageFailed(String operation, int damagedGroup, Throwable cause) implements ApplyEvent {}
 

@@ -4,8 +4,7 @@ import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.Disk;
-import dev.flotilla.raft.env.DiskFullException;
-import dev.flotilla.raft.fsm.StateStorageException;
+import dev.flotilla.raft.env.StorageError;
 import dev.flotilla.raft.snapshot.SnapshotDamagedException;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
 import dev.flotilla.raft.snapshot.SnapshotStore;
@@ -100,10 +99,10 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
       finish.run();
       return true;
     } catch (RuntimeException e) {
-      if (e instanceof CancellationException || DiskFullException.isCauseOf(e)) {
+      if (e instanceof CancellationException || StorageError.of(e).isTemporary()) {
         listener.onEvent(new ApplyEvent.SnapshotFailed(group, "not written: " + e.getMessage()));
       } else {
-        int damaged = e instanceof StateStorageException state && state.isDamage() ? group : 0;
+        int damaged = StorageError.of(e) == StorageError.DAMAGE ? group : 0;
         listener.onEvent(new ApplyEvent.StorageFailed("writing a checkpoint", damaged, e));
       }
       return false;
@@ -224,9 +223,9 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     listener.onEvent(new ApplyEvent.SnapshotFailed(group, "not stored: " + failure.getMessage()));
   }
 
-  /** A full disk and a damaged snapshot are tolerated; any other failure stops the node. */
+  /** Temporary errors and a damaged snapshot are tolerated; any other failure stops the node. */
   private static void throwIfDiskFailed(IOException failure) {
-    if (!(failure instanceof SnapshotDamagedException) && !DiskFullException.isCauseOf(failure)) {
+    if (!(failure instanceof SnapshotDamagedException) && !StorageError.of(failure).isTemporary()) {
       throw new UncheckedIOException(failure);
     }
   }

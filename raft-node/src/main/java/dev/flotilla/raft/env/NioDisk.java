@@ -1,5 +1,7 @@
 package dev.flotilla.raft.env;
 
+import static dev.flotilla.raft.env.TransientErrors.RETRY;
+
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -15,11 +17,12 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
  * A {@link Disk} backed by a directory of the local file system. Each file may be used by one
- * thread at a time.
+ * thread at a time. An operation waits while it fails with a {@link StorageError#TRANSIENT} error.
  *
  * <p>Threads that use this class must never be interrupted: an interrupt closes the channel for all
  * its users, and the log cannot continue after that (hazard H38 in docs/internals/hazards.md).
@@ -56,28 +59,45 @@ public final class NioDisk implements Disk {
     if (Files.isDirectory(file)) {
       throw new IOException(path + " is a folder");
     }
-    FileChannel channel =
+    Set<StandardOpenOption> options =
         switch (mode) {
-          case READ -> FileChannel.open(file, StandardOpenOption.READ);
-          case READ_WRITE ->
-              FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
+          case READ -> Set.of(StandardOpenOption.READ);
+          case READ_WRITE -> Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE);
           case CREATE_NEW ->
-              FileChannel.open(
-                  file,
-                  StandardOpenOption.READ,
-                  StandardOpenOption.WRITE,
-                  StandardOpenOption.CREATE_NEW);
+              Set.of(
+                  StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
         };
-    return new NioDiskFile(channel);
+    return new NioDiskFile(RETRY.call(() -> FileChannel.open(file, options)));
   }
 
   @Override
-  public boolean exists(String path) {
-    return Files.exists(resolve(path));
+  public boolean exists(String path) throws IOException {
+    Path file = resolve(path);
+    return RETRY.call(() -> exists(file));
+  }
+
+  /** {@link Files#exists} takes any error for a missing file, which would look like lost data. */
+  private static boolean exists(Path file) throws IOException {
+    try {
+      file.getFileSystem().provider().checkAccess(file);
+      return true;
+    } catch (NoSuchFileException e) {
+      return false;
+    } catch (IOException e) {
+      Path parent = file.getParent();
+      if (parent != null && Files.isRegularFile(parent)) {
+        return false;
+      }
+      throw e;
+    }
   }
 
   @Override
   public List<String> list(String directory) throws IOException {
+    return RETRY.call(() -> listOnce(directory));
+  }
+
+  private List<String> listOnce(String directory) throws IOException {
     try (Stream<Path> names = Files.list(resolve(directory))) {
       return names.map(path -> String.valueOf(path.getFileName())).sorted().toList();
     } catch (NoSuchFileException e) {
@@ -101,13 +121,13 @@ public final class NioDisk implements Disk {
     if (Files.isDirectory(source) && Files.exists(target)) {
       throw new FileAlreadyExistsException(to);
     }
-    Files.move(source, target, StandardCopyOption.ATOMIC_MOVE);
+    var _ = RETRY.call(() -> Files.move(source, target, StandardCopyOption.ATOMIC_MOVE));
   }
 
   @Override
   public void delete(String path) throws IOException {
     try {
-      Files.deleteIfExists(resolveBelowRoot(path));
+      var _ = RETRY.call(() -> Files.deleteIfExists(resolveBelowRoot(path)));
     } catch (DirectoryNotEmptyException e) {
       throw new IOException(path + " is not empty", e);
     }
@@ -115,7 +135,12 @@ public final class NioDisk implements Disk {
 
   @Override
   public void deleteRecursively(String directory) throws IOException {
-    FileTree.delete(resolveBelowRoot(directory));
+    Path tree = resolveBelowRoot(directory);
+    var _ =
+        RETRY.call(() -> {
+          FileTree.delete(tree);
+          return tree;
+        });
   }
 
   @Override
@@ -125,7 +150,10 @@ public final class NioDisk implements Disk {
 
   @Override
   public long usableBytes() throws IOException {
-    return Files.getFileStore(root).getUsableSpace();
+    // A FileStore reads the mount table, for which a file descriptor may be lacking. So it is only
+    // asked to tell a full disk from an error.
+    long usable = root.toFile().getUsableSpace();
+    return usable > 0 ? usable : Files.getFileStore(root).getUsableSpace();
   }
 
   @Override
@@ -155,7 +183,7 @@ public final class NioDisk implements Disk {
     }
     for (Path dir : missing) {
       try {
-        Files.createDirectory(dir);
+        var _ = RETRY.call(() -> Files.createDirectory(dir));
       } catch (FileAlreadyExistsException e) {
         // Another node of this process may have created the common parent meanwhile.
         if (!Files.isDirectory(dir)) {
@@ -174,8 +202,8 @@ public final class NioDisk implements Disk {
     if (!Files.isDirectory(directory)) {
       throw new FileNotFoundException(directory + " is not a folder");
     }
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
+    try (FileChannel channel = RETRY.call(() -> FileChannel.open(directory))) {
+      DiskFiles.force(channel, /* metadata= */ true);
     }
   }
 }

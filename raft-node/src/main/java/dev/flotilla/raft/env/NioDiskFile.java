@@ -16,7 +16,7 @@ final class NioDiskFile implements DiskFile {
   public int read(long position, ByteBuffer into) throws IOException {
     int total = 0;
     while (into.hasRemaining()) {
-      int read = channel.read(into, position + total);
+      int read = readOnce(position + total, into);
       if (read < 0) {
         break;
       }
@@ -29,14 +29,22 @@ final class NioDiskFile implements DiskFile {
   public void write(long position, ByteBuffer from) throws IOException {
     long at = position;
     while (from.hasRemaining()) {
-      at += channel.write(from, at);
+      at += writeOnce(at, from);
     }
   }
 
   /** Calls fdatasync, which writes the file system's journal only if the size has changed. */
   @Override
   public void sync() throws IOException {
-    channel.force(false);
+    DiskFiles.force(channel, /* metadata= */ false);
+  }
+
+  private int readOnce(long position, ByteBuffer into) throws IOException {
+    return TransientErrors.RETRY.call(() -> channel.read(into, position));
+  }
+
+  private int writeOnce(long position, ByteBuffer from) throws IOException {
+    return TransientErrors.RETRY.call(() -> channel.write(from, position));
   }
 
   @Override
@@ -46,7 +54,7 @@ final class NioDiskFile implements DiskFile {
 
   @Override
   public void truncate(long size) throws IOException {
-    channel.truncate(size);
+    var _ = TransientErrors.RETRY.call(() -> channel.truncate(size));
   }
 
   @Override

@@ -22,6 +22,11 @@ import org.slf4j.LoggerFactory;
  */
 public enum SystemError {
   NO_SUCH_FILE("No such file or directory", 2, 2),
+  INTERRUPTED("Interrupted system call", 4, 4),
+  TRY_AGAIN("Resource temporarily unavailable", 11, 35),
+  NO_MEMORY("Cannot allocate memory", 12, 12),
+  TOO_MANY_FILES_IN_SYSTEM("Too many open files in system", 23, 23),
+  TOO_MANY_FILES("Too many open files", 24, 24),
   NO_SPACE("No space left on device", 28, 28),
   QUOTA_EXCEEDED("Disk quota exceeded", 122, 69),
   ADDRESS_IN_USE("Address already in use", 98, 48);

@@ -1,5 +1,8 @@
 package dev.flotilla.raft.fsm;
 
+import dev.flotilla.raft.env.StorageError;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Thrown by a state machine when the disk is full. The state is unchanged and can be read, and the
  * same call succeeds once space is available.
@@ -7,7 +10,7 @@ package dev.flotilla.raft.fsm;
 public final class NoSpaceException extends StateStorageException {
   private static final long serialVersionUID = 1L;
 
-  public NoSpaceException(String message, Throwable cause) {
-    super(message, /* damage= */ false, cause);
+  public NoSpaceException(String message, @Nullable Throwable cause) {
+    super(message, StorageError.DISK_FULL, cause);
   }
 }

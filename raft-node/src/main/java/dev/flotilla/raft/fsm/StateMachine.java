@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>{@link NoSpaceException}: the disk is full. The call is repeated later.
- *   <li>{@link StateStorageException}: the disk failed, and the process ends. If the state is
- *       damaged, the next start sets it aside and opens the state machine in an empty directory.
+ *   <li>{@link StateStorageException}: after a temporary error, the node closes the state machine
+ *       and opens it again. Otherwise the process ends. If the state is damaged, the next start
+ *       sets it aside and opens the state machine in an empty directory.
  *   <li>Any other: a fault of the replica, which stops (hazard H30 in docs/internals/hazards.md).
  * </ul>
  */
@@ -182,6 +183,14 @@ public interface StateMachine extends AutoCloseable {
   /** Returns the size of the state, for monitoring. May be called from any thread. */
   default Size size() {
     return new Size(0, 0);
+  }
+
+  /**
+   * Returns how long the storage has made writes wait in the last 30 seconds. May be called from
+   * any thread.
+   */
+  default long recentStallMillis() {
+    return 0;
   }
 
   /** The number of a state's keys or items, and their bytes without history and overhead. */

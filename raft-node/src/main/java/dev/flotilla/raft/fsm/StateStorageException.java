@@ -1,24 +1,35 @@
 package dev.flotilla.raft.fsm;
 
+import dev.flotilla.raft.env.StorageError;
+import org.jspecify.annotations.Nullable;
+
 /**
- * Thrown when the disk under a state machine failed, or the data on it is damaged. The state
- * machine's logic is not at fault. The process cannot continue, except after a {@link
- * NoSpaceException}.
+ * Thrown when the storage under a state machine fails. The state machine's logic is not at fault,
+ * and the {@linkplain #error kind of error} decides what the node does. The state machine must not
+ * be used again, except after a {@link NoSpaceException}.
  */
-public class StateStorageException extends RuntimeException {
+public class StateStorageException extends RuntimeException implements StorageError.Classified {
   private static final long serialVersionUID = 1L;
 
-  private final boolean damage;
+  private final StorageError error;
 
   /** Creates an exception. For {@code damage}, see {@link #isDamage}. */
   public StateStorageException(String message, boolean damage) {
-    super(message);
-    this.damage = damage;
+    this(message, damage ? StorageError.DAMAGE : StorageError.DISK_FAILURE, null);
   }
 
   public StateStorageException(String message, boolean damage, Throwable cause) {
+    this(message, damage ? StorageError.DAMAGE : StorageError.of(cause), cause);
+  }
+
+  public StateStorageException(String message, StorageError error, @Nullable Throwable cause) {
     super(message, cause);
-    this.damage = damage;
+    this.error = error;
+  }
+
+  @Override
+  public final StorageError error() {
+    return error;
   }
 
   /**
@@ -27,6 +38,6 @@ public class StateStorageException extends RuntimeException {
    * readable again later.
    */
   public final boolean isDamage() {
-    return damage;
+    return error == StorageError.DAMAGE;
   }
 }

@@ -16,6 +16,14 @@ public interface BackgroundWork {
   /** Called by a task to leave the disk to others for a few milliseconds. May return at once. */
   default void pause() {}
 
+  /**
+   * Called by the log's writer on a full disk. Waits for a moment and returns true, or returns
+   * false if nobody can free space meanwhile.
+   */
+  default boolean awaitSpace() {
+    return false;
+  }
+
   /** Submits a task that may be delayed for as long as no ordinary task waits behind it. */
   default void submitDeletion(Runnable task) {
     submit(task);

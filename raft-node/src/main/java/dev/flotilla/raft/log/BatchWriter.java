@@ -209,7 +209,7 @@ final class BatchWriter {
    */
   void sync() throws IOException {
     if (buffer.position() > LogFormat.BATCH_HEADER_BYTES) {
-      writeBatch();
+      writeBatch(/* mayWait= */ true);
     }
     segment.file.sync();
     syncedBelow = nextBatch;
@@ -230,7 +230,7 @@ final class BatchWriter {
    * makes that batch durable.
    */
   void seal() throws IOException {
-    writeBatch();
+    writeBatch(/* mayWait= */ false);
   }
 
   /** Returns the write buffer if it still holds the location, else null. */
@@ -248,7 +248,7 @@ final class BatchWriter {
   private void ensureCapacity(int bytes) throws IOException {
     boolean empty = buffer.position() == LogFormat.BATCH_HEADER_BYTES;
     if (maySplit && !empty && buffer.position() + (long) bytes > maxBufferBytes) {
-      writeBatch();
+      writeBatch(/* mayWait= */ true);
     }
     long needed = LogFormat.align(buffer.position() + (long) bytes);
     if (needed > buffer.capacity()) {
@@ -262,7 +262,7 @@ final class BatchWriter {
     }
   }
 
-  private void writeBatch() throws IOException {
+  private void writeBatch(boolean mayWait) throws IOException {
     int end = buffer.position();
     buffer.putInt(0, LogFormat.BATCH_MAGIC);
     buffer.putLong(8, segment.sequence);
@@ -278,7 +278,7 @@ final class BatchWriter {
     }
     buffer.flip();
     try {
-      append();
+      append(mayWait);
     } catch (IOException e) {
       buffer.limit(buffer.capacity()).position(end);
       throw e;
@@ -290,16 +290,21 @@ final class BatchWriter {
     buffer.clear().position(LogFormat.BATCH_HEADER_BYTES);
   }
 
-  private void append() throws IOException {
-    try {
-      segment.append(buffer, zeroFillBytes);
-    } catch (IOException e) {
-      if (!reserved.release(e)) {
-        throw e;
+  private void append(boolean mayWait) throws IOException {
+    for (boolean hasWaited = false; ; ) {
+      try {
+        segment.append(buffer, zeroFillBytes);
+        return;
+      } catch (IOException e) {
+        if (!reserved.release(e)) {
+          if (!mayWait || !reserved.awaitSpace(e, !hasWaited)) {
+            throw e;
+          }
+          hasWaited = true;
+        }
+        // Bytes after the segment's end are ignored, so the batch goes to the same place again.
+        buffer.rewind();
       }
-      // Bytes after the segment's end are ignored, so the batch is written to the same place again.
-      buffer.rewind();
-      segment.append(buffer, zeroFillBytes);
     }
   }
 

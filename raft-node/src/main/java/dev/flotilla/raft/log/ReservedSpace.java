@@ -35,6 +35,8 @@ final class ReservedSpace {
   /** How often the space was released, which may happen while the file is being created. */
   private final AtomicInteger releases = new AtomicInteger();
 
+  private boolean isRequested;
+
   ReservedSpace(Disk disk, String directory, WalOptions options, BackgroundWork background) {
     this.disk = disk;
     this.path = directory + SUFFIX;
@@ -44,6 +46,7 @@ final class ReservedSpace {
 
   /** Enables the ballast file and starts creating it. Until then, {@link #reserve} does nothing. */
   void request() {
+    isRequested = true;
     skipCreation.set(false);
     reserve();
   }
@@ -86,6 +89,21 @@ final class ReservedSpace {
       throw e;
     }
     return true;
+  }
+
+  /**
+   * Pauses a write that has found the disk full although the space is released, as happens under a
+   * quota, which the free space does not show. Returns whether to repeat the write. The node is
+   * silent meanwhile, as if its disk hung. A node that is still starting fails instead.
+   */
+  boolean awaitSpace(IOException failure, boolean isFirstWait) {
+    if (!isRequested || !DiskFullException.isCauseOf(failure)) {
+      return false;
+    }
+    if (isFirstWait) {
+      LOG.error("disk full: the node stands still until its log has space: {}", failure.toString());
+    }
+    return background.awaitSpace();
   }
 
   /** Releases the space, or returns false if the disk was not full or nothing was reserved. */

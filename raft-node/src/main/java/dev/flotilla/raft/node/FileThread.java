@@ -9,6 +9,8 @@ public final class FileThread implements BackgroundWork, AutoCloseable {
   private static final long JOIN_MILLIS = 5_000;
   private static final long PAUSE_NANOS = 10_000_000L;
 
+  private static final long SPACE_POLL_NANOS = 100_000_000L;
+
   private final FileTasks tasks;
   private final PollingThread thread;
 
@@ -27,6 +29,12 @@ public final class FileThread implements BackgroundWork, AutoCloseable {
   @Override
   public void pause() {
     thread.pause(PAUSE_NANOS);
+  }
+
+  @Override
+  public boolean awaitSpace() {
+    thread.pause(SPACE_POLL_NANOS);
+    return true;
   }
 
   @Override

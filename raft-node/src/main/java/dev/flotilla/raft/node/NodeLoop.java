@@ -148,6 +148,7 @@ public final class NodeLoop {
       checkDisk();
       input.applyEvents.forEach(this::handle);
       handleEvents();
+      replicaSet.retryReopening();
       input.peers.forEach(this::receive);
       activeReplicas.addDue(context.nowNanos);
       activeReplicas.forEach(Replica::tick);
@@ -207,6 +208,7 @@ public final class NodeLoop {
           replica(replicaEvent.group()).handle(replicaEvent);
         }
       }
+      case ApplyEvent.ReopenNeeded needed -> replicaSet.reopen(needed.group());
       case ApplyEvent.StorageFailed failed -> {
         if (replicas.containsKey(failed.damagedGroup())) {
           replica(failed.damagedGroup()).directory.markStateDamaged();
@@ -454,6 +456,7 @@ public final class NodeLoop {
     }
     deadline = Math.min(deadline, transfers.nextDeadlineNanos());
     deadline = Math.min(deadline, membershipChanges.nextDeadlineNanos());
+    deadline = Math.min(deadline, replicaSet.nextDeadlineNanos());
     if (context.anyWaitsToApply()) {
       deadline = Math.min(deadline, context.nowNanos + MEMORY_RETRY_NANOS);
     }

@@ -5,7 +5,7 @@ import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.apply.ApplierWork;
 import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.env.Disk;
-import dev.flotilla.raft.env.DiskFullException;
+import dev.flotilla.raft.env.StorageError;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.raft.log.LogDamagedException;
 import dev.flotilla.raft.log.ReplicaDamagedException;
@@ -50,6 +50,8 @@ import org.slf4j.LoggerFactory;
 final class ReplicaSet {
   private static final Logger log = LoggerFactory.getLogger(ReplicaSet.class);
 
+  private static final long REOPEN_PAUSE_NANOS = 1_000_000_000L;
+
   private interface Step {
     void run() throws IOException;
   }
@@ -78,6 +80,11 @@ final class ReplicaSet {
 
   private final Map<Integer, ReplicaOpening> openings = new TreeMap<>();
 
+  /** The replicas that a temporary storage error has closed, and that are not open again yet. */
+  private final SortedMap<Integer, ReplicaSpec> toReopen = new TreeMap<>();
+
+  private long reopenNanos;
+
   private final ArrayDeque<Runnable> whenDurable = new ArrayDeque<>();
 
   /**
@@ -98,6 +105,7 @@ final class ReplicaSet {
     this.opener = opener;
     this.membershipChanges = new MembershipChanges(context);
     this.peers = new PeerSet(context.options.node(), context.addresses, context.env.transport());
+    reopenNanos = context.nowNanos;
     storedGroups.addAll(onDisk);
     storedGroups.addAll(wal.groups());
   }
@@ -111,6 +119,7 @@ final class ReplicaSet {
     open.put(group, opened);
     context.activeReplicas.reset(open.values());
     specs.put(group, spec);
+    toReopen.remove(group);
     if (replica.log().hardState().term() > 0) {
       hasHistory = true;
     }
@@ -144,6 +153,31 @@ final class ReplicaSet {
     } else {
       prepare(spec);
     }
+  }
+
+  /**
+   * Closes a replica, and opens it again from its files. To its group that is a restart of the
+   * node, but the node's other replicas go on.
+   */
+  void reopen(int group) {
+    ReplicaSpec spec = specs.get(group);
+    if (spec != null) {
+      toReopen.put(group, spec);
+      pendingOperations.put(group, new CompletableFuture<>());
+      close(group, () -> succeed(group));
+    }
+  }
+
+  /** The pause between attempts also paces a replica that opens and then fails at once. */
+  void retryReopening() {
+    if (!toReopen.isEmpty() && context.nowNanos - reopenNanos >= 0) {
+      reopenNanos = context.nowNanos + REOPEN_PAUSE_NANOS;
+      toReopen.values().forEach(spec -> open(spec, new CompletableFuture<>()));
+    }
+  }
+
+  long nextDeadlineNanos() {
+    return toReopen.isEmpty() ? Long.MAX_VALUE : reopenNanos;
   }
 
   /** Creates a replica from the group's seed, unless the node has one with entries. */
@@ -307,6 +341,7 @@ final class ReplicaSet {
   /** Deletes a group's data. A marker in {@link Tombstones} lets a restart finish that. */
   private void erase(int group, Step then) {
     Disk disk = context.env.disk();
+    toReopen.remove(group);
     partlyDeleted.add(group);
     Step erased =
         () -> {
@@ -371,7 +406,9 @@ final class ReplicaSet {
             || cause instanceof StateStorageException;
     boolean damage =
         cause instanceof ReplicaDamagedException || cause instanceof LogDamagedException;
-    if (io && !damage && !DiskFullException.isCauseOf(cause)) {
+    boolean isTemporary = io && StorageError.of(cause).isTemporary();
+    // Nobody waits for the result of reopening, so only a restart could report or repair damage.
+    if (!isTemporary && ((io && !damage) || toReopen.containsKey(group))) {
       throw new StorageFailure("opening or deleting the replica of group " + group, cause);
     }
   }

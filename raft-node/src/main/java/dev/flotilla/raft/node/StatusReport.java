@@ -102,6 +102,7 @@ final class StatusReport {
             // Why the state machine cannot serve clients, or empty if it can.
             .setOutOfService(replica.outOfServiceReason().orElse(""))
             .setTimeAheadMillis(replica.cuts.timeAheadMillis())
+            .setWriteStallMillis(replica.recentStallMillis())
             .setKeys(replica.stateSize().keys())
             .setStateBytes(replica.stateSize().bytes());
     StateMachine.Unfinished unfinished = replica.unfinishedTransactions();

@@ -167,6 +167,10 @@ public final class Replica implements Effects {
     return stateMachine.machine.size();
   }
 
+  public long recentStallMillis() {
+    return stateMachine.machine.recentStallMillis();
+  }
+
   public StateMachine.Unfinished unfinishedTransactions() {
     return stateMachine.machine.unfinished();
   }

@@ -7,6 +7,7 @@ import dev.flotilla.proto.raft.v1.SnapshotProgress;
 import dev.flotilla.proto.raft.v1.SnapshotStatus;
 import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.DiskFullException;
+import dev.flotilla.raft.env.StorageError;
 import dev.flotilla.raft.snapshot.SnapshotStore.StoredSnapshot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -244,7 +245,7 @@ final class IncomingTransfer implements AutoCloseable {
    */
   private void abandon(IOException failure) {
     boolean damaged = failure instanceof SnapshotDamagedException;
-    if (!damaged && !DiskFullException.isCauseOf(failure)) {
+    if (!damaged && !StorageError.of(failure).isTemporary()) {
       // A disk failure is fatal, because a retried fsync can report success although the data was
       // lost (hazard H32 in docs/internals/hazards.md).
       done = true;

@@ -96,6 +96,41 @@ final class LogFailureTest {
   }
 
   @Test
+  void aRunningNodesLogWaitsForSpace() throws IOException {
+    log.close();
+    int[] waits = {0};
+    BackgroundWork operator =
+        new BackgroundWork() {
+          @Override
+          public void submit(Runnable task) {
+            task.run();
+          }
+
+          @Override
+          public boolean awaitSpace() {
+            if (++waits[0] == 3) {
+              disk.setQuotaBytes(Long.MAX_VALUE);
+            }
+            return true;
+          }
+        };
+    log = WriteAheadLog.open(disk, Logs.DIRECTORY, Logs.IDENTITY, Logs.TINY, operator);
+    log.reserveSpace();
+    disk.setQuotaBytes(100_000);
+    long last = 2;
+    while (waits[0] == 0) {
+      last++;
+      log.group(1).orElseThrow().append(entries(last, last, 1));
+      log.sync();
+    }
+
+    assertThat(waits[0]).isEqualTo(3);
+    disk.crashLosingAllUnsynced();
+    log = Logs.open(disk);
+    assertThat(all(log.group(1).orElseThrow())).isEqualTo(describe(entries(1, last, 1)));
+  }
+
+  @Test
   void aFullDiskFailsTheSyncAndTheLogRecoversOnceSpaceIsFreed() throws IOException {
     disk.setQuotaBytes(100_000);
     long index = 3;

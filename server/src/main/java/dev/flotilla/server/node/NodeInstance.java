@@ -96,6 +96,7 @@ public final class NodeInstance {
       Network network =
           shared.network().with(credentials).withSecret(ProcessCredentials.secret(config));
       lock = cleanup.add(lock(self));
+      PrivateDirectory.tightenNodeFiles(self.directory());
       NioDisk disk = new NioDisk(self.directory());
       RandomStreams random = new SystemStreams();
       NodeDirectory directory =

@@ -220,7 +220,11 @@ record NodeMeters(
       page.counter(
           "state_write_stalls",
           "Writes to RocksDB that had to wait for a flush or a compaction.",
-          usage.writeStats().stalls());
+          usage.stalls().count());
+      page.counter(
+          "state_write_stall_seconds",
+          "Time that writes to RocksDB have waited for a flush or a compaction.",
+          usage.stalls().totalNanos() / 1e9);
     }
     if (machines.current(id) instanceof KvStateMachine) {
       health.hotSlots().addTo(page, id);

@@ -257,14 +257,20 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     // The kinds below need balancers with read caches.
 
     /** The process of balancer number {@code amount} is suspended. */
-    BALANCER_PAUSE;
+    BALANCER_PAUSE,
+
+    /**
+     * The node's storage engines report the {@code StorageError} with the ordinal {@code amount}.
+     * Only the profile {@code STORAGE} has this kind.
+     */
+    ENGINE_ERROR;
 
     public boolean needsCaches() {
-      return compareTo(BALANCER_PAUSE) >= 0;
+      return this == BALANCER_PAUSE;
     }
 
     public boolean needsTransactions() {
-      return compareTo(COORDINATOR_DIES) >= 0 && !needsCaches();
+      return compareTo(COORDINATOR_DIES) >= 0 && compareTo(BALANCER_PAUSE) < 0;
     }
 
     public boolean needsBackups() {
@@ -276,7 +282,7 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     }
 
     public boolean needsControlPlane() {
-      return compareTo(ADD_GROUP) >= 0 && !needsCaches();
+      return compareTo(ADD_GROUP) >= 0 && compareTo(BALANCER_PAUSE) < 0;
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.faults;
 
+import dev.flotilla.raft.env.StorageError;
 import dev.flotilla.simulation.control.MoveStep;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.world.Topology;
@@ -30,10 +31,7 @@ public record FaultPlanner(
   public List<Fault> generate(Set<Kind> allowed) {
     EnumSet<Kind> enabled = EnumSet.noneOf(Kind.class);
     for (Kind kind : Kind.values()) {
-      if (!kind.needsControlPlane()
-          && !kind.needsCaches()
-          && random.nextBoolean()
-          && allowed.contains(kind)) {
+      if (kind.compareTo(Kind.ADD_GROUP) < 0 && random.nextBoolean() && allowed.contains(kind)) {
         enabled.add(kind);
       }
     }
@@ -112,6 +110,25 @@ public record FaultPlanner(
       }
     }
     faults.sort(Comparator.comparingInt(Fault::atMillis));
+    return faults;
+  }
+
+  /** Generates errors of the storage engines. Damage comes from {@link Kind#BIT_ROT} instead. */
+  public List<Fault> generateForEngines() {
+    List<Fault> faults = new ArrayList<>();
+    for (StorageError error : EnumSet.complementOf(EnumSet.of(StorageError.DAMAGE))) {
+      for (int left = 1 + random.nextInt(error.isTemporary() ? 6 : 1); left > 0; left--) {
+        Fault fault = generate(Kind.ENGINE_ERROR);
+        faults.add(
+            new Fault(
+                fault.kind(),
+                fault.atMillis(),
+                fault.forMillis(),
+                fault.node(),
+                fault.group(),
+                error.ordinal()));
+      }
+    }
     return faults;
   }
 
@@ -200,6 +217,7 @@ public record FaultPlanner(
           case SLOW_DISK -> 1 + random.nextInt(random.nextBoolean() ? 20 : 3_000);
           case SYNC_FAILURE, READ_FAILURE -> 1 + random.nextInt(60);
           case DISK_FULL -> random.nextInt(64);
+          case ENGINE_ERROR -> 0; // generateForEngines chooses the error
           case WALL_JUMP -> random.nextInt(-100_000, 100_000);
           case TRANSFER -> random.nextBoolean() ? 0 : pick(topology.members(group));
           case KILL_AT_STEP, ISOLATE_AT_STEP, POWER_LOSS_AT_STEP, ANSWERS_LOST_AT_STEP ->

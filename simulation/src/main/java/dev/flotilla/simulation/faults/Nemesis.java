@@ -3,6 +3,7 @@ package dev.flotilla.simulation.faults;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.Membership;
+import dev.flotilla.raft.env.StorageError;
 import dev.flotilla.simulation.world.Balancer;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.LinkConditions;
@@ -134,6 +135,10 @@ public final class Nemesis {
       }
       case SYNC_FAILURE -> host.diskFaults().failSyncAfter(fault.amount());
       case READ_FAILURE -> host.diskFaults().failReadAfter(fault.amount());
+      case ENGINE_ERROR -> {
+        host.diskFaults().setEngineError(StorageError.values()[fault.amount()]);
+        afterDuration(fault, () -> host.diskFaults().setEngineError(null));
+      }
       case DISK_FULL -> {
         host.setFreeBytes(fault.amount() * 1024L);
         afterDuration(fault, () -> host.setFreeBytes(-1));

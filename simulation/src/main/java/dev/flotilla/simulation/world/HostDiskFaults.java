@@ -2,7 +2,9 @@ package dev.flotilla.simulation.world;
 
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.env.SimulatedDisk.Operation;
+import dev.flotilla.raft.env.StorageError;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Injects faults into a simulated host's disk operations. Faults are suspended while an invariant
@@ -27,11 +29,14 @@ public final class HostDiskFaults implements SimulatedDisk.Faults {
    */
   private static final long MAX_WAIT_NANOS = 10_000_000_000L;
 
+  private static final long STALL_NANOS = 700_000_000L;
+
   private final Host host;
   private long syncNanos;
   private int operationsUntilPowerCut;
   private int syncsUntilFailure;
   private int readsUntilFailure;
+  private @Nullable StorageError engineError;
   private boolean suspended;
 
   HostDiskFaults(Host host) {
@@ -63,7 +68,29 @@ public final class HostDiskFaults implements SimulatedDisk.Faults {
     readsUntilFailure = reads;
   }
 
+  public void setEngineError(@Nullable StorageError error) {
+    engineError = error;
+  }
+
+  /** Returns the error for a call of a storage engine, if any. A stall only delays the call. */
+  public @Nullable StorageError beforeEngineCall() {
+    if (suspended || !host.isInPass()) {
+      return null;
+    }
+    if (engineError == StorageError.STALL) {
+      if (host.clock().diskDelayNanos() < MAX_WAIT_NANOS) {
+        host.clock().addDelay(STALL_NANOS);
+      }
+      return null;
+    }
+    if (engineError == StorageError.DISK_FAILURE) {
+      host.recordStorageFailure();
+    }
+    return engineError;
+  }
+
   void heal() {
+    engineError = null;
     syncNanos = 0;
     operationsUntilPowerCut = 0;
     syncsUntilFailure = 0;
