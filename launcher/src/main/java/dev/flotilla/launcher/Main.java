@@ -5,6 +5,7 @@ import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.CheckedOutput;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.node.ThreadPriorities;
+import dev.flotilla.text.OneLine;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -84,7 +85,10 @@ public final class Main {
   private static void reportInterruption(Terminal terminal) {
     String notice = terminal.interruptNotice();
     if (!notice.isEmpty()) {
-      System.err.println((terminal.isInteractive() ? "\n" : "") + "Interrupted. " + notice);
+      System.err.println(
+          (terminal.isInteractive() ? "\n" : "")
+              + "Interrupted. "
+              + OneLine.printableLines(notice));
     }
   }
 

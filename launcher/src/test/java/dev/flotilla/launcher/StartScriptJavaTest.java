@@ -14,7 +14,7 @@ final class StartScriptJavaTest {
   @TempDir private Path home;
 
   @Test
-  void theUsersJavaWinsOverThePackagesRuntimeUnlessItIsTooOld() throws Exception {
+  void thePackagesRuntimeGivesWayOnlyToJavaHome() throws Exception {
     InstalledScript script = InstalledScript.in(home);
     for (String java : List.of("runtime", "chosen", ".")) {
       script.program(java + "/bin/java", "#!/bin/sh\necho " + java + "\n");
@@ -23,10 +23,28 @@ final class StartScriptJavaTest {
     Map<String, String> unset = Map.of("JAVA_HOME", "");
     assertThat(script.start(Map.of("JAVA_HOME", home + "/chosen")).lines())
         .containsExactly("chosen");
-    assertThat(script.start(unset).lines()).as("the one on the PATH").containsExactly(".");
-
-    script.file("release", "JAVA_VERSION=\"17\"\n");
     assertThat(script.start(unset).lines()).containsExactly("runtime");
+
+    script.file("runtime/release", "JAVA_VERSION=\"17\"\n");
+    assertThat(script.start(unset).lines()).as("the one on the PATH").containsExactly(".");
+  }
+
+  @Test
+  void noOptionThatANewerJavaLacksIsFatal() throws Exception {
+    InstalledScript script = InstalledScript.in(home);
+    script.file("balancer.aot", "a cache");
+    Map<String, String> memory = Map.of("FLOTILLA_MEMORY", "2GiB");
+    assertThat(script.start(memory, "balancer").lines())
+        .as("on the tested Java, a typo in the user's options is still reported")
+        .contains("-XX:InitiatingHeapOccupancyPercent=65")
+        .doesNotContain("-XX:+IgnoreUnrecognizedVMOptions");
+
+    script.file("release", "JAVA_VERSION=\"29\"\n");
+    assertThat(script.start(memory, "balancer").lines())
+        .contains("-XX:+IgnoreUnrecognizedVMOptions", "-XX:G1IHOP=65")
+        .noneMatch(option -> option.contains("InitiatingHeap"))
+        .as("an unknown log tag is fatal even so")
+        .noneMatch(option -> option.matches("-Xlog:(?!disable|all=).*"));
   }
 
   @Test

@@ -45,15 +45,8 @@ public final class InvalidValueException extends IllegalArgumentException {
     return value;
   }
 
-  /**
-   * Quotes and truncates the text. Control characters are replaced, so that the message stays on
-   * one line and cannot control a terminal.
-   */
   private static String quote(String text) {
-    StringBuilder shown = new StringBuilder("\"");
-    text.codePoints()
-        .limit(MAX_CHARS)
-        .forEach(c -> shown.appendCodePoint(Character.isISOControl(c) ? '?' : c));
-    return shown.append(shown.length() <= text.length() ? "...\"" : "\"").toString();
+    String shown = text.length() > MAX_CHARS ? text.substring(0, MAX_CHARS) + "..." : text;
+    return '"' + OneLine.printable(shown) + '"';
   }
 }

@@ -40,10 +40,35 @@ public final class OneLine {
     }
   }
 
-  /** Replaces control characters, so that untrusted text cannot control the terminal. */
-  public static String printable(String message) {
-    StringBuilder plain = new StringBuilder(message.length());
-    message.codePoints().forEach(c -> plain.appendCodePoint(isControl(c) ? 0xFFFD : c));
+  /**
+   * Escapes control characters as JSON does, so that untrusted text stays on its line and cannot
+   * control a terminal.
+   */
+  public static String printable(String text) {
+    return escape(text, "");
+  }
+
+  /** Like {@link #printable}, but keeps line feeds and tabs. JSON stays the same document. */
+  public static String printableLines(String text) {
+    return escape(text, "\n\t");
+  }
+
+  private static String escape(String text, String kept) {
+    StringBuilder plain = new StringBuilder(text.length());
+    for (int i = 0; i < text.length(); i++) {
+      char next = text.charAt(i);
+      if (!isControl(next) || kept.indexOf(next) >= 0) {
+        plain.append(next);
+      } else {
+        plain.append(
+            switch (next) {
+              case '\n' -> "\\n";
+              case '\r' -> "\\r";
+              case '\t' -> "\\t";
+              default -> "\\u%04x".formatted((int) next);
+            });
+      }
+    }
     return plain.toString();
   }
 

@@ -9,6 +9,7 @@ import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.raft.fsm.AppliedPosition;
+import dev.flotilla.text.ShellWords;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -79,7 +80,9 @@ public record GroupRecovery(
       throw new RecoveryRefused(
           "meta has no majority either, and says which slots and members a group has.",
           "Start its nodes, or recover it first: flotilla recover meta"
-              + (request.lost().isEmpty() ? "" : " --lost " + String.join(",", request.lost())));
+              + (request.lost().isEmpty()
+                  ? ""
+                  : " --lost " + ShellWords.quote(String.join(",", request.lost()))));
     }
   }
 

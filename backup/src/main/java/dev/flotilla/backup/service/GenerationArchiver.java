@@ -45,7 +45,7 @@ final class GenerationArchiver {
   private final Clock clock;
   private final ProgressMeter progress;
   private final Consumer<String> log;
-  private final ServiceRetentionPeriod retention;
+  private final @Nullable ServiceRetentionPeriod retention;
   private final Spool spool;
   private final ArchiveState state;
   private final LogCollector collector;
@@ -91,7 +91,8 @@ final class GenerationArchiver {
     this.clock = clock;
     this.progress = progress;
     this.log = log;
-    retention = new ServiceRetentionPeriod(settings.retention(), clock);
+    Duration period = settings.retention();
+    retention = period == null ? null : new ServiceRetentionPeriod(period, clock);
     this.serviceTasks = serviceTasks;
     Generation generation = session.read();
     try {
@@ -260,6 +261,10 @@ final class GenerationArchiver {
   }
 
   private Duration prune() throws IOException {
+    if (retention == null) {
+      log.accept("nothing is pruned, because there is no valid retention period");
+      return settings.pruneInterval();
+    }
     damageFoundByPruning = Map.of();
     // The empty callback ignores the time at which the retention period starts.
     PruneResult pruned =

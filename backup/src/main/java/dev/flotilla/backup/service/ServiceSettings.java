@@ -1,11 +1,12 @@
 package dev.flotilla.backup.service;
 
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of the continuous backup service.
  *
- * @param retention how far back every point in time stays restorable
+ * @param retention how far back every point in time stays restorable, or null to prune nothing
  * @param pruneInterval the interval between runs of pruning and log segment merging
  * @param spoolBytes the maximum size of the {@link Spool}
  * @param verifyReusedObjects whether a backup verifies the objects that it shares with earlier
@@ -13,7 +14,7 @@ import java.time.Duration;
  */
 public record ServiceSettings(
     Duration backupInterval,
-    Duration retention,
+    @Nullable Duration retention,
     Duration cutInterval,
     Duration pruneInterval,
     long spoolBytes,

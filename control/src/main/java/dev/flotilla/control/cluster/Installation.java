@@ -1,5 +1,7 @@
 package dev.flotilla.control.cluster;
 
+import static dev.flotilla.text.ShellWords.quote;
+
 import dev.flotilla.net.ConnectFailure;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -327,10 +329,5 @@ public record Installation(
   public static String chown(String user, Path directory) {
     return "chown -R %s %s"
         .formatted(quote(user.matches("\\d+") ? user : user + ":"), quote(directory.toString()));
-  }
-
-  /** Quotes a word for the shell, unless that is unnecessary. */
-  public static String quote(String word) {
-    return word.matches("[\\w@:./=,+-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 }

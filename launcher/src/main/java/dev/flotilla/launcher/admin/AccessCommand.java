@@ -215,7 +215,7 @@ public final class AccessCommand implements Callable<Integer> {
       @Option(
               names = "--read",
               paramLabel = "PREFIX",
-              description = "Allows reading keys with this prefix; \"\" means all keys.")
+              description = "Allows reading keys with this prefix.")
           @Nullable String read,
       @Option(
               names = "--write",
@@ -223,6 +223,8 @@ public final class AccessCommand implements Callable<Integer> {
               description =
                   "Allows writing keys with this prefix. Conditional writes also need --read.")
           @Nullable String write,
+      @Option(names = "--read-all", description = "Allows reading all keys.") boolean readAll,
+      @Option(names = "--write-all", description = "Allows writing all keys.") boolean writeAll,
       @Option(
               names = "--level",
               paramLabel = "LEVEL",
@@ -230,8 +232,25 @@ public final class AccessCommand implements Callable<Integer> {
                   "The privilege level. observe: status and metrics. operate: also changes of groups, nodes and leaders, fault injection and compaction. admin: everything.")
           @Nullable String level) {
     Map<String, @Nullable Object> fields =
-        Json.object("action", "grant", "role", role, "read", read, "write", write, "level", level);
+        Json.object(
+            "action",
+            "grant",
+            "role",
+            role,
+            "read",
+            prefix("--read", read, readAll),
+            "write",
+            prefix("--write", write, writeAll),
+            "level",
+            level);
     return change(options, "The role " + role + " has more rights.", fields);
+  }
+
+  private static @Nullable String prefix(String option, @Nullable String prefix, boolean all) {
+    if (all && prefix != null) {
+      throw CommandFailure.usage("%1$s and %1$s-all exclude each other.".formatted(option), "");
+    }
+    return all ? "" : prefix;
   }
 
   @Command(

@@ -10,6 +10,7 @@ import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Tls;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.text.ShellWords;
 import dev.flotilla.tls.CertificateIdentity;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
@@ -258,7 +259,7 @@ public final class CertCommand implements Runnable {
       if (!issued.containsKey(file)) {
         throw CommandFailure.notFound(
             "%s has no certificate in %s.".formatted(holder, context.certificates.path()),
-            "Make one with: flotilla cert create " + holder);
+            "Make one with: flotilla cert create " + ShellWords.quote(holder));
       }
       files.add(file);
     }

@@ -363,7 +363,6 @@ public interface ClusterCommands {
     page.add("");
     page.addAll(recentEvents);
     page.add(terminal().dim("Ctrl-C ends"));
-    String homeAndClear = "\u001b[H\u001b[2J";
-    terminal().line(homeAndClear + String.join(System.lineSeparator(), page));
+    terminal().page(String.join(System.lineSeparator(), page));
   }
 }

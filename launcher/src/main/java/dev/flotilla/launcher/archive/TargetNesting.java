@@ -4,6 +4,7 @@ import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.storage.DirectoryTarget;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.text.ShellWords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +45,7 @@ final class TargetNesting {
         throw CommandFailure.usage(
             path + " is one generation of a target, and holds no target itself.",
             "Name %s as the target. To read only this generation, add --generation %s."
-                .formatted(path.substring(0, path.lastIndexOf('/')), name));
+                .formatted(ShellWords.quote(path.substring(0, path.lastIndexOf('/'))), name));
       }
     }
   }

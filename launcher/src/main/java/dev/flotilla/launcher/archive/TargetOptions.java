@@ -9,6 +9,7 @@ import dev.flotilla.backup.storage.Target;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.text.OneLine;
+import dev.flotilla.text.ShellWords;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -190,7 +191,9 @@ public final class TargetOptions {
             .formatted(String.join(", ", s3Options), s3Options.size() == 1 ? "is" : "are", target);
     if (!target.matches("[./].*") && !Files.isDirectory(workingDirectory.resolve(target))) {
       throw CommandFailure.usage(
-          mismatch, "Write s3://%s for a bucket, or ./%s for a folder.".formatted(target, target));
+          mismatch,
+          "Write %s for a bucket, or %s for a folder."
+              .formatted(ShellWords.quote("s3://" + target), ShellWords.quote("./" + target)));
     }
     warn(mismatch + " The folder is used.");
   }

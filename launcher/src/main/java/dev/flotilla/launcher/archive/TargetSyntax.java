@@ -1,6 +1,9 @@
 package dev.flotilla.launcher.archive;
 
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.text.OneLine;
+import dev.flotilla.text.ShellWords;
+import dev.flotilla.text.Urls;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -37,8 +40,7 @@ final class TargetSyntax {
       throw invalidTarget(target, "");
     }
     if (!target.equals(target.strip()) || target.chars().anyMatch(Character::isISOControl)) {
-      throw invalidTarget(
-          target.replaceAll("\\p{Cntrl}", "?"), "Remove the space or line break around it.");
+      throw invalidTarget(OneLine.printable(target), "Remove the space or line break around it.");
     }
     Matcher web = HTTP_URL.matcher(target);
     if (web.matches()) {
@@ -49,24 +51,28 @@ final class TargetSyntax {
           target,
           path.isEmpty() || bucketInHost
               ? "Write " + S3_FORM + ", and name the server with --s3-endpoint or --s3-region."
-              : "Write s3://%s --s3-endpoint %s".formatted(path, server));
+              : "Write %s --s3-endpoint %s"
+                  .formatted(ShellWords.quote("s3://" + path), ShellWords.quote(server)));
     }
     if (target.matches("s3://[^/].*")) {
       return;
     }
     Matcher s3 = S3_VARIANT.matcher(target);
     if (s3.matches()) {
-      throw invalidTarget(target, s3.group(1) == null ? "" : "Write s3://" + s3.group(1));
+      throw invalidTarget(
+          target, s3.group(1) == null ? "" : "Write " + ShellWords.quote("s3://" + s3.group(1)));
     }
     Matcher google = GOOGLE.matcher(target);
     if (google.matches()) {
       throw invalidTarget(
           target,
-          "Write s3://%s --s3-endpoint https://storage.googleapis.com".formatted(google.group(1)));
+          "Write %s --s3-endpoint https://storage.googleapis.com"
+              .formatted(ShellWords.quote("s3://" + google.group(1))));
     }
     Matcher file = FILE.matcher(target);
     if (file.matches()) {
-      throw invalidTarget(target, "Write " + file.group(1).replaceFirst("^//", ""));
+      throw invalidTarget(
+          target, "Write " + ShellWords.quote(file.group(1).replaceFirst("^//", "")));
     }
     if (OTHER_SERVICE.matcher(target).matches()) {
       throw invalidTarget(
@@ -75,8 +81,8 @@ final class TargetSyntax {
     if (REMOTE_PATH.matcher(target).matches()) {
       throw invalidTarget(
           target,
-          "Mount the other machine's folder, and name that. A local folder of this name is ./"
-              + target);
+          "Mount the other machine's folder, and name that. A local folder of this name is "
+              + ShellWords.quote("./" + target));
     }
     checkExpanded(target);
   }
@@ -89,7 +95,7 @@ final class TargetSyntax {
     if (path.startsWith("~")) {
       throw CommandFailure.usage(
           "No shell has expanded the ~ in '" + path + "'.",
-          "Write the whole path, such as $HOME" + path.replaceFirst("^~[^/]*", ""));
+          "Write the whole path, such as " + ShellWords.inHome(path));
     }
     if (path.startsWith("$")) {
       throw CommandFailure.usage(
@@ -98,10 +104,8 @@ final class TargetSyntax {
   }
 
   static CommandFailure invalidTarget(String target, String advice) {
-    // Keep a user name and password in the URL out of the message.
-    String userInfo = "(?<=://)[^/@]*:[^/@]*@";
     return CommandFailure.usage(
-        "Expected a folder or %s, found '%s'.".formatted(S3_FORM, target.replaceAll(userInfo, "")),
-        advice.replaceAll(userInfo, ""));
+        "Expected a folder or %s, found '%s'.".formatted(S3_FORM, Urls.withoutPasswords(target)),
+        Urls.withoutPasswords(advice));
   }
 }

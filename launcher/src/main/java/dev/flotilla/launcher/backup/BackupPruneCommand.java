@@ -16,6 +16,7 @@ import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.text.ShellWords;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -50,8 +51,8 @@ final class BackupPruneCommand implements Callable<Integer> {
   @Option(
       names = "--keep",
       paramLabel = "PERIOD",
-      converter = OptionConverters.Period.class,
-      description = "Retention period for point-in-time recovery, such as 14d. 1m is a minute.")
+      converter = OptionConverters.Retention.class,
+      description = "Retention period for point-in-time recovery, such as 14d.")
   private @Nullable Duration retention;
 
   @Option(
@@ -84,7 +85,7 @@ final class BackupPruneCommand implements Callable<Integer> {
     if ((retention == null) == (drop == null)) {
       throw CommandFailure.usage(
           "Name either --keep or --drop.",
-          "As in: flotilla backup prune " + target + " --keep 14d");
+          "As in: flotilla backup prune " + ShellWords.quote(target) + " --keep 14d");
     }
     if (allowLast && drop == null) {
       throw CommandFailure.usage("--allow-last needs --drop with the name of what may go.", "");
@@ -104,7 +105,6 @@ final class BackupPruneCommand implements Callable<Integer> {
         if (retention == null) {
           result = pruner.drop(Objects.requireNonNull(drop), allowLast);
         } else {
-          // Print the cut-off before deleting anything: a user who wrote 1m may have meant a month.
           result =
               pruner.prune(
                   retention,
@@ -154,7 +154,8 @@ final class BackupPruneCommand implements Callable<Integer> {
   /** Returns advice on the backups and objects that pruning had to keep. */
   private static String hint(PruneResult result) {
     if (!result.unreadable().isEmpty()) {
-      return "Put it back, or give that backup up with --drop " + result.unreadable().getFirst();
+      return "Put it back, or give that backup up with --drop "
+          + ShellWords.quote(result.unreadable().getFirst());
     }
     if (result.keptAsFallback().isEmpty()
         && result.failures().stream().noneMatch(ArchiveException::isUnreadableObject)) {

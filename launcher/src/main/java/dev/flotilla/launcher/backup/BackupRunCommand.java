@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -36,8 +37,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code flotilla backup run}, the service for point-in-time recovery. It takes periodic
@@ -109,6 +112,8 @@ final class BackupRunCommand implements Callable<Integer> {
   @Mixin private WriteOptions writeOptions = new WriteOptions();
   @Mixin private ClusterOption cluster = new ClusterOption();
 
+  @Spec private CommandSpec spec = CommandSpec.create();
+
   private final Terminal terminal;
 
   BackupRunCommand(Terminal terminal) {
@@ -150,8 +155,19 @@ final class BackupRunCommand implements Callable<Integer> {
     if (cutInterval.compareTo(MIN_CUT_PERIOD) < 0 || cutInterval.compareTo(MAX_CUT_PERIOD) > 0) {
       throw CommandFailure.usage("--cut-every: expected a duration from 100ms to 30s.", "");
     }
+    // A service that refused to start would stop archiving too.
+    Optional<String> ambiguity =
+        spec.findOption("--keep").originalStringValues().stream()
+            .findFirst()
+            .flatMap(OptionConverters.Retention::ambiguity);
+    ambiguity.ifPresent(why -> log("error: nothing is pruned, because --keep " + why));
     return new ServiceSettings(
-        backupInterval, retention, cutInterval, pruneInterval, spoolLimit, writeOptions.readBack());
+        backupInterval,
+        ambiguity.isPresent() ? null : retention,
+        cutInterval,
+        pruneInterval,
+        spoolLimit,
+        writeOptions.readBack());
   }
 
   /**

@@ -5,6 +5,7 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.Installations;
 import dev.flotilla.text.Failures;
+import dev.flotilla.text.ShellWords;
 import java.io.IOException;
 import java.nio.file.AccessMode;
 import java.nio.file.DirectoryStream;
@@ -150,7 +151,7 @@ public record FileOwners(
 
   private static String asOwner(String owner, Path directory) {
     return "Repeat the command as that user, with sudo -u %s. Or, to use root from now on: %s"
-        .formatted(owner, Installation.chown(ROOT, directory));
+        .formatted(ShellWords.quote(owner), Installation.chown(ROOT, directory));
   }
 
   private static CommandFailure rootError(Path directory, String owner, String advice) {
@@ -194,7 +195,7 @@ public record FileOwners(
         isService && file.startsWith(config.directory()) ? config.directory() : node.directory();
     String repair =
         owner.equals(user)
-            ? "chmod -R u+rwX " + Installation.quote(tree.toString())
+            ? "chmod -R u+rwX " + ShellWords.quote(tree.toString())
             : Installation.chown(user, tree);
     String advice;
     if (!isService) {

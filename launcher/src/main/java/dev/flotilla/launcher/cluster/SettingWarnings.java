@@ -6,6 +6,7 @@ import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.Tuning;
 import dev.flotilla.server.layout.LayoutFile;
+import dev.flotilla.text.ShellWords;
 import dev.flotilla.text.Sizes;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -103,8 +104,8 @@ public final class SettingWarnings {
         .map(setting ->
             noEffect(
                 "placement." + setting.getKey(),
-                "the cluster has recorded another value; to apply it, run: flotilla placement set %s=%s"
-                    .formatted(setting.getKey(), setting.getValue())))
+                "the cluster has recorded another value; to apply it, run: flotilla placement set "
+                    + ShellWords.quote(setting.getKey() + "=" + setting.getValue())))
         .toList();
   }
 

@@ -3,7 +3,6 @@ package dev.flotilla.launcher.cluster;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 
-import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -13,6 +12,7 @@ import dev.flotilla.raft.env.FileTree;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;
 import dev.flotilla.server.node.PrivateDirectory;
+import dev.flotilla.text.ShellWords;
 import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -219,7 +219,7 @@ public final class Supervisor implements AutoCloseable {
               ? ". Start it again with: flotilla node "
                   + name
                   + " --cluster "
-                  + Installation.quote(directory.path().toString())
+                  + ShellWords.quote(directory.path().toString())
               : "";
       terminal.printErr(terminal.red(label + "ended") + advice);
       return;

@@ -35,6 +35,7 @@ import dev.flotilla.launcher.local.NodeCommand;
 import dev.flotilla.launcher.local.StartCommand;
 import dev.flotilla.launcher.local.StopCommand;
 import dev.flotilla.launcher.local.UpCommand;
+import dev.flotilla.launcher.options.EmptyOptions;
 import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.recover.RecoverCommand;
@@ -53,8 +54,10 @@ import dev.flotilla.server.ServerException;
 import dev.flotilla.server.Version;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.Failures;
+import dev.flotilla.text.Urls;
 import dev.flotilla.transfer.TransferException;
 import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.lang.reflect.Constructor;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -65,7 +68,9 @@ import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Builds the picocli tree of commands, and converts exceptions to messages and exit codes. */
 public final class CommandTree {
@@ -123,6 +128,11 @@ public final class CommandTree {
     root.setUsageHelpWidth(USAGE_WIDTH);
     root.setExpandAtFiles(false); // A value may begin with @.
     root.setCaseInsensitiveEnumValuesAllowed(true);
+    root.setExecutionStrategy(parsed -> {
+      EmptyOptions.refuse(parsed);
+      return new CommandLine.RunLast().execute(parsed);
+    });
+    root.setParameterExceptionHandler((exception, _) -> reportUsage(terminal, exception));
     root.setExecutionExceptionHandler(
         (exception, commandLine, parsed) -> reportFailure(terminal, exception, parsed));
     return root;
@@ -241,6 +251,18 @@ public final class CommandTree {
     // Accept any arguments, because only the real program can parse them.
     spec.parser().unmatchedArgumentsAllowed(true).unmatchedOptionsArePositionalParams(true);
     return new CommandLine(spec);
+  }
+
+  /** Prints what picocli would, but escaped and without passwords, as it repeats arguments. */
+  private static int reportUsage(Terminal terminal, ParameterException exception) {
+    StringWriter text = new StringWriter();
+    PrintWriter lines = new PrintWriter(text);
+    lines.println(Urls.withoutPasswords(String.valueOf(exception.getMessage())));
+    if (!UnmatchedArgumentException.printSuggestions(exception, lines)) {
+      exception.getCommandLine().usage(lines, Ansi.OFF);
+    }
+    terminal.printErr(text.toString().stripTrailing());
+    return ExitCode.USAGE;
   }
 
   private static int reportFailure(Terminal terminal, Exception exception, ParseResult parsed) {

@@ -4,6 +4,7 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.OneLine;
+import dev.flotilla.text.ShellWords;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -492,14 +493,17 @@ public final class HttpApi {
     JsonNode problem = response.document();
     String text = problemText(problem, status);
     return switch (status) {
-      case 404 -> CommandFailure.notFound("There is no key " + key + ".", "");
+      case 404 -> CommandFailure.notFound("There is no key " + OneLine.printable(key) + ".", "");
       case 412 ->
           new CommandFailure(
               ExitCode.COMPARE_FAILED,
               problem.path("code").asString("").equals("OUT_OF_BOUNDS")
                   ? text
-                  : "The condition does not hold; " + key + " was left as it is.",
-              "Read it again for its current revision: flotilla get -o json " + key);
+                  : "The condition does not hold; "
+                      + OneLine.printable(key)
+                      + " was left as it is.",
+              "Read it again for its current revision: flotilla get -o json "
+                  + ShellWords.operand(key));
       case 503, 504 ->
           CommandFailure.noQuorum(
               text, "See flotilla status: the key's group may have too few nodes running.");

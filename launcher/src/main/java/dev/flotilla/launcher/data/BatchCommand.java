@@ -29,7 +29,7 @@ import tools.jackson.databind.node.ObjectNode;
     description = {
       "Runs many operations, one per line, and prints the result of each.",
       "",
-      "  SET key value       the value is the rest of the line, with any quotes",
+      "  SET key value       the value is the rest of the line",
       "  GET key",
       "  DELETE key          or DEL key",
       "",
@@ -37,7 +37,8 @@ import tools.jackson.databind.node.ObjectNode;
       "touch), key, value, ttl, delta, min, max, if_revision, if_absent, if_present, return_value.",
       "key_base64 and value_base64 take any bytes. The route's whole body, {\"ops\":[...]}, is also",
       "accepted.",
-      "Blank lines and those that begin with # are skipped.",
+      "Blank lines and those that begin with # are skipped. A line that redis-cli would read differently,",
+      "for its quotes or for options such as EX 60, fails; write it with --json.",
       "",
       "Lines are sent in batches of up to 1000. Operations on one key run in order, others",
       "concurrently. A batch is not a transaction: each line succeeds or fails independently.",
@@ -103,14 +104,11 @@ public final class BatchCommand implements Callable<Integer> {
 
   private void send(InputStream in, BatchRunner runner) {
     long lastLineNumber = 0;
-    try (LineWarnings warnings = LineWarnings.onStandardError(terminal, options)) {
+    try {
       OperationReader input =
           new OperationReader(in, json ? BatchLine.Syntax.JSON : BatchLine.Syntax.TEXT);
       for (Optional<BatchLine> next = input.next(); next.isPresent(); next = input.next()) {
         BatchLine line = next.get();
-        if (!line.warning().isEmpty()) {
-          warnings.add(line.number(), line.warning());
-        }
         runner.add(line);
         lastLineNumber = line.number();
       }

@@ -36,16 +36,8 @@ import tools.jackson.databind.node.ObjectNode;
  * @param json the operation as sent to {@code POST /v1/kv:batch}, or empty if the operation is
  *     invalid
  * @param problem why the operation is invalid, or empty if it is valid
- * @param warning why the operation may not do what the user intended; usually empty
  */
-record BatchLine(
-    long number,
-    int position,
-    String verb,
-    String key,
-    String json,
-    String problem,
-    String warning) {
+record BatchLine(long number, int position, String verb, String key, String json, String problem) {
   /** The syntax of the input. {@code TRANSACTION} is JSON with additional fields. */
   enum Syntax {
     TEXT,
@@ -85,7 +77,7 @@ record BatchLine(
       Json.MAPPER.reader().with(StreamReadFeature.STRICT_DUPLICATE_DETECTION);
 
   static BatchLine invalid(long number, String problem) {
-    return new BatchLine(number, 0, "", "", "", problem, "");
+    return new BatchLine(number, 0, "", "", "", problem);
   }
 
   private static BatchLine tooLong(long number) {
@@ -184,7 +176,7 @@ record BatchLine(
     ObjectNode operation = Json.MAPPER.createObjectNode().put("op", op).put("key", key);
     if (!op.equals("put")) {
       return value == null || value.isBlank()
-          ? ofOperation(number, operation, warning(line, verb, key, null))
+          ? ofUnambiguous(number, operation, ambiguity(line, verb, key, null))
           : invalid(
               number,
               verb
@@ -195,13 +187,17 @@ record BatchLine(
     if (value == null) {
       return invalid(number, "SET needs a value; for an empty one put a blank after the key.");
     }
-    return ofOperation(number, operation.put("value", value), warning(line, verb, key, value));
+    return ofUnambiguous(number, operation.put("value", value), ambiguity(line, verb, key, value));
   }
 
-  private static String warning(String line, String verb, String key, @Nullable String value) {
+  private static BatchLine ofUnambiguous(long number, ObjectNode operation, String ambiguity) {
+    return ambiguity.isEmpty() ? ofOperation(number, operation) : invalid(number, ambiguity);
+  }
+
+  private static String ambiguity(String line, String verb, String key, @Nullable String value) {
     return key.contains(NO_BREAK_SPACE)
-        ? "A no-break space is part of the key. To end the key there, use a plain one."
-        : RedisSyntaxHints.warning(line, verb, key, value);
+        ? "The key has a no-break space. To end it there, use a plain one; to keep it, use --json."
+        : RedisSyntaxHints.ambiguity(line, verb, key, value);
   }
 
   private static String unknownVerb(String line, String verb) {
@@ -246,7 +242,7 @@ record BatchLine(
   }
 
   private BatchLine withPosition(int newPosition) {
-    return new BatchLine(number, newPosition, verb, key, json, problem, warning);
+    return new BatchLine(number, newPosition, verb, key, json, problem);
   }
 
   /**
@@ -299,7 +295,7 @@ record BatchLine(
         return invalid(number, unknownField(operation, field, fields));
       }
     }
-    return ofOperation(number, operation, "");
+    return ofOperation(number, operation);
   }
 
   private static String unknownField(ObjectNode operation, String field, List<String> fields) {
@@ -313,7 +309,7 @@ record BatchLine(
             .formatted(OneLine.of(field, null), DidYouMean.hint(field, fields));
   }
 
-  private static BatchLine ofOperation(long number, ObjectNode operation, String warning) {
+  private static BatchLine ofOperation(long number, ObjectNode operation) {
     byte[] key;
     try {
       key =
@@ -335,7 +331,6 @@ record BatchLine(
             operation.path("op").asString(""),
             new String(key, StandardCharsets.ISO_8859_1),
             json,
-            "",
-            warning);
+            "");
   }
 }

@@ -7,6 +7,9 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.text.OneLine;
+import dev.flotilla.text.ShellWords;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -65,7 +68,8 @@ public final class ElectCommand implements Callable<Integer> {
     if (isValueMissing()) {
       throw CommandFailure.usage(
           "VALUE is missing before --.",
-          "As in: flotilla elect %s 10.0.0.7:9000 -- %s".formatted(name, value));
+          "As in: flotilla elect %s 10.0.0.7:9000 -- %s"
+              .formatted(ShellWords.quote(name), ShellWords.quote(String.valueOf(value))));
     }
     try (FlotillaClient client = options.connect()) {
       if (value == null) {
@@ -88,13 +92,15 @@ public final class ElectCommand implements Callable<Integer> {
 
   private int printLeader(Optional<KeyspaceEntry> leader) {
     if (leader.isEmpty()) {
-      terminal.printErr("error: There is no leader of " + name + ".");
+      terminal.printErr("error: There is no leader of " + OneLine.printable(name) + ".");
       return ExitCode.NOT_FOUND;
     }
-    options.print(
-        terminal,
-        Json.object("value", leader.get().text(), "token", leader.get().createRevision()),
-        leader.get().text());
+    String text = leader.get().text();
+    if (options.json()) {
+      options.print(terminal, Json.object("value", text, "token", leader.get().createRevision()));
+    } else {
+      terminal.value(text.getBytes(StandardCharsets.UTF_8));
+    }
     return ExitCode.DONE;
   }
 }

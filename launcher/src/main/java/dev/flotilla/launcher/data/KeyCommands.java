@@ -11,7 +11,7 @@ import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.OneLine;
-import java.io.PrintStream;
+import dev.flotilla.text.ShellWords;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
@@ -67,17 +67,20 @@ public interface KeyCommands {
       if (hint.isEmpty() && terminal().isInteractive() && !options.json()) {
         hint = DatabaseHint.ofKey(balancer, key);
       }
-      throw CommandFailure.notFound("There is no key " + key + ".", hint.orElse(""));
+      throw CommandFailure.notFound(
+          "There is no key " + OneLine.printable(key) + ".", hint.orElse(""));
     }
     response.orFail(key);
     if (options.json()) {
       terminal().line(Json.text(document(key, response)));
       return ExitCode.DONE;
     }
-    PrintStream out = terminal().out();
-    out.write(response.body(), 0, response.body().length);
-    out.print(raw ? "" : System.lineSeparator());
-    out.flush();
+    if (raw) {
+      terminal().out().writeBytes(response.body());
+      terminal().out().flush();
+    } else {
+      terminal().value(response.body());
+    }
     return ExitCode.DONE;
   }
 
@@ -142,19 +145,11 @@ public interface KeyCommands {
       throw CommandFailure.usage("--if-absent and --if-revision exclude each other.", "");
     }
     byte[] bytes = ValueInput.bytes(value);
-    String path = keyPath(key, "ttl", validateTtl(ttl));
+    String path = keyPath(key, "ttl", ttl);
     return printWriteResult(
         options,
         key,
         options.client().send("PUT", path, preconditionHeaders(ifAbsent, revision), bytes));
-  }
-
-  /** Rejects an empty {@code --ttl}, so that an unset variable cannot make a key permanent. */
-  private static @Nullable String validateTtl(@Nullable String ttl) {
-    if (ttl != null && ttl.isEmpty()) {
-      throw CommandFailure.usage("--ttl is empty; expected a duration such as 30s or 5m.", "");
-    }
-    return ttl;
   }
 
   /** Returns the headers for a write that requires an absent key, a revision, or neither. */
@@ -222,7 +217,8 @@ public interface KeyCommands {
     Optional<String> hint = PatternHint.of(key);
     if (response.isAbsent() && hint.isPresent()) {
       throw CommandFailure.notFound(
-          "There is no key " + key + ".", hint.get() + " See flotilla delete --prefix.");
+          "There is no key " + OneLine.printable(key) + ".",
+          hint.get() + " See flotilla delete --prefix.");
     }
     var _ = response.orFail(key);
     options.print(
@@ -288,7 +284,7 @@ public interface KeyCommands {
               defaultValue = "1",
               description = "The increment; may be negative. Default: 1.")
           long by) {
-    String path = keyPath(key, "add", by, "min", min, "max", max, "ttl", validateTtl(ttl));
+    String path = keyPath(key, "add", by, "min", min, "max", max, "ttl", ttl);
     Response added = options.client().send("POST", path).orFail(key);
     String sum = new String(added.body(), StandardCharsets.US_ASCII);
     options.print(
@@ -362,11 +358,7 @@ public interface KeyCommands {
     HttpApi api = options.client();
     String revision = absent ? null : revisionWithValue(api, key, second);
     Response response =
-        api.send(
-            "PUT",
-            keyPath(key, "ttl", validateTtl(ttl)),
-            preconditionHeaders(absent, revision),
-            value);
+        api.send("PUT", keyPath(key, "ttl", ttl), preconditionHeaders(absent, revision), value);
     if (response.status() == 412) {
       throw compareFailed(
           key,
@@ -382,7 +374,8 @@ public interface KeyCommands {
     Response current = api.send("GET", keyPath(key));
     if (current.isAbsent()) {
       throw CommandFailure.notFound(
-          "There is no key " + key + ".", "To create it: flotilla cas --absent KEY NEW");
+          "There is no key " + OneLine.printable(key) + ".",
+          "To create it: flotilla cas --absent KEY NEW");
     }
     if (!Arrays.equals(current.orFail(key).body(), expected.getBytes(StandardCharsets.UTF_8))) {
       throw compareFailed(
@@ -394,7 +387,7 @@ public interface KeyCommands {
   private static CommandFailure compareFailed(String key, String message) {
     return new CommandFailure(
         ExitCode.COMPARE_FAILED,
-        message + "; it was left as it is.",
-        "Its current value: flotilla get " + key);
+        OneLine.printable(message) + "; it was left as it is.",
+        "Its current value: flotilla get " + ShellWords.operand(key));
   }
 }

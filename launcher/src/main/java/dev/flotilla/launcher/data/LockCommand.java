@@ -6,6 +6,7 @@ import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.text.OneLine;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -75,7 +76,7 @@ public final class LockCommand implements Callable<Integer> {
                   terminal,
                   "held");
       if (exit.isEmpty()) {
-        terminal.printErr("error: Others hold " + name + ".");
+        terminal.printErr("error: Others hold " + OneLine.printable(name) + ".");
       }
       return exit.orElse(ExitCode.COMPARE_FAILED);
     }

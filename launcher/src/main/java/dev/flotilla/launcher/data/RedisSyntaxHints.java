@@ -10,15 +10,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Parses a line of {@code flotilla batch} input as redis-cli would, in order to suggest the
- * equivalent batch syntax. The result is used only for messages; {@link BatchLine} alone determines
- * what the line does.
+ * Parses a line of {@code flotilla batch} input as redis-cli would, in order to refuse a line with
+ * two meanings and to suggest the equivalent batch syntax.
  */
 final class RedisSyntaxHints {
   private static final int MAX_SUGGESTION_CHARS = 200;
@@ -27,23 +27,31 @@ final class RedisSyntaxHints {
   private static final int MAX_OPTIONS_CHARS = 80;
 
   private static final Pattern OPTIONS =
-      Pattern.compile("(?i)(?:[ \t]+(?:[EP]X(?:AT)?[ \t]+\\d+|[NX]X|KEEPTTL|GET))+[ \t]*\\z");
+      Pattern.compile(
+          "(?i)((?:[ \t]+(?:[EP]X(?:AT)?[ \t]+[-+]?[\\d.]+[a-z]{0,3}|(?-i:[EP]X(?:AT)?(?:[ \t]+\\S+)?)"
+              + "|IFD?(?:EQ|NE)[ \t]+\\S+|[NX]X|KEEPTTL|GET))+)[ \t]*;?[ \t]*(?:(?<=[ \t])#.*)?\\z");
+
+  /** The options of {@code flotilla set}, which a line of a batch does not take. */
+  private static final Pattern OWN_OPTION =
+      Pattern.compile("[ \t](--ttl|--if-absent|--if-revision)(?![^ \t=])");
 
   private static final String QUOTING_HINT =
-      "Quotes are part of the key or value here, and a key ends at its first blank. To quote, ";
+      "Quotes would be part of the key or value here, and a key ends at its first blank. To quote, ";
 
   private RedisSyntaxHints() {}
 
   /**
-   * Returns a warning if Redis would interpret a valid batch line differently, and otherwise an
-   * empty string. {@code value} is null except for a SET.
+   * Returns why a batch line may mean something else than it would do, and otherwise an empty
+   * string. {@code value} is null except for a SET.
    */
-  static String warning(String line, String verb, String key, @Nullable String value) {
-    int optionsStart = value == null ? -1 : optionsStart(value);
+  static String ambiguity(String line, String verb, String key, @Nullable String value) {
+    Matcher own = OWN_OPTION.matcher(line);
+    if (own.find()) {
+      return own.group(1) + " would be part of the key or value. For options, use --json.";
+    }
+    MatchResult found = value == null ? null : trailingOptions(value);
     List<String> options =
-        value == null || optionsStart < 0
-            ? List.of()
-            : List.of(value.substring(optionsStart).strip().split("[ \t]+"));
+        found == null ? List.of() : List.of(found.group(1).strip().split("[ \t]+"));
     if (key.contains("\"") || key.contains("'") || (value != null && isQuoted(value))) {
       List<String> arguments = splitArguments(line);
       if (arguments.size() == (value == null ? 2 : 3 + options.size())) {
@@ -53,13 +61,13 @@ final class RedisSyntaxHints {
         return QUOTING_HINT + "use --json.";
       }
     }
-    if (value == null || options.isEmpty()) {
+    if (value == null || found == null) {
       return "";
     }
     List<String> arguments =
-        new ArrayList<>(List.of(verb, key, value.substring(0, optionsStart).strip()));
+        new ArrayList<>(List.of(verb, key, value.substring(0, found.start()).strip()));
     arguments.addAll(options);
-    return "%s is part of the value, which is the rest of the line. For options, %s"
+    return "%s would be part of the value, which is the rest of the line. For options, %s"
         .formatted(String.join(" ", options), suggestEquivalent(arguments));
   }
 
@@ -68,19 +76,19 @@ final class RedisSyntaxHints {
     return start.startsWith("\"") || start.startsWith("'");
   }
 
-  /** Returns the index at which trailing SET options begin in the value, or -1 without any. */
-  private static int optionsStart(String value) {
+  /** Returns the SET options at the end of the value, or null without any. */
+  private static @Nullable MatchResult trailingOptions(String value) {
     int from = Math.max(0, value.length() - MAX_OPTIONS_CHARS);
     Matcher options = OPTIONS.matcher(value).region(from, value.length());
     if (!options.find() || value.substring(0, options.start()).isBlank()) {
-      return -1;
+      return null;
     }
     // Ordinary prose may end with "get" or "xx", which are then not meant as options.
     boolean isSentence =
-        options.group().matches("[a-z \t]+")
+        options.group(1).matches("[a-z \t]+")
             && value.substring(0, options.start()).strip().contains(" ")
             && !isQuoted(value);
-    return isSentence ? -1 : options.start();
+    return isSentence ? null : options;
   }
 
   /** Returns advice for a PUT or a Redis command that batches do not support, or else empty. */

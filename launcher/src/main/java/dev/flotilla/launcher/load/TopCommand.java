@@ -37,7 +37,6 @@ import picocli.CommandLine.Option;
     })
 public final class TopCommand implements Callable<Integer> {
   private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(1);
-  private static final String HOME_AND_CLEAR = "\u001b[H\u001b[2J";
 
   @Mixin private ClientOptions options = new ClientOptions();
 
@@ -68,7 +67,7 @@ public final class TopCommand implements Callable<Integer> {
       return ExitCode.DONE;
     }
     for (String page = formatReport(terminal, first); ; page = nextPage(api)) {
-      terminal.line(HOME_AND_CLEAR + page + "\n" + terminal.dim("Ctrl-C ends"));
+      terminal.page(page + "\n" + terminal.dim("Ctrl-C ends"));
       Thread.sleep(REFRESH_INTERVAL);
     }
   }

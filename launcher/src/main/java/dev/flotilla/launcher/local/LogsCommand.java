@@ -15,6 +15,7 @@ import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.Installations;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.DidYouMean;
+import dev.flotilla.text.ShellWords;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -163,7 +164,7 @@ public final class LogsCommand implements Callable<Integer> {
             + String.join(", ", known)
             + (known.contains("flotilla") && !name.equals(AUDIT)
                 ? ". Nodes that share a process share its log: flotilla logs flotilla --grep "
-                    + name
+                    + ShellWords.quote(name)
                 : "."));
   }
 

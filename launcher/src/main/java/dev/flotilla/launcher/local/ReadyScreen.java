@@ -9,6 +9,7 @@ import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.text.ShellWords;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -47,7 +48,8 @@ final class ReadyScreen {
             .formatted(headline, terminal.bold(balancerUrl()), file.balancer().pid(), directory));
     terminal.line();
     terminal.line("Dashboard: " + balancerUrl() + "/");
-    file.rootToken().ifPresent(token -> terminal.line("  its token: cat " + token));
+    file.rootToken()
+        .ifPresent(token -> terminal.line("  its token: cat " + ShellWords.quote(token)));
     String etcd = file.balancer().etcd();
     String etcdText = etcd == null ? file.balancer().etcdProblem() : etcdExample(etcd);
     if (etcdText != null) {
@@ -101,7 +103,10 @@ final class ReadyScreen {
     return file.adminFiles()
         .map(files ->
             " --cacert %s --cert %s --key %s"
-                .formatted(files.authorities(), files.certificate(), files.key()))
+                .formatted(
+                    ShellWords.quote(files.authorities()),
+                    ShellWords.quote(files.certificate()),
+                    ShellWords.quote(files.key())))
         .orElse("");
   }
 

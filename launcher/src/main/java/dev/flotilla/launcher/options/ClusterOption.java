@@ -12,6 +12,8 @@ import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.text.Failures;
+import dev.flotilla.text.ShellWords;
+import dev.flotilla.text.Urls;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,7 +80,17 @@ public final class ClusterOption {
   }
 
   private String effectiveValue() {
-    return configuredValue().orElse(DEFAULT_DIRECTORY);
+    return refuseUserInfo(configuredValue().orElse(DEFAULT_DIRECTORY));
+  }
+
+  /** Refuses an address with a password, before any message can repeat it. */
+  private static String refuseUserInfo(String address) {
+    if (Urls.hasUserInfo(address)) {
+      throw CommandFailure.usage(
+          "The address must not have a user or a password.",
+          "Leave them out. A token goes into FLOTILLA_TOKEN or --token-file.");
+    }
+    return address;
   }
 
   /** Returns whether nothing names a cluster, and the default directory has none. */
@@ -234,12 +246,12 @@ public final class ClusterOption {
   public String commandSuffix() {
     return explicitValue().isEmpty() || effectiveValue().equals(environment.get(CLUSTER_VARIABLE))
         ? ""
-        : " --cluster " + Installation.quote(effectiveValue());
+        : " --cluster " + ShellWords.quote(effectiveValue());
   }
 
   /** Parses {@code http://host:port}, {@code https://host} or {@code host:port}, or fails. */
   public static URI parseUrl(String address) {
-    String url = address.contains("://") ? address : "http://" + address;
+    String url = refuseUserInfo(address).contains("://") ? address : "http://" + address;
     try {
       URI uri = URI.create(url.endsWith("/") ? url.substring(0, url.length() - 1) : url);
       if (uri.getHost() != null && List.of("http", "https").contains(uri.getScheme())) {

@@ -3,10 +3,12 @@ package dev.flotilla.launcher.options;
 import dev.flotilla.text.Booleans;
 import dev.flotilla.text.Durations;
 import dev.flotilla.text.InvalidValueException;
+import dev.flotilla.text.ShellWords;
 import dev.flotilla.text.Sizes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -35,7 +37,7 @@ public final class OptionConverters {
     if (!text.matches("~|~[^/]*/.*")) {
       return Path.of(text);
     }
-    String inHome = "$HOME" + text.replaceFirst("^~[^/]*", "");
+    String inHome = ShellWords.inHome(text);
     Path literal = Path.of(".", text);
     if (!exists.test(literal)) {
       throw new InvalidValueException(
@@ -66,6 +68,25 @@ public final class OptionConverters {
         throw conversionError(
             "expected a period such as 30s, 15m, 6h or 14d, " + e.inputDescription(), e);
       }
+    }
+  }
+
+  /** Converts a retention period, and refuses one that may mean minutes or months. */
+  public static final class Retention implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      Optional<String> problem = ambiguity(text);
+      if (problem.isPresent()) {
+        throw new TypeConversionException(problem.get());
+      }
+      return new Period().convert(text);
+    }
+
+    /** Returns why the text has two meanings, and what to write instead. */
+    public static Optional<String> ambiguity(String text) {
+      return Optional.of(text.strip())
+          .filter(period -> period.matches("[\\d.]+\\s*m"))
+          .map("%1$s may mean minutes or months; write %1$sin, or days as in 180d"::formatted);
     }
   }
 

@@ -31,7 +31,8 @@ public final class SetOption {
    */
   public Overrides overrides(List<String> additional) {
     return Overrides.of(
-        Stream.concat(allSettings().stream(), additional.stream()).toList(), System.getenv());
+            Stream.concat(allSettings().stream(), additional.stream()).toList(), System.getenv())
+        .forServer();
   }
 
   private List<String> allSettings() {

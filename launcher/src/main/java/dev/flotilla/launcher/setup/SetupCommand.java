@@ -11,6 +11,7 @@ import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.text.ShellWords;
 import dev.flotilla.text.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
@@ -119,7 +120,8 @@ public final class SetupCommand implements Runnable {
             + (hasDefaultGroups
                 ? System.lineSeparator() + GroupCount.advice(machines, directory.groups())
                 : ""),
-        "If the cluster is new, then run: flotilla setup finish --cluster " + directory.file());
+        "If the cluster is new, then run: flotilla setup finish --cluster "
+            + ShellWords.quote(directory.file()));
   }
 
   @Command(
@@ -224,7 +226,7 @@ public final class SetupCommand implements Runnable {
         "",
         details.text(),
         "To log in to the dashboard, use the token in " + users.tokenFile(AccessRules.ROOT) + ".",
-        "For further commands: export FLOTILLA_CLUSTER=" + directory.file());
+        "For further commands: export FLOTILLA_CLUSTER=" + ShellWords.quote(directory.file()));
     for (String user : InitialUsers.NAMES) {
       if (!tokens.containsKey(user)) {
         terminal.printErr(
@@ -302,7 +304,8 @@ public final class SetupCommand implements Runnable {
       document.put("bundle", bundle);
       documents.add(document);
       installs.add(
-          "  ssh root@%s flotilla setup install - < \"%s\"".formatted(machine.address(), bundle));
+          "  ssh %s flotilla setup install - < %s"
+              .formatted(ShellWords.quote("root@" + machine.address()), ShellWords.quote(bundle)));
     }
     options.output.print(
         terminal, Json.object("machines", documents), summary, installs.toString(), nextStep);

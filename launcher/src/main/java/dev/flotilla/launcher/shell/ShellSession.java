@@ -125,9 +125,7 @@ final class ShellSession {
         txn.add(line.replace("\\\n", ""));
         return ExitCode.DONE;
       }
-      List<String> words =
-          new ArrayList<>(
-              ShellTokenizer.split(line, text -> terminal.printErr("warning: " + text)));
+      List<String> words = new ArrayList<>(ShellTokenizer.split(line));
       if (!words.isEmpty() && words.getFirst().matches("(\\./)?flotilla")) {
         words.removeFirst(); // The line was probably pasted from the manual or from a message.
       }

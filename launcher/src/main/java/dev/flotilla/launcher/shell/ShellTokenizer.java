@@ -1,14 +1,10 @@
 package dev.flotilla.launcher.shell;
 
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.server.json.Json;
-import dev.flotilla.text.OneLine;
+import dev.flotilla.text.ShellWords;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.JsonParser;
 
 /**
  * Splits a line of {@code flotilla shell} into words by the quoting rules of sh, without any
@@ -28,15 +24,10 @@ final class ShellTokenizer {
   private static final int MAX_ECHOED_CHARS = 200;
 
   private final String line;
-  private final char[] characters;
   private final List<String> words = new ArrayList<>();
   private int position;
   private boolean continued;
   private @Nullable CommandFailure error;
-  private @Nullable String warning;
-
-  /** The offset of the last check for JSON, which the words within one pair of brackets share. */
-  private int lastJsonCheck = -1;
 
   /** The number of unquoted brackets that are open. */
   private int bracketDepth;
@@ -46,7 +37,6 @@ final class ShellTokenizer {
 
   private ShellTokenizer(String line) {
     this.line = line;
-    characters = line.toCharArray();
     while (position < line.length() && line.charAt(position) != '#') {
       if (isBlank(line.charAt(position))) {
         position++;
@@ -60,17 +50,13 @@ final class ShellTokenizer {
    * Splits a command into words. Each line but the last must be {@linkplain #isContinued
    * continued}.
    *
-   * @param warn receives a warning about the first word that lost quotes or backslashes
-   * @throws CommandFailure for an unclosed quote, an unquoted sh operator, or JSON that would lose
-   *     its quotes
+   * @throws CommandFailure for an unclosed quote, an unquoted sh operator, or a word that would
+   *     lose quotes or backslashes that look like data
    */
-  static List<String> split(String line, Consumer<String> warn) {
+  static List<String> split(String line) {
     ShellTokenizer tokenizer = new ShellTokenizer(line);
     if (tokenizer.error != null) {
       throw tokenizer.error;
-    }
-    if (tokenizer.warning != null) {
-      warn.accept(tokenizer.warning);
     }
     return tokenizer.words;
   }
@@ -98,26 +84,6 @@ final class ShellTokenizer {
     }
     position = Math.min(position + 2, line.length());
     return true;
-  }
-
-  /**
-   * Returns whether a JSON object or array, unquoted or in double quotes, starts at the given
-   * offset and ends at a word boundary.
-   */
-  private boolean beginsJson(int wordStart) {
-    boolean isQuoted = line.startsWith("\"", wordStart);
-    int start = isQuoted ? wordStart + 1 : wordStart;
-    if (!line.startsWith("{", start) && !line.startsWith("[", start)) {
-      return false;
-    }
-    try (JsonParser parser = Json.MAPPER.createParser(characters, start, line.length() - start)) {
-      parser.nextToken();
-      parser.skipChildren();
-      int end = start + (int) parser.currentLocation().getCharOffset() + (isQuoted ? 1 : 0);
-      return end >= line.length() || isBlank(line.charAt(end));
-    } catch (JacksonException _) {
-      return false;
-    }
   }
 
   private void reject(String message, String advice) {
@@ -153,20 +119,7 @@ final class ShellTokenizer {
       if (error == null
           && (losesCharacters
               || (quotesLookLikeData && hasUnquotedText && !line.startsWith("--", start)))) {
-        if (valueStart != lastJsonCheck && beginsJson(valueStart)) {
-          reject("A word would lose its quotes or backslashes. Nothing was run.", quotingAdvice());
-        } else if (warning == null) {
-          String interpretation =
-              text.length() > MAX_ECHOED_CHARS
-                  ? ""
-                  : ", and is read as " + OneLine.printable(text.toString());
-          warning =
-              "A word loses its quotes or backslashes, as in sh"
-                  + interpretation
-                  + ". "
-                  + quotingAdvice();
-        }
-        lastJsonCheck = valueStart;
+        reject("A word would lose its quotes or backslashes. Nothing was run.", quotingAdvice());
       }
       words.add(text.toString());
     }
@@ -227,7 +180,7 @@ final class ShellTokenizer {
       String typed = line.substring(valueStart, Math.max(position, end));
       return typed.length() > MAX_ECHOED_CHARS || typed.contains("\n")
           ? "To keep them, put the whole word in single quotes."
-          : "To keep them, write: '" + typed.replace("'", "'\\''") + "'";
+          : "To keep them, write: " + ShellWords.quote(typed);
     }
   }
 }

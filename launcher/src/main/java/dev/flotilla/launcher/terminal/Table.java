@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.terminal;
 
+import dev.flotilla.text.OneLine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -10,7 +11,11 @@ import org.jspecify.annotations.Nullable;
 /** A text table whose columns are as wide as their widest cell. */
 public final class Table {
   /** A cell's text and its colour. The colour does not count towards the width. */
-  public record Cell(String text, UnaryOperator<String> style) {}
+  public record Cell(String text, UnaryOperator<String> style) {
+    public Cell {
+      text = OneLine.printable(text);
+    }
+  }
 
   private static final String GAP = "  ";
 

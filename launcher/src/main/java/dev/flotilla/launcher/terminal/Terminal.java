@@ -1,16 +1,29 @@
 package dev.flotilla.launcher.terminal;
 
+import dev.flotilla.text.OneLine;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /**
  * Prints a command's output, with colour only on a terminal. The start script detects whether
  * standard output is one, because the JVM can detect that only for input and output together.
+ *
+ * <p>All text is escaped as it is printed, so a key or a name cannot control the terminal.
  */
 public final class Terminal {
   /** The property that the start script sets to {@code true} if standard output is a terminal. */
   public static final String TTY_PROPERTY = "flotilla.tty";
+
+  /**
+   * Stands for the escape character in styled text until that is printed. It is half of a surrogate
+   * pair, so no text that was decoded from UTF-8 has it.
+   */
+  private static final String STYLE = "\ud800";
+
+  private static final Pattern STYLE_START = Pattern.compile(STYLE + "(?=\\[\\d{1,2}m)");
 
   private final PrintStream out;
   private final PrintStream err;
@@ -48,8 +61,29 @@ public final class Terminal {
 
   public synchronized void line(String text) {
     clearProgress();
-    out.println(text);
+    out.println(render(text));
     out.flush();
+  }
+
+  /** Clears the screen, and prints a page of a display that refreshes. */
+  public synchronized void page(String text) {
+    out.print("\u001b[H\u001b[2J");
+    line(text);
+  }
+
+  /** Prints a stored value and a line feed. A pipe or a file gets the value's exact bytes. */
+  public synchronized void value(byte[] value) {
+    if (interactive) {
+      line(new String(value, StandardCharsets.UTF_8));
+    } else {
+      out.writeBytes(value);
+      line();
+    }
+  }
+
+  private String render(String text) {
+    String escaped = OneLine.printableLines(text);
+    return colour ? STYLE_START.matcher(escaped).replaceAll("\u001b") : escaped;
   }
 
   public void line() {
@@ -59,7 +93,7 @@ public final class Terminal {
   /** Prints to standard error, so that a pipe receives only the command's output. */
   public synchronized void printErr(String text) {
     clearProgress();
-    err.println(text);
+    err.println(render(text));
     err.flush();
   }
 
@@ -68,7 +102,7 @@ public final class Terminal {
     if (!interactive) {
       return;
     }
-    out.print("\r" + text + " ".repeat(Math.max(0, progressWidth - text.length())));
+    out.print("\r" + render(text) + " ".repeat(Math.max(0, progressWidth - text.length())));
     out.flush();
     progressWidth = text.length();
   }
@@ -97,6 +131,7 @@ public final class Terminal {
     return interactive;
   }
 
+  /** Returns standard output for data, such as an export, which is not escaped. */
   public PrintStream out() {
     return out;
   }
@@ -126,6 +161,6 @@ public final class Terminal {
   }
 
   private String styled(String code, String text) {
-    return colour ? "\u001b[" + code + "m" + text + "\u001b[0m" : text;
+    return colour ? STYLE + "[" + code + "m" + text + STYLE + "[0m" : text;
   }
 }

@@ -111,6 +111,14 @@ public final class QuotasCommand implements Callable<Integer> {
           "To keep the keys without a TTL, use only --evict-volatile.");
     }
     boolean evict = evictAll || onlyVolatile;
+    if (evict && prefix.isEmpty()) {
+      throw CommandFailure.usage(
+          "The prefix is empty, so any key could be evicted.", "Name the prefix of the cache.");
+    }
+    if (prefix.endsWith("*")) {
+      throw CommandFailure.usage(
+          "A prefix is no pattern, so this quota would limit nothing.", "Leave out the *.");
+    }
     HttpApi http = options.client();
     TopologyApi api = new TopologyApi(http);
     if (evict && !yes) {
@@ -126,9 +134,7 @@ public final class QuotasCommand implements Callable<Integer> {
     }
     QuotaReport report = api.setQuota(prefix, bytes, evict, onlyVolatile, /* dryRun= */ false);
     options.print(terminal, report, OneLine.printable(report.summary()));
-    if (prefix.endsWith("*")) {
-      terminal.printErr("warning: a prefix is no pattern, so its * stands for itself.");
-    } else if (!options.json()) {
+    if (!options.json()) {
       // The user may have omitted the prefix redis/N/, under which Redis keys are stored.
       DatabaseHint.ofPrefix(http, prefix).ifPresent(hint -> terminal.printErr("note: " + hint));
     }

@@ -43,7 +43,6 @@ class BatchLineFuzzTest {
   }
 
   private static void accept(BatchLine line) {
-    assertThat(line.warning().chars()).noneMatch(Character::isISOControl);
     if (line.canBeSent()) {
       assertThat(Json.MAPPER.readTree(line.json()).isObject()).isTrue();
     } else {

@@ -74,7 +74,7 @@ class BatchLineTest {
   @Test
   void anInvalidJsonLineIsRefusedWithAReason() {
     assertThat(json("{")).startsWith("It is not JSON");
-    assertThat(json("tru\u009b31m")).contains("tru\ufffd31m");
+    assertThat(json("tru\u009b31m")).contains("tru\\u009b31m");
     assertThat(json("[1]")).startsWith("Expected an object");
     assertThat(json("{\"op\":\"get\",\"kei\":\"a\"}"))
         .isEqualTo("There is no field kei (did you mean key?).");
@@ -101,6 +101,13 @@ class BatchLineTest {
           SET k 'it'              | {"op":"put","key":"k","value":"it"}
           SET k ""                | {"op":"put","key":"k","value":""}
           SET k v KEEPTTL         | redis-cli
+          SET k v EX 1.5          | redis-cli
+          SET k v EX              | redis-cli
+          SET k v IFEQ old        | redis-cli
+          SET k v EX 60 # a note  | "ttl":"60s"
+          SET k v NX;             | "if_absent":true
+          SET k v --ttl 30s       | --json
+          SET --if-absent k v     | --json
           SET k v EXAT 1800000000 | redis-cli
           SET k "\\xff"           | redis-cli
           SET "a b" {"c":1}       | --json
@@ -108,11 +115,11 @@ class BatchLineTest {
           GET "k"                 | {"op":"get","key":"k"}
           DEL 'k'                 | {"op":"delete","key":"k"}
           """)
-  void aLineThatRedisWouldReadDifferentlyIsSentWithAWarning(String line, String way) {
+  void aLineThatRedisWouldReadDifferentlyIsRefused(String line, String way) {
     BatchLine parsed = parse(false, line).orElseThrow();
 
-    assertThat(parsed.canBeSent()).isTrue();
-    assertThat(parsed.warning()).contains(way);
+    assertThat(parsed.canBeSent()).isFalse();
+    assertThat(parsed.problem()).contains(way);
   }
 
   @ParameterizedTest
@@ -123,12 +130,13 @@ class BatchLineTest {
         "SET k \"hi\" she said",
         "SET o'brien it's",
         "SET k what you see is what you get",
+        "SET k my ex wife",
         "SET k NX",
         "SET k EX 60",
         "GET o'brien"
       })
-  void anOrdinaryLineHasNoWarning(String line) {
-    assertThat(parse(false, line).orElseThrow().warning()).isEmpty();
+  void anOrdinaryLineIsSent(String line) {
+    assertThat(parse(false, line).orElseThrow().problem()).isEmpty();
   }
 
   @ParameterizedTest
@@ -155,8 +163,7 @@ class BatchLineTest {
   @Test
   void noBreakSpacesCodeFencesAndSlashCommentsAreDiagnosed() {
     assertThat(text("SET\u00a0a\u00a01")).contains("no-break space");
-    assertThat(parse(false, "SET a\u00a0Ann Lee").orElseThrow().warning())
-        .contains("no-break space");
+    assertThat(text("SET a\u00a0Ann Lee")).contains("no-break space");
     assertThat(json("```json")).contains("'`'");
     assertThat(json("// a note")).contains("begins with #");
   }

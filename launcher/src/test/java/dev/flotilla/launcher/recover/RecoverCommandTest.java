@@ -159,7 +159,6 @@ final class RecoverCommandTest {
     }
   }
 
-  /** A user who writes {@code --keep 1m} may mean a month, not a minute. */
   @Test
   void pruningShowsItsCutOff() throws Exception {
     found(1, "  - {name: g1, nodes: [n1]}\n");
@@ -167,7 +166,7 @@ final class RecoverCommandTest {
     Instant before = Instant.now().truncatedTo(ChronoUnit.MILLIS);
     run("backup", "create", backups);
 
-    String shown = run("backup", "prune", backups, "--keep", "1m", "--dry-run=yes");
+    String shown = run("backup", "prune", backups, "--keep", "1min", "--dry-run=yes");
 
     assertThat(shown).startsWith("The cut-off is ").contains("Would delete 0 objects");
     Instant cutOff =

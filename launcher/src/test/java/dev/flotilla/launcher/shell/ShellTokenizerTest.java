@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.flotilla.launcher.exit.CommandFailure;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -13,10 +12,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class ShellTokenizerTest {
-  private final List<String> warnings = new ArrayList<>();
-
   private List<String> split(String line) {
-    return ShellTokenizer.split(line, warnings::add);
+    return ShellTokenizer.split(line);
   }
 
   @Test
@@ -53,31 +50,24 @@ final class ShellTokenizerTest {
       quoteCharacter = '~',
       textBlock =
           """
-          user:'ann'        | user:ann
-          {u}:"42"          | {u}:42
-          {"42"}:name       | {42}:name
-          ["a"]:name        | [a]:name
-          "a","b"           | a,b
-          "say "hi" now"    | say hi now
-          name="x"          | name=x
-          'it''s'           | its
-          O'Brien's         | OBriens
-          C:\\temp\\new     | C:tempnew
-          \\\\server\\share | \\servershare
-          ^\\d+\\.\\d+$     | ^d+.d+$
+          user:'ann'
+          {u}:"42"
+          {"42"}:name
+          ["a"]:name
+          "a","b"
+          "say "hi" now"
+          name="x"
+          'it''s'
+          O'Brien's
+          C:\\temp\\new
+          \\\\server\\share
+          ^\\d+\\.\\d+$
           """)
-  void aNonJsonWordIsUnquotedAsInShAndAWarningShowsHowToKeepItVerbatim(String typed, String read) {
-    assertThat(split("set k " + typed + " -o json"))
-        .containsExactly("set", "k", read, "-o", "json");
+  void aWordThatShWouldChangeIsRefusedWithAQuotingThatKeepsIt(String typed) {
+    CommandFailure refusal =
+        catchThrowableOfType(CommandFailure.class, () -> split("set k " + typed + " -o json"));
 
-    assertThat(split(warnings.getFirst().split("write: ", 2)[1])).containsExactly(typed);
-    assertThat(warnings).hasSize(1);
-  }
-
-  @Test
-  void jsonIsRefusedAlsoBehindAWordWithAWarning() {
-    assertThatThrownBy(() -> split("cas user:'ann' {\"a\": 1} {\"a\": 2}"))
-        .isInstanceOf(CommandFailure.class);
+    assertThat(split(refusal.advice().split("write: ", 2)[1])).containsExactly(typed);
   }
 
   @Test
@@ -87,7 +77,6 @@ final class ShellTokenizerTest {
             split(
                 "'it'\\''s' 'a'\"'\"'b' {u}/\"a b\" --ttl=\"5s\" a\\\\b \\{\\\"a\\\":1\\} \"C:\\t\""))
         .containsExactly("it's", "a'b", "{u}/a b", "--ttl=5s", "a\\b", "{\"a\":1}", "C:\\t");
-    assertThat(warnings).isEmpty();
   }
 
   @ParameterizedTest

@@ -7,6 +7,7 @@ import dev.flotilla.text.Booleans;
 import dev.flotilla.text.Durations;
 import dev.flotilla.text.Sizes;
 import dev.flotilla.text.TextFile;
+import dev.flotilla.text.Urls;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.NoSuchFileException;
@@ -204,11 +205,13 @@ public final class ClusterYaml {
 
   /**
    * Parses a file path or an HTTPS URL. Plain HTTP is rejected, because an attacker on the network
-   * could substitute the content.
+   * could substitute the content. So is a password, which would not be sent, but logged.
    */
   private static Optional<URI> fileOrHttps(String text, Path base) {
     return text.contains("://")
-        ? Optional.of(text).filter(url -> url.startsWith("https://")).map(URI::create)
+        ? Optional.of(text)
+            .filter(url -> url.startsWith("https://") && !Urls.hasUserInfo(url))
+            .map(URI::create)
         : Optional.of(base.resolve(text).normalize().toUri());
   }
 

@@ -6,6 +6,7 @@ import dev.flotilla.text.DidYouMean;
 import dev.flotilla.text.Durations;
 import dev.flotilla.text.InvalidValueException;
 import dev.flotilla.text.Sizes;
+import dev.flotilla.text.Urls;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.net.URI;
@@ -47,7 +48,7 @@ final class ConfigBinder {
           Map.entry(Endpoint.class, "an address such as 127.0.0.1:7001"),
           Map.entry(String.class, "a text"),
           Map.entry(Path.class, "a path"),
-          Map.entry(URI.class, "a file or an https:// URL"),
+          Map.entry(URI.class, "a file or an https:// URL without a password"),
           Map.entry(List.class, "a list"));
 
   private static final ObjectNode EMPTY = JsonNodeFactory.instance.objectNode();
@@ -80,7 +81,7 @@ final class ConfigBinder {
    */
   <T, R> R bind(Class<T> type, Function<T, R> convert) {
     T document = bindSection(type, file.root(), "", file.originOf(file.root(), ""));
-    overrides.rejectUnknownFlags(origins.keySet());
+    overrides.rejectUnknownKeys(origins.keySet());
     try {
       return convert.apply(document);
     } catch (InvalidSetting e) {
@@ -260,7 +261,7 @@ final class ConfigBinder {
   }
 
   private ConfigException error(String path, String problem) {
-    return new ConfigException(originOf(path), path + ": " + problem);
+    return new ConfigException(originOf(path), path + ": " + Urls.withoutPasswords(problem));
   }
 
   private static @Nullable JsonNode defaultOf(RecordComponent component) {

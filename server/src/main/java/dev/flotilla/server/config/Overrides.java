@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -54,11 +55,24 @@ public final class Overrides {
       Pattern.compile(
           "cluster|data-dir|secret-file|(nodes|groups)\\..*|tls(\\.(?!certificate|key).*)?");
 
+  /** Matches {@code NAME=value} of the variables that Kubernetes sets for each Service. */
+  private static final Pattern SERVICE_LINK =
+      Pattern.compile(
+          "\\w+_(SERVICE_(HOST|PORT\\w*)=|PORT=(tcp|udp|sctp)://|PORT_\\d+_(TCP|UDP|SCTP)\\w*=).*");
+
+  /** Matches the names that can only be meant as a setting, even if they resemble none. */
+  private static final Pattern SETTING_NAME =
+      Pattern.compile(
+          "(?i)(BALANCERS?|TLS|NODES|GROUPS|TIMINGS|LIMITS|READS|PLACEMENT|ACCESS|AUDIT|JWT)([^A-Z].*)?");
+
   private final Map<String, String> flags;
   private final Map<String, String> environment;
 
   /** The overrides with which a running cluster was started, which have the lowest precedence. */
   private final Map<String, String> inherited;
+
+  /** Whether a misspelt variable is an error. */
+  private final boolean isStrict;
 
   private Set<String> knownPaths = Set.of();
 
@@ -66,14 +80,18 @@ public final class Overrides {
   record Value(String where, String text) {}
 
   private Overrides(
-      Map<String, String> flags, Map<String, String> environment, Map<String, String> inherited) {
+      Map<String, String> flags,
+      Map<String, String> environment,
+      Map<String, String> inherited,
+      boolean isStrict) {
+    this.isStrict = isStrict;
     this.inherited = inherited;
     this.flags = flags;
     this.environment = environment;
   }
 
   public static Overrides none() {
-    return new Overrides(Map.of(), Map.of(), Map.of());
+    return new Overrides(Map.of(), Map.of(), Map.of(), /* isStrict= */ false);
   }
 
   /** Parses the {@code path=value} arguments of the {@code --set} flags, and the environment. */
@@ -89,11 +107,27 @@ public final class Overrides {
     }
     Map<String, String> variables = new TreeMap<>();
     environment.forEach((name, value) -> {
-      if (name.startsWith(PREFIX) && !RESERVED.contains(name)) {
+      if (hasPrefix(name)
+          && !RESERVED.contains(name)
+          && !SERVICE_LINK.matcher(name + "=" + value).matches()) {
         variables.put(name, value);
       }
     });
-    return new Overrides(flags, variables, Map.of());
+    return new Overrides(flags, variables, Map.of(), /* isStrict= */ false);
+  }
+
+  /** Returns whether a variable begins with the prefix, or with a misspelling of it. */
+  private static boolean hasPrefix(String name) {
+    return DidYouMean.closestMatch(name.substring(0, name.indexOf('_') + 1), List.of(PREFIX))
+        .isPresent();
+  }
+
+  /**
+   * Returns a copy that refuses a misspelt variable, as a server must: without the setting that was
+   * meant, it might let everybody in.
+   */
+  public Overrides forServer() {
+    return new Overrides(flags, environment, inherited, /* isStrict= */ true);
   }
 
   /**
@@ -131,10 +165,10 @@ public final class Overrides {
     Map<String, String> variables = new TreeMap<>(environment);
     running.forEach(
         (key, value) -> variables.remove(key.startsWith(PREFIX) ? key : variableName(key), value));
-    Overrides own = new Overrides(flags, variables, Map.of());
+    Overrides own = new Overrides(flags, variables, Map.of(), isStrict);
     Map<String, String> remaining = new TreeMap<>(running);
     remaining.keySet().removeIf(path -> own.contains(wholeAddress(path)));
-    return new Overrides(flags, variables, remaining);
+    return new Overrides(flags, variables, remaining, isStrict);
   }
 
   private static String wholeAddress(String path) {
@@ -179,7 +213,7 @@ public final class Overrides {
         }
       }
     }
-    return new Overrides(newFlags, variables, inherited);
+    return new Overrides(newFlags, variables, inherited, isStrict);
   }
 
   /** Returns the override for a path, or null if there is none. */
@@ -197,8 +231,8 @@ public final class Overrides {
     return running == null ? null : new Value("the running cluster's " + path, running);
   }
 
-  /** Records the valid key paths. Throws a {@link ConfigException} if a flag names another. */
-  void rejectUnknownFlags(Set<String> paths) {
+  /** Records the valid key paths. Throws a {@link ConfigException} for an override of another. */
+  void rejectUnknownKeys(Set<String> paths) {
     knownPaths = paths;
     for (String path : flags.keySet()) {
       if (!paths.contains(path)) {
@@ -206,13 +240,37 @@ public final class Overrides {
             "--set " + path, "there is no such key" + DidYouMean.hint(path, paths));
       }
     }
+    if (isStrict) {
+      unknownVariables().forEach(this::rejectIfMisspelt);
+    }
+  }
+
+  private void rejectIfMisspelt(String variable) {
+    String name = variable.substring(variable.indexOf('_') + 1);
+    // Single words such as CLUSTER or ADMIN are too close to other programs' variables.
+    List<String> settings =
+        knownPaths.stream()
+            .map(path -> variableName(path).substring(PREFIX.length()))
+            .filter(setting -> setting.contains("_"))
+            .toList();
+    Optional<String> meant = DidYouMean.closestMatch(name, settings);
+    if (meant.isPresent() || SETTING_NAME.matcher(name).matches()) {
+      throw new ConfigException(
+          "environment variable " + variable,
+          "there is no such setting"
+              + meant.map(setting -> " (did you mean " + PREFIX + setting + "?)").orElse(""));
+    }
   }
 
   /**
-   * Returns the {@code FLOTILLA_} variables that match no key. Such variables are not errors,
-   * because orchestrators set them for a service called flotilla.
+   * Returns the {@code FLOTILLA_} variables that match no key. Those that resemble no setting are
+   * not errors, because they may be another program's.
    */
   public List<String> unusedVariables() {
+    return unknownVariables().stream().filter(name -> name.startsWith(PREFIX)).toList();
+  }
+
+  private List<String> unknownVariables() {
     Set<String> known =
         knownPaths.stream().map(Overrides::variableName).collect(Collectors.toSet());
     return environment.keySet().stream().filter(name -> !known.contains(name)).toList();

@@ -5,6 +5,7 @@ import dev.flotilla.net.ClusterSecret;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.ServerException.Reason;
 import dev.flotilla.text.Failures;
+import dev.flotilla.text.ShellWords;
 import dev.flotilla.tls.Credentials;
 import dev.flotilla.tls.Pem;
 import java.io.IOException;
@@ -43,6 +44,12 @@ public final class ProcessCredentials {
     ClusterConfig.Tls tls = config.security().tls();
     if (tls == null) {
       return null;
+    }
+    if (tls.crl() != null && Files.notExists(tls.crl())) {
+      throw new ServerException(
+          Reason.CONFIGURATION,
+          "tls.crl: there is no file " + tls.crl() + ", so revoked certificates would be accepted.",
+          "Correct the setting, or remove it if no certificate is revoked.");
     }
     try {
       Credentials credentials = Credentials.load(tls.files(name.replace('/', '-')));
@@ -83,7 +90,7 @@ public final class ProcessCredentials {
     }
     return isServer
         ? "As root on this machine: chown %1$s %2$s/* && chgrp %1$s %2$s"
-            .formatted(Installation.SERVICE_USER, tls.directory())
+            .formatted(Installation.SERVICE_USER, ShellWords.quote(tls.directory()))
         : permissionDeniedAdvice();
   }
 

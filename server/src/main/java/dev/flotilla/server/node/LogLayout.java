@@ -5,6 +5,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.LayoutBase;
+import dev.flotilla.text.OneLine;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -49,21 +50,7 @@ final class LogLayout extends LayoutBase<ILoggingEvent> {
 
   private static void escape(String line, StringBuilder text) {
     int end = Math.min(line.length(), MAX_LINE_CHARS);
-    for (int i = 0; i < end; i++) {
-      char next = line.charAt(i);
-      switch (next) {
-        case '\n' -> text.append("\\n");
-        case '\r' -> text.append("\\r");
-        case '\t' -> text.append("\\t");
-        default -> {
-          if (Character.isISOControl(next) || next == '\u2028' || next == '\u2029') {
-            text.append("\\u%04x".formatted((int) next));
-          } else {
-            text.append(next);
-          }
-        }
-      }
-    }
+    text.append(OneLine.printable(line.substring(0, end)));
     if (end < line.length()) {
       text.append("… (").append(line.length()).append(" characters)");
     }

@@ -2,6 +2,7 @@ package dev.flotilla.server.node;
 
 import dev.flotilla.raft.FatalHandler;
 import dev.flotilla.text.Failures;
+import dev.flotilla.text.OneLine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +27,7 @@ public final class ProcessTerminator implements FatalHandler {
   public void fatal(int exitCode, String reason, Throwable cause) {
     try {
       LOG.error("event=fatal exit={} reason=\"{}\"", exitCode, reason, cause);
-      System.err.println("error: " + Failures.withoutClassNames(reason));
+      System.err.println("error: " + OneLine.printableLines(Failures.withoutClassNames(reason)));
       Failures.deniedFile(cause)
           .flatMap(Failures::describeOwner)
           .ifPresent(owner -> System.err.println("       " + owner + "."));

@@ -350,9 +350,11 @@ class ClusterYamlTest {
   @Test
   void aVariableThatNamesNoKeyIsReportedNotRefused() {
     Overrides overrides =
-        Overrides.of(List.of(), Map.of("FLOTILLA_SERVICE_HOST", "10.1.1.1", "PATH", "/bin"));
+        Overrides.of(
+            List.of(),
+            Map.of("FLOTILLA_SERVICE_HOST", "10.1.1.1", "FLOTILLA_HOME", "/opt", "PATH", "/bin"));
     ClusterYaml.parse("c.yaml", SMALL, BASE, overrides);
-    assertThat(overrides.unusedVariables()).containsExactly("FLOTILLA_SERVICE_HOST");
+    assertThat(overrides.unusedVariables()).containsExactly("FLOTILLA_HOME");
   }
 
   @Test

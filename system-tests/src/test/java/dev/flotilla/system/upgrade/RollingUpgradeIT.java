@@ -205,7 +205,7 @@ final class RollingUpgradeIT {
 
   /** Turns access control on, and returns the token of a user who may use all keys. */
   private String addUser() {
-    cluster.run(0, "access", "grant", "keys", "--read", "", "--write", "");
+    cluster.run(0, "access", "grant", "keys", "--read-all", "--write-all");
     String added = cluster.run(0, "access", "add-user", "ann", "--role", "keys", "-o", "json");
     cluster.run(0, "access", "enable");
     return Json.MAPPER.readTree(added).path("token").asString();
