@@ -55,7 +55,7 @@ services:
     ports:
       - "${FLOTILLA_PUBLISH:-127.0.0.1}:6381:6381"
       - "${FLOTILLA_PUBLISH:-127.0.0.1}:26381:26381"
-    volumes: ["b1:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+    volumes: ["b1:/var/lib/flotilla", "./config:/etc/flotilla:ro", "balancer-tls:/etc/flotilla-tls:ro"]
 
   b2:
     <<: *balancer
@@ -71,7 +71,7 @@ services:
     ports:
       - "${FLOTILLA_PUBLISH:-127.0.0.1}:6382:6382"
       - "${FLOTILLA_PUBLISH:-127.0.0.1}:26382:26382"
-    volumes: ["b2:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+    volumes: ["b2:/var/lib/flotilla", "./config:/etc/flotilla:ro", "balancer-tls:/etc/flotilla-tls:ro"]
 
   b3:
     <<: *balancer
@@ -87,7 +87,7 @@ services:
     ports:
       - "${FLOTILLA_PUBLISH:-127.0.0.1}:6383:6383"
       - "${FLOTILLA_PUBLISH:-127.0.0.1}:26383:26383"
-    volumes: ["b3:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+    volumes: ["b3:/var/lib/flotilla", "./config:/etc/flotilla:ro", "balancer-tls:/etc/flotilla-tls:ro"]
 
   prometheus:
     volumes: ["./config/sentinel-targets.yml:/etc/prometheus/sentinel-targets.yml:ro"]

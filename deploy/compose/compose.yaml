@@ -53,51 +53,57 @@ services:
     command: [bash, /etc/flotilla/certificates.sh]
     healthcheck: {disable: true}
     environment: {FLOTILLA_CLUSTER: /etc/flotilla/cluster.yaml, FLOTILLA_TLS_DIRECTORY: /var/lib/flotilla/tls}
-    volumes: ["admin:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls", "monitor:/etc/flotilla-monitor"]
+    volumes:
+      - admin:/var/lib/flotilla
+      - ./config:/etc/flotilla:ro
+      - node-tls:/etc/flotilla-tls
+      - balancer-tls:/etc/flotilla-balancer-tls
+      - backup-tls:/etc/flotilla-backup-tls
+      - monitor:/etc/flotilla-monitor
 
   n1:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n1]
-    volumes: ["n1:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+    volumes: ["n1:/var/lib/flotilla", "./config:/etc/flotilla:ro", "node-tls:/etc/flotilla-tls:ro"]
   n2:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n2]
-    volumes: ["n2:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+    volumes: ["n2:/var/lib/flotilla", "./config:/etc/flotilla:ro", "node-tls:/etc/flotilla-tls:ro"]
   n3:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n3]
-    volumes: ["n3:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+    volumes: ["n3:/var/lib/flotilla", "./config:/etc/flotilla:ro", "node-tls:/etc/flotilla-tls:ro"]
   n4:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n4]
-    volumes: ["n4:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+    volumes: ["n4:/var/lib/flotilla", "./config:/etc/flotilla:ro", "node-tls:/etc/flotilla-tls:ro"]
   n5:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n5]
-    volumes: ["n5:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+    volumes: ["n5:/var/lib/flotilla", "./config:/etc/flotilla:ro", "node-tls:/etc/flotilla-tls:ro"]
   n6:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n6]
-    volumes: ["n6:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+    volumes: ["n6:/var/lib/flotilla", "./config:/etc/flotilla:ro", "node-tls:/etc/flotilla-tls:ro"]
   n7:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n7]
-    volumes: ["n7:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+    volumes: ["n7:/var/lib/flotilla", "./config:/etc/flotilla:ro", "node-tls:/etc/flotilla-tls:ro"]
   n8:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n8]
-    volumes: ["n8:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+    volumes: ["n8:/var/lib/flotilla", "./config:/etc/flotilla:ro", "node-tls:/etc/flotilla-tls:ro"]
   n9:
     <<: *node
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --name, n9]
-    volumes: ["n9:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+    volumes: ["n9:/var/lib/flotilla", "./config:/etc/flotilla:ro", "node-tls:/etc/flotilla-tls:ro"]
 
   # A node that the cluster file does not name. It registers itself; copy this service for more.
   n10:
     <<: *node
     profiles: [grow]
     command: [node, --cluster, /etc/flotilla/cluster.yaml, --grpc, "n10:7001", --listen, 0.0.0.0, --name, n10]
-    volumes: ["n10:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+    volumes: ["n10:/var/lib/flotilla", "./config:/etc/flotilla:ro", "node-tls:/etc/flotilla-tls:ro"]
 
   balancer:
     <<: *service
@@ -108,7 +114,7 @@ services:
       - "${FLOTILLA_PUBLISH:-127.0.0.1}:${FLOTILLA_PORT:-8080}:8080"
       - "${FLOTILLA_PUBLISH:-127.0.0.1}:${FLOTILLA_ETCD_PORT:-2379}:2379" # for etcd's clients
     # For log files only.
-    volumes: ["balancer:/var/lib/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+    volumes: ["balancer:/var/lib/flotilla", "./config:/etc/flotilla:ro", "balancer-tls:/etc/flotilla-tls:ro"]
     # Healthy when every group has a leader, so `up --wait` returns when the cluster works.
     healthcheck:
       test: [CMD, /opt/flotilla/probe, "8080", /readyz]
@@ -128,14 +134,14 @@ services:
     # It has no port. The nodes report the age of the newest restorable point.
     healthcheck: {disable: true}
     environment: &target
-      FLOTILLA_BACKUP_KEY: ${FLOTILLA_BACKUP_KEY:-}
+      FLOTILLA_BACKUP_KEY: # only if it is set: an empty one is refused
       AWS_REGION: ${AWS_REGION:-}
       AWS_ENDPOINT_URL: ${AWS_ENDPOINT_URL:-}
       AWS_ACCESS_KEY_ID: ${AWS_ACCESS_KEY_ID:-}
       AWS_SECRET_ACCESS_KEY: ${AWS_SECRET_ACCESS_KEY:-}
       AWS_CA_BUNDLE: ${BACKUP_CA_BUNDLE:-}
       HTTPS_PROXY: ${BACKUP_PROXY:-}
-    volumes: ["spool:/var/lib/flotilla", "backups:/var/backups/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+    volumes: ["spool:/var/lib/flotilla", "backups:/var/backups/flotilla", "./config:/etc/flotilla:ro", "backup-tls:/etc/flotilla-tls:ro"]
 
   # For a new cluster, in place of flotilla init: docker compose run --rm restore [--to TIME]
   restore:
@@ -150,7 +156,7 @@ services:
       <<: *target
       FLOTILLA_TLS_CERTIFICATE: /etc/flotilla-tls/balancer.crt
       FLOTILLA_TLS_KEY: /etc/flotilla-tls/balancer.key
-    volumes: ["restore:/var/lib/flotilla", "backups:/var/backups/flotilla:ro", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+    volumes: ["restore:/var/lib/flotilla", "backups:/var/backups/flotilla:ro", "./config:/etc/flotilla:ro", "balancer-tls:/etc/flotilla-tls:ro"]
 
   prometheus:
     profiles: [observability]
@@ -206,7 +212,9 @@ networks:
 
 volumes:
   admin:
-  tls:
+  node-tls:
+  balancer-tls:
+  backup-tls:
   monitor:
   n1:
   n2:

@@ -19,8 +19,10 @@ LABEL org.opencontainers.image.title="Flotilla" \
 # A minimal base image has no useradd. Volumes belong to this UID, so it must not change.
 RUN echo 'flotilla:x:10001:10001:Flotilla:/var/lib/flotilla:/usr/sbin/nologin' >> /etc/passwd && \
     echo 'flotilla:x:10001:' >> /etc/group && \
-    mkdir -p /etc/flotilla /etc/flotilla-tls /etc/flotilla-monitor /var/lib/flotilla /var/backups/flotilla && \
-    chown 10001:10001 /etc/flotilla-tls /etc/flotilla-monitor /var/lib/flotilla /var/backups/flotilla && \
+    mkdir -p /etc/flotilla /etc/flotilla-tls /etc/flotilla-balancer-tls /etc/flotilla-backup-tls /etc/flotilla-monitor \
+      /var/lib/flotilla /var/backups/flotilla && \
+    chown 10001:10001 /etc/flotilla-tls /etc/flotilla-balancer-tls /etc/flotilla-backup-tls /etc/flotilla-monitor \
+      /var/lib/flotilla /var/backups/flotilla && \
     ln -s /opt/flotilla/flotilla /usr/local/bin/flotilla
 
 # LICENSE makes this step valid without jdk/. The flotilla script looks for Java in JAVA_HOME, on the PATH, and in /opt/jdk.

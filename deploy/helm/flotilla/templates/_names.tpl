@@ -87,6 +87,36 @@ when the Secret is created.
     defaultMode: 0440
 {{- end -}}
 
+{{/*
+The source of a pod's volume with certificates. Takes root, component and holders, the names of the pod's own files.
+A Secret that was made by hand has the keys of all processes, and the pod gets only its own. It waits for the Secret,
+but not for a list of revocations, or for the files of a node that is added later.
+*/}}
+{{- define "flotilla.tlsVolume" -}}
+{{- $secret := include "flotilla.tlsSecret" . -}}
+{{- if eq (include "flotilla.tlsSource" .root) "secret" -}}
+projected:
+  defaultMode: 0440
+  sources:
+    - secret:
+        name: {{ $secret }}
+        items: [{key: ca.crt, path: ca.crt}]
+    - secret:
+        name: {{ $secret }}
+        optional: true
+        items:
+          - {key: ca.crl, path: ca.crl}
+          {{- range .holders }}
+          - {key: {{ . }}.crt, path: {{ . }}.crt}
+          - {key: {{ . }}.key, path: {{ . }}.key}
+          {{- end }}
+{{- else -}}
+secret:
+  secretName: {{ $secret }}
+  defaultMode: 0440
+{{- end -}}
+{{- end -}}
+
 {{/* host:port to listen on; an IPv6 host in brackets. */}}
 {{- define "flotilla.listen" -}}
 {{- $host := .root.Values.listen -}}

@@ -66,7 +66,9 @@ containers:
       - {name: FLOTILLA_TLS_CERTIFICATE, value: /etc/flotilla-tls/balancer.crt}
       - {name: FLOTILLA_TLS_KEY, value: /etc/flotilla-tls/balancer.key}
       {{- end }}
-      - {name: FLOTILLA_BACKUP_KEY, value: {{ ternary "" "/etc/flotilla-backup/key" (empty $backup.keySecret) | quote }}}
+      {{- if $backup.keySecret }}
+      - {name: FLOTILLA_BACKUP_KEY, value: /etc/flotilla-backup/key}
+      {{- end }}
       - {name: AWS_REGION, value: {{ $backup.s3.region | quote }}}
       {{- with $backup.s3.endpoint }}
       - {name: AWS_ENDPOINT_URL, value: {{ . | quote }}}
@@ -122,11 +124,9 @@ volumes:
   {{- if eq (include "flotilla.tlsSource" $root) "none" }}
   {{- include "flotilla.secretVolume" $root | nindent 2 }}
   {{- end }}
-  {{- with $tls }}
+  {{- if $tls }}
   - name: tls
-    secret:
-      secretName: {{ . }}
-      defaultMode: 0440
+    {{- include "flotilla.tlsVolume" (dict "root" $root "component" .role "holders" (list .role)) | nindent 4 }}
   {{- end }}
   {{- with $backup.keySecret }}
   - name: key

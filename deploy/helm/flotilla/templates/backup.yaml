@@ -2,6 +2,9 @@
 {{- if .Values.backup.enabled }}
 {{- $fullname := include "flotilla.fullname" . }}
 {{- $backup := .Values.backup }}
+{{- if regexMatch "^[0-9.]+ ?m ?$" $backup.keep }}
+{{- fail (printf "backup.keep: %s may mean minutes or months; write min, or days as in 180d" $backup.keep) }}
+{{- end }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:

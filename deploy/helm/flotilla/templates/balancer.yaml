@@ -162,11 +162,9 @@ spec:
             - {name: tls, mountPath: /etc/flotilla-tls, readOnly: true}
             {{- end }}
       volumes:
-        {{- with include "flotilla.tlsSecret" (dict "root" . "component" "balancer") }}
+        {{- if include "flotilla.tlsSecret" (dict "root" . "component" "balancer") }}
         - name: tls
-          secret:
-            secretName: {{ . }}
-            defaultMode: 0440
+          {{- include "flotilla.tlsVolume" (dict "root" . "component" "balancer" "holders" (list "balancer")) | nindent 10 }}
         {{- end }}
         - name: config
           configMap:

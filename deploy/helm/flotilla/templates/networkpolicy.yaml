@@ -1,4 +1,7 @@
 {{- include "flotilla.completeValues" . -}}
+{{- if not (kindIs "bool" .Values.networkPolicy.enabled) }}
+{{- fail "networkPolicy.enabled: the value is missing; write true or false" }}
+{{- end }}
 {{- if .Values.networkPolicy.enabled }}
 {{- $redis := .Values.balancer.redis }}
 {{- $outside := or (ne .Values.balancer.service.type "ClusterIP") (and $redis.enabled (ne $redis.service.type "ClusterIP")) }}

@@ -183,11 +183,13 @@ spec:
             - {name: tls, mountPath: /etc/flotilla-tls, readOnly: true}
             {{- end }}
       volumes:
-        {{- with include "flotilla.tlsSecret" (dict "root" $root "component" "node") }}
+        {{- if include "flotilla.tlsSecret" (dict "root" $root "component" "node") }}
+        {{- $holders := list }}
+        {{- range $ordinal := until (int $nodes.pods) }}
+        {{- $holders = append $holders (printf "n%d" (add (mul (int $nodes.id) 100) 1 $ordinal)) }}
+        {{- end }}
         - name: tls
-          secret:
-            secretName: {{ . }}
-            defaultMode: 0440
+          {{- include "flotilla.tlsVolume" (dict "root" $root "component" "node" "holders" $holders) | nindent 10 }}
         {{- end }}
         - name: config
           configMap:

@@ -2,6 +2,7 @@ package dev.flotilla.client;
 
 import dev.flotilla.client.exchange.Balancers;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.text.Urls;
 import dev.flotilla.tls.CertificateFiles;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -33,6 +34,10 @@ public final class FlotillaClientBuilder {
   FlotillaClientBuilder(List<String> addresses) {
     if (addresses.isEmpty()) {
       throw new IllegalArgumentException("name a node (host:port) or balancer (http://host:port)");
+    }
+    if (addresses.stream().anyMatch(Urls::hasUserInfo)) {
+      throw new IllegalArgumentException(
+          "an address must not have a user or a password; log in with token()");
     }
     this.addresses = addresses;
   }

@@ -85,7 +85,7 @@ final class DurationsTest {
   void aMessageIsOneShortLine() {
     assertThatExceptionOfType(InvalidValueException.class)
         .isThrownBy(() -> Durations.parse("1\n" + "9".repeat(1 << 20) + "s"))
-        .withMessageEndingWith("found \"1?" + "9".repeat(78) + "...\"");
+        .withMessageEndingWith("found \"1\\n" + "9".repeat(78) + "...\"");
   }
 
   @Test

@@ -18,12 +18,14 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.interceptor.CacheAspectSupport;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
 import org.springframework.core.io.ResourceLoader;
 import org.springframework.core.serializer.DefaultDeserializer;
 import org.springframework.core.serializer.DefaultSerializer;
@@ -46,7 +48,10 @@ public final class FlotillaAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   FlotillaClient flotillaClient(
-      FlotillaProperties properties, ObjectProvider<RequestTracer> tracer) {
+      FlotillaProperties properties,
+      ObjectProvider<RequestTracer> tracer,
+      Environment environment) {
+    refuseEmptyProtections(environment);
     FlotillaClientBuilder builder =
         FlotillaClient.builder(properties.addresses().toArray(String[]::new))
             .timeout(properties.timeout())
@@ -68,6 +73,20 @@ public final class FlotillaAutoConfiguration {
       builder.secretFile(properties.secretFile());
     }
     return connect(builder, properties);
+  }
+
+  /** Spring binds an empty path as null, which would mean plaintext or no login. */
+  private static void refuseEmptyProtections(Environment environment) {
+    for (String name :
+        List.of("tls.ca", "tls.certificate", "tls.key", "token-file", "cluster-id")) {
+      if (Binder.get(environment)
+          .bind("flotilla." + name, String.class)
+          .map(String::isBlank)
+          .orElse(false)) {
+        throw new IllegalArgumentException(
+            "flotilla." + name + " is empty; give it a value, or remove it");
+      }
+    }
   }
 
   private static FlotillaClient connect(

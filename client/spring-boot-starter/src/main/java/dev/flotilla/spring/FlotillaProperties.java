@@ -28,7 +28,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param cacheTtls The TTL of cache entries, by cache name.
  * @param session The settings for Spring Session.
  */
-@ConfigurationProperties("flotilla")
+@ConfigurationProperties(prefix = "flotilla", ignoreUnknownFields = false)
 public record FlotillaProperties(
     @DefaultValue("127.0.0.1:7001") List<String> addresses,
     @Nullable String clusterId,

@@ -8,6 +8,7 @@ import dev.flotilla.backup.storage.DirectoryTarget;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.text.DidYouMean;
 import dev.flotilla.text.OneLine;
 import dev.flotilla.text.ShellWords;
 import java.io.IOException;
@@ -34,6 +35,7 @@ import picocli.CommandLine.Spec;
 public final class TargetOptions {
   public static final String TARGET_HELP = "A directory, or s3://BUCKET/PREFIX.";
 
+  private static final String KEY_VARIABLE = "FLOTILLA_BACKUP_KEY";
   private static final String TOKEN_FILE_VARIABLE = "AWS_WEB_IDENTITY_TOKEN_FILE";
 
   private static final Pattern S3_URL =
@@ -116,7 +118,7 @@ public final class TargetOptions {
   }
 
   public Optional<Path> keyFile() {
-    return Optional.ofNullable(key).or(() -> env("FLOTILLA_BACKUP_KEY").map(Path::of));
+    return Optional.ofNullable(key).or(() -> env(KEY_VARIABLE).map(Path::of));
   }
 
   /**
@@ -125,7 +127,29 @@ public final class TargetOptions {
    * @throws CommandFailure if the target, an option or the key file is invalid
    */
   public OpenArchive open(String target) {
-    Target directory = isS3(target) ? null : openDirectory(target);
+    return open(target, /* forWriting= */ false);
+  }
+
+  /** Like {@link #open(String)}, but a folder must be one in which new backups may be made. */
+  public OpenArchive openForWriting(String target) {
+    return open(target, /* forWriting= */ true);
+  }
+
+  /** Fails if a variable was meant to name the key, but is empty or misspelt. */
+  public void refuseFailedKeyVariable() {
+    for (String name : environment.keySet()) {
+      if (name.matches("(?i)FLOT.*(BACKUP.?KEY|ENCRYPT).*")
+          || DidYouMean.editDistance(name, KEY_VARIABLE) <= 2) {
+        throw CommandFailure.usage(
+            (name.equals(KEY_VARIABLE) ? name + " is empty" : "There is no variable " + name)
+                + ", so the backup would not be encrypted.",
+            "Name the key file in " + KEY_VARIABLE + ", or add --no-encryption.");
+      }
+    }
+  }
+
+  private OpenArchive open(String target, boolean forWriting) {
+    Target directory = isS3(target) ? null : openDirectory(target, forWriting);
     if (directory == null) {
       TargetSyntax.check(target);
       var _ = s3Settings(target); // Fails before the S3 and encryption plugins are loaded.
@@ -145,25 +169,26 @@ public final class TargetOptions {
   }
 
   /**
-   * Opens a local target. Release 0.3 accepted any name as a directory, so a name that fails
-   * validation only causes a warning if the directory already contains backups. This keeps existing
-   * scripts working.
+   * Opens a local target. Backups that already are in a directory whose name or place is refused
+   * can be read, with a warning, but no more are written there.
    */
-  private Target openDirectory(String target) {
+  private Target openDirectory(String target, boolean forWriting) {
     try {
       TargetSyntax.check(target);
-      checkUnusedS3Options(target);
+      checkUnusedS3Options(target, forWriting);
       String resolvedPath =
           new DirectoryTarget(workingDirectory.resolve(target)).canonicalLocation();
       TargetNesting.requireOutsideNodes(Path.of(resolvedPath));
       TargetNesting.requireOutsideGenerations(
           resolvedPath, location -> new DirectoryTarget(Path.of(location)));
     } catch (CommandFailure rejection) {
-      if (target.isBlank() || !TargetNesting.hasGenerations(workingDirectory, target)) {
+      if (forWriting
+          || target.isBlank()
+          || !TargetNesting.hasGenerations(workingDirectory, target)) {
         throw rejection;
       }
       warn(
-          "The local folder %s is used, because it has backups. A new one would be refused: %s %s"
+          "The local folder %s is used, because it has backups. It takes no new ones: %s %s"
               .formatted(
                   workingDirectory.resolve(target).toAbsolutePath(),
                   rejection.text(),
@@ -174,10 +199,10 @@ public final class TargetOptions {
 
   /**
    * Checks for S3 options that were given with a local target. Usually only warns, because a script
-   * may pass them unconditionally. Fails if the target, such as {@code acme/db}, is not an existing
-   * directory and could be a bucket with {@code s3://} left out.
+   * may pass them unconditionally. Fails if the target, such as {@code acme/db}, could be a bucket
+   * with {@code s3://} left out, unless it is an existing directory that is only read.
    */
-  private void checkUnusedS3Options(String target) {
+  private void checkUnusedS3Options(String target, boolean forWriting) {
     List<String> s3Options =
         arguments().stream()
             .filter(argument -> argument.startsWith("--s3-"))
@@ -189,7 +214,8 @@ public final class TargetOptions {
     String mismatch =
         "%s %s for S3, but '%s' names a local folder."
             .formatted(String.join(", ", s3Options), s3Options.size() == 1 ? "is" : "are", target);
-    if (!target.matches("[./].*") && !Files.isDirectory(workingDirectory.resolve(target))) {
+    if (!target.matches("[./].*")
+        && (forWriting || !Files.isDirectory(workingDirectory.resolve(target)))) {
       throw CommandFailure.usage(
           mismatch,
           "Write %s for a bucket, or %s for a folder."

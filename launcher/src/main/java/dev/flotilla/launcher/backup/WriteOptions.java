@@ -35,6 +35,9 @@ final class WriteOptions {
           "A backup has all data and the hashes of passwords, so S3 needs --key or --no-encryption.",
           "Make a key with: flotilla backup key create FILE");
     }
-    return options.open(target);
+    if (!noEncryption && options.keyFile().isEmpty()) {
+      options.refuseFailedKeyVariable();
+    }
+    return options.openForWriting(target);
   }
 }

@@ -168,7 +168,10 @@ public final class NodeCommand implements Callable<Integer> {
     return run(cluster, nodeConfig, overrides);
   }
 
-  /** Warns about address options for a node that the cluster file lists, as the file prevails. */
+  /**
+   * Warns about address options for a node that the cluster file lists, as the file prevails. Fails
+   * if the node would then be open to more machines than was asked for.
+   */
   private void warnAboutIgnoredAddresses(ClusterConfig.Node self) {
     if (parseAddress("--grpc", grpc)
         .filter(given -> !given.equals(self.grpc().advertise()))
@@ -181,6 +184,13 @@ public final class NodeCommand implements Callable<Integer> {
       warnIgnored("http", self, "http");
     }
     if (listen != null && !listen.isEmpty() && !listen.equals(self.grpc().listen().host())) {
+      if (self.grpc().listen().isWildcard() && !new HostPort(listen, 1).isWildcard()) {
+        throw CommandFailure.badConfiguration(
+            "--listen (FLOTILLA_NODE_LISTEN) names one address, but the cluster file makes %s listen on all."
+                .formatted(self.name()),
+            "Change nodes.%1$s.grpc.listen and nodes.%1$s.http.listen instead."
+                .formatted(self.name()));
+      }
       warnIgnored("listen", self, "grpc.listen");
     }
   }

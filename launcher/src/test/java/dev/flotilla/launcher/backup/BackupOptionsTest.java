@@ -16,6 +16,8 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 /**
@@ -137,5 +139,38 @@ final class BackupOptionsTest {
     meter.advance(100 << 20);
     meter.end();
     assertThat(run.err().lines()).containsExactly("copying: 100 MiB of 400 MiB, 60 s left");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"FLOTILLA_BACKUP_KEY, ''", "FLOTILLA_BACKUP_KEY_FILE, k", "FLOTILLA_BAKUP_KEY, k"})
+  void anEmptyOrMisspeltKeyDoesNotTurnEncryptionOff(String variable, String value) {
+    TargetOptions options = new TargetOptions(Map.of(variable, value), temp);
+    WriteOptions plain = CommandLine.populateCommand(new WriteOptions(), "--no-encryption");
+
+    assertThatThrownBy(() -> new WriteOptions().open(options, "b")).hasMessageContaining(variable);
+    plain.open(options, "b").close();
+  }
+
+  @Test
+  void otherVariablesDoNotAskForAKey() {
+    Map<String, String> others =
+        Map.of(
+            "FLOTILLA_BACKUP_DIR",
+            "b",
+            "FLOTILLA_BACKUP_SSE",
+            "",
+            "FLOTILLA_BACKUP_SSE_KMS_KEY",
+            "k");
+
+    new WriteOptions().open(new TargetOptions(others, temp), "b").close();
+  }
+
+  @Test
+  void aServiceWithAnUnclearRetentionStartsAndSaysThatItPrunesNothing() {
+    CommandRun run = new CommandRun();
+    run.run("backup", "run", temp + "/b", "--keep", "6m", "-c", temp + "/none");
+
+    assertThat(run.out()).contains("nothing is pruned", "write 6min");
+    assertThat(run.err()).contains("No cluster runs");
   }
 }

@@ -120,6 +120,9 @@ final class TargetSyntaxTest {
     }
 
     assertThat(err.toString()).startsWith("warning: ").hasLineCount(1);
+    assertThatThrownBy(() -> new WriteOptions().open(options, name))
+        .as("new backups would not be where their owner expects them")
+        .isInstanceOf(CommandFailure.class);
   }
 
   @Test

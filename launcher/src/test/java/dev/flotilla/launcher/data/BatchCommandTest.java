@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.server.json.Json;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -190,32 +189,22 @@ class BatchCommandTest {
   }
 
   @Test
-  void redisOptionsStayInTheValueAndAWarningShowsTheJsonEquivalent() {
-    assertThat(batch("GET a\nSET session:1 tok EX 60\n")).isEqualTo(ExitCode.DONE);
+  void aLineWithRedisOptionsFailsAndShowsTheJsonEquivalent() {
+    assertThat(batch("GET a\nSET session:1 tok EX 60\n")).isEqualTo(ExitCode.FAILED);
 
-    assertThat(balancer.text("session:1")).isEqualTo("tok EX 60");
-    assertThat(run.err().lines())
-        .singleElement()
-        .asString()
-        .startsWith("warning: Line 2: ")
+    assertThat(balancer.values).isEmpty();
+    assertThat(run.outLines().getLast())
+        .startsWith("2: failed: ")
         .contains(
             "--json", "{\"op\":\"put\",\"key\":\"session:1\",\"value\":\"tok\",\"ttl\":\"60s\"}");
   }
 
   @Test
-  void quotesStayInKeyAndValueWithAWarning() {
-    assertThat(batch("SET \"user 1\" \"Ann Lee\"\n", "-o", "json")).isEqualTo(ExitCode.DONE);
+  void aLineWithQuotesFailsAndShowsTheJsonEquivalent() {
+    assertThat(batch("SET \"user 1\" \"Ann Lee\"\n")).isEqualTo(ExitCode.FAILED);
 
-    assertThat(balancer.text("\"user")).isEqualTo("1\" \"Ann Lee\"");
-    assertThat(Json.MAPPER.readTree(run.err()).path("warning").asString(""))
-        .contains("Line 1", "{\"op\":\"put\",\"key\":\"user 1\",\"value\":\"Ann Lee\"}");
-  }
-
-  @Test
-  void manyWarningsAreCounted() {
-    assertThat(batch("SET a 1 NX\n".repeat(13))).isEqualTo(ExitCode.DONE);
-
-    assertThat(run.err().lines()).hasSize(11).last().asString().contains("3 more lines");
+    assertThat(balancer.values).isEmpty();
+    assertThat(run.out()).contains("{\"op\":\"put\",\"key\":\"user 1\",\"value\":\"Ann Lee\"}");
   }
 
   @Test

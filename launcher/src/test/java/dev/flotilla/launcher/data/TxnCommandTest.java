@@ -147,11 +147,10 @@ final class TxnCommandTest {
   }
 
   @Test
-  void theShellStoresWhatShWouldAndWarns() {
-    assertThat(shell("set k user:'ann'\n")).isEqualTo(ExitCode.DONE);
+  void theShellStoresNoWordThatHasLostItsQuotes() {
+    assertThat(shell("set k user:'ann'\n")).isEqualTo(ExitCode.USAGE);
 
-    assertThat(balancer.text("k")).isEqualTo("user:ann");
-    assertThat(run.err()).startsWith("warning: ").contains("user:ann");
+    assertThat(balancer.values).isEmpty();
   }
 
   @Test

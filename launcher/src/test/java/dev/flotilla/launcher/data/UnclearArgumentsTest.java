@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -58,5 +62,28 @@ final class UnclearArgumentsTest {
     try (FakeBalancer balancer = new FakeBalancer()) {
       assertThat(run(new CommandRun(), "scan --from $UNSET -c $URL", balancer)).isZero();
     }
+  }
+
+  @Test
+  void aNodeDoesNotListenEverywhereWhenToldToListenOnOneAddress(@TempDir Path temp)
+      throws IOException {
+    // The certificates are missing, so the node starts in no case.
+    Path file =
+        Files.writeString(
+            temp.resolve("c.yaml"),
+            """
+            cluster: c
+            tls: none
+            groups: [{name: g1, nodes: [n1]}]
+            nodes:
+              - name: n1
+                grpc: {listen: "0.0.0.0:7001", advertise: "127.0.0.1:7001"}
+                http: 127.0.0.1:8081
+            """);
+    CommandRun run = new CommandRun();
+
+    run.run("node", "n1", "--listen", "127.0.0.1", "-c", file.toString());
+
+    assertThat(run.err()).startsWith("error: --listen").contains("nodes.n1.grpc.listen");
   }
 }

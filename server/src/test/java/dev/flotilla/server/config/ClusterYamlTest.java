@@ -439,7 +439,7 @@ class ClusterYamlTest {
     }
     refused(
         text.replace("KEYS", "http://login/keys"),
-        "c.yaml:8: balancer.jwt.keys: expected a file or an https:// URL, found \"http://login/keys\"");
+        "c.yaml:8: balancer.jwt.keys: expected a file or an https:// URL without a password, found \"http://login/keys\"");
   }
 
   @Test

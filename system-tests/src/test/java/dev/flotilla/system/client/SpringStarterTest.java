@@ -23,6 +23,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.context.annotation.ImportCandidates;
@@ -276,5 +278,33 @@ final class SpringStarterTest {
       assertThat(indicator.health())
           .isEqualTo(Health.down().withDetail("unavailableGroups", List.of("etcd", "g1")).build());
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "flotilla.tls.ca, ''",
+    "flotilla.token-file, ''",
+    "flotilla.cluster-id, ' '",
+    "flotilla.tsl.ca, ca.crt",
+    "flotilla.tokenfiel, token"
+  })
+  void anEmptyOrMisspeltPropertyStopsTheApplication(String name, String value) {
+    try (var context = new AnnotationConfigApplicationContext()) {
+      Map<String, Object> properties = Map.of("flotilla.addresses", cluster.node, name, value);
+      context
+          .getEnvironment()
+          .getPropertySources()
+          .addFirst(new MapPropertySource("test", properties));
+      context.register(Shop.class);
+
+      assertThatThrownBy(context::refresh).rootCause().hasMessageContaining(name);
+    }
+  }
+
+  @Test
+  void aPasswordInAnAddressIsRefusedAndNotRepeated() {
+    assertThatThrownBy(() -> FlotillaClient.builder("http://ann:hunter2@" + cluster.node))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageNotContaining("hunter2");
   }
 }

@@ -69,14 +69,18 @@ class ComposeFileTest {
   }
 
   @Test
-  void allServersHaveCertificatesAndNoneHasTheAuthoritysKey() throws IOException {
-    String mount = "tls:" + cluster().security().tls().directory() + ":ro";
+  void eachServerHasOnlyTheKeysOfItsRole() throws IOException {
+    String mount = ":" + cluster().security().tls().directory() + ":ro";
     services()
         .forEach((name, service) -> {
           List<String> volumes = list(service.path("volumes"));
-          assertThat(volumes.contains(mount))
+          String role = name.replaceAll("^n[0-9]+$", "node").replace("restore", "balancer");
+          assertThat(volumes.stream().filter(volume -> volume.endsWith(mount)))
               .as(name)
-              .isEqualTo(name.matches("n[0-9]+|balancer|backup|restore"));
+              .isEqualTo(
+                  role.matches("node|balancer|backup")
+                      ? List.of(role + "-tls" + mount)
+                      : List.of());
           assertThat(volumes.stream().anyMatch(volume -> volume.startsWith("admin:")))
               .as(name)
               .isEqualTo(name.equals("admin"));

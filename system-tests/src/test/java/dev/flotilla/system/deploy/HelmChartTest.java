@@ -34,6 +34,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
@@ -299,7 +300,7 @@ class HelmChartTest {
     Manifests manifests = render(DEFAULTS);
     assertThat(cluster(manifests).security().tls()).isNotNull();
     assertThat(manifests.workloads())
-        .allMatch(workload -> workload.toString().contains("\"secretName\":\"flotilla-tls\""));
+        .allMatch(workload -> workload.toString().contains("\"name\":\"flotilla-tls\""));
     assertThat(cluster(render("tls: {insecure: true}")).isInsecure()).isTrue();
   }
 
@@ -327,7 +328,7 @@ class HelmChartTest {
     assertThat(tls.files("n101").key()).isEqualTo(Path.of("/etc/flotilla-tls/n101.key"));
     for (JsonNode workload : manifests.workloads()) {
       assertThat(workload.toString())
-          .contains("\"secretName\":\"certs\"")
+          .contains("\"name\":\"certs\"")
           .contains("\"mountPath\":\"/etc/flotilla-tls\"");
     }
     assertThat(manifests.ofKind("ServiceMonitor"))
@@ -493,5 +494,45 @@ class HelmChartTest {
         .hasMessageContaining("two groups or pools have the id 1");
     assertThatThrownBy(() -> render(twins.formatted("g1", 2)))
         .hasMessageContaining("two groups or pools are called g1");
+  }
+
+  @Test
+  void aPodGetsOnlyItsOwnKeysFromTheSecret() throws IOException {
+    Manifests manifests =
+        render("{backup: {enabled: true, targetClaim: t}, restore: {enabled: true}}");
+
+    assertThat(keysOf(manifests.the("StatefulSet", "flotilla-g1")))
+        .containsExactly("n101.key", "n102.key", "n103.key");
+    assertThat(keysOf(manifests.the("Deployment", "flotilla-balancer")))
+        .containsExactly("balancer.key");
+    assertThat(keysOf(manifests.the("Deployment", "flotilla-backup")))
+        .containsExactly("backup.key");
+    assertThat(manifests.ofKind("Job"))
+        .singleElement()
+        .satisfies(job -> assertThat(keysOf(job)).containsExactly("balancer.key"));
+  }
+
+  private static List<String> keysOf(JsonNode workload) {
+    JsonNode volumes = workload.at("/spec/template/spec/volumes");
+    assertThat(volumes.findValues("secret")).allMatch(secret -> secret.has("items"));
+    assertThat(volumes.findValuesAsString("key")).contains("ca.crt", "ca.crl");
+    return volumes.findValuesAsString("key").stream().filter(key -> key.endsWith(".key")).toList();
+  }
+
+  @Test
+  void aBackupWithoutAKeyHasNoEmptyVariableForIt() throws IOException {
+    assertThat(render("backup: {enabled: true, targetClaim: t}").workloads())
+        .noneMatch(workload -> workload.toString().contains("FLOTILLA_BACKUP_KEY"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "networkPolicy: {enabled: }                         | networkPolicy.enabled",
+        "backup: {enabled: true, targetClaim: t, keep: 6m} | minutes or months"
+      })
+  void anUnclearValueIsRefused(String values, String why) {
+    assertThatThrownBy(() -> render(values)).hasMessageContaining(why);
   }
 }
