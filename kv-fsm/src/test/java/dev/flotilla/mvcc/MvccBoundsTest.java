@@ -287,6 +287,25 @@ final class MvccBoundsTest {
     assertHashAndBounds("52a2f5c5a7c5046b");
   }
 
+  /** Only a replica that replays its log has an hour in one batch. */
+  @Test
+  void aSessionThatRetiresWithinABatchOfLargeResultsIsStagedOnce() {
+    apply(txn(put("large", "v".repeat(300_000))));
+    Command command = txn(put("small", "v"), MvccRequests.range(allKeys()));
+    List<byte[]> commands =
+        IntStream.range(0, 20).mapToObj(_ -> numbered(command).build().toByteArray()).toList();
+    List<byte[]> later = List.of(numbered(command).build().toByteArray());
+    long index = store.machine.applied().index() + 1;
+    long retiredMillis = store.nowMillis + MvccSettings.DEFAULT.sessionTtlMillis();
+
+    store.machine.apply(
+        List.of(
+            new CommittedEntry(index, store.term, store.nowMillis, true, commands),
+            new CommittedEntry(index + 1, store.term, retiredMillis, true, later)));
+
+    assertThat(store.machine.stateHash()).isEqualTo(store.machine.audit().stateHash());
+  }
+
   @Test
   void aDeleteThatFindsNoRoomToSpillIsAppliedAgainLater() {
     putLongKeys("v");

@@ -145,7 +145,7 @@ public final class SessionTable {
       if (state.clockMillis() < retiredAt(found.session)) {
         return found;
       }
-      stage(key, found);
+      stage(key, cache.remove(id)); // staged twice, it would count twice in the digest
     }
     if (cachedBytes > MAX_CACHED_BYTES) {
       flush();
