@@ -3,6 +3,7 @@ package dev.flotilla.raft.log;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
 import dev.flotilla.raft.env.DiskFiles;
+import dev.flotilla.raft.env.DiskFullException;
 import java.io.IOException;
 import java.io.SyncFailedException;
 import java.util.Optional;
@@ -55,6 +56,7 @@ final class SegmentAllocator {
   Segment create(long sequence, long allocatedBytes) throws IOException {
     String path = directory + "/" + LogFormat.segmentName(sequence);
     DiskFile file = stage(path, sequence, allocatedBytes, ZeroFill.PAGES, /* afterStep= */ _ -> {});
+    syncAndRename(path, file);
     return publish(path, file, sequence, allocatedBytes);
   }
 
@@ -190,18 +192,33 @@ final class SegmentAllocator {
     DiskFile file;
     try {
       file = stage(path, sequence, allocatedBytes, zeroFill, this::pauseWhileAhead);
-    } catch (SyncFailedException e) {
-      throw e; // the disk cannot be trusted (hazard H32)
     } catch (IOException e) {
-      if (!failureLogged) {
-        LOG.warn("cannot prepare log segment {}, will try again: {}", path, e.toString());
+      if (e instanceof SyncFailedException && !DiskFullException.isCauseOf(e)) {
+        throw e; // the disk cannot be trusted (hazard H32)
       }
-      failureLogged = true;
-      return Optional.empty();
+      return postpone(path, e);
+    }
+    try {
+      syncAndRename(path, file);
+    } catch (IOException e) {
+      if (!DiskFullException.isCauseOf(e)) {
+        throw e;
+      }
+      // The file has no record yet, and the next attempt writes a new one, so no sync is retried.
+      disk.delete(path + LogFormat.STAGING_SUFFIX);
+      return postpone(path, e);
     }
     Segment segment = publish(path, file, sequence, allocatedBytes);
     failureLogged = false;
     return Optional.of(segment);
+  }
+
+  private Optional<Segment> postpone(String path, IOException cause) {
+    if (!failureLogged) {
+      LOG.warn("cannot prepare log segment {}, will try again: {}", path, cause.toString());
+    }
+    failureLogged = true;
+    return Optional.empty();
   }
 
   private DiskFile stage(
@@ -225,11 +242,19 @@ final class SegmentAllocator {
     }
   }
 
-  private Segment publish(String path, DiskFile file, long sequence, long allocatedBytes)
-      throws IOException {
+  private void syncAndRename(String path, DiskFile file) throws IOException {
     try {
       file.sync();
       disk.rename(path + LogFormat.STAGING_SUFFIX, path);
+    } catch (IOException e) {
+      DiskFiles.cleanUpAfterFailure(e, file);
+      throw e;
+    }
+  }
+
+  private Segment publish(String path, DiskFile file, long sequence, long allocatedBytes)
+      throws IOException {
+    try {
       disk.syncDirectory(directory);
     } catch (IOException e) {
       DiskFiles.cleanUpAfterFailure(e, file);

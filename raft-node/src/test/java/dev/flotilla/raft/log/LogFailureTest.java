@@ -15,6 +15,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the WAL on a failing disk. */
 final class LogFailureTest {
@@ -153,11 +155,14 @@ final class LogFailureTest {
     log.sync();
   }
 
-  @Test
-  void aSegmentThatCannotBePreparedIsTriedAgainAndTheLogGoesOnMeanwhile() throws IOException {
+  /** A file system that allocates late reports a full disk only at the sync. */
+  @ParameterizedTest
+  @EnumSource(names = {"CREATE", "SYNC", "RENAME"})
+  void aSegmentThatCannotBePreparedIsTriedAgainAndTheLogGoesOnMeanwhile(Operation failing)
+      throws IOException {
     disk.setFaults((operation, path) -> {
-      if (operation == Operation.CREATE) {
-        throw new IOException("no space left on device");
+      if (operation == failing && path.contains(LogFormat.segmentName(2))) {
+        throw new DiskFullException("no space left on device");
       }
     });
     for (int index = 3; index <= 30; index++) {
