@@ -52,7 +52,7 @@ public final class RocksDbEngine implements KvEngine {
   private final Path root;
   private final String directory;
   private final RocksDbResources resources;
-  private final boolean mayLog;
+  private final boolean isScratch;
   private final EngineDirectory generations;
   private final int staggerIndex;
   private final WriteStalls stalls = new WriteStalls(System::nanoTime);
@@ -60,7 +60,6 @@ public final class RocksDbEngine implements KvEngine {
   private volatile RocksDatabase database;
   private long skippedTombstones;
   private boolean closed;
-  private boolean isScratch;
   private long scratchStores;
 
   /** The number of completed writes. */
@@ -87,12 +86,16 @@ public final class RocksDbEngine implements KvEngine {
    *     different times
    */
   public RocksDbEngine(Path root, String directory, RocksDbResources resources, int staggerIndex) {
-    this(root, directory, resources, staggerIndex, /* mayLog= */ true);
+    this(root, directory, resources, staggerIndex, /* isScratch= */ false);
   }
 
   private RocksDbEngine(
-      Path root, String directory, RocksDbResources resources, int staggerIndex, boolean mayLog) {
-    this.mayLog = mayLog;
+      Path root,
+      String directory,
+      RocksDbResources resources,
+      int staggerIndex,
+      boolean isScratch) {
+    this.isScratch = isScratch;
     this.staggerIndex = staggerIndex;
     this.root = root;
     this.directory = directory;
@@ -248,7 +251,7 @@ public final class RocksDbEngine implements KvEngine {
     try (WriteBatch target = new WriteBatch()) {
       writes.replay((key, value) -> add(target, key, value));
       long records = Math.max(target.count(), writes.mergedWrites());
-      WriteOptions options = database.nextWriteOptions(mayLog, records, target.getDataSize());
+      WriteOptions options = database.nextWriteOptions(!isScratch, records, target.getDataSize());
       callAfterStall(() -> database.db.write(options, target));
       spaceProbe.onWritten();
       writeCount.incrementAndGet();
@@ -279,7 +282,7 @@ public final class RocksDbEngine implements KvEngine {
       writeCount.incrementAndGet();
       database.reclaimer.recordWrite(bytes, /* newBytes= */ 0);
     } catch (IOException | RocksDBException e) {
-      throw failed("cannot ingest", e);
+      throw failed("cannot ingest", e, String.valueOf(e.getMessage()).contains(tables.toString()));
     }
   }
 
@@ -293,9 +296,7 @@ public final class RocksDbEngine implements KvEngine {
   public KvEngine openScratch() {
     String name = directory + "/spill-" + ++scratchStores;
     try {
-      RocksDbEngine scratch = new RocksDbEngine(root, name, resources, 0, /* mayLog= */ false);
-      scratch.isScratch = true;
-      return scratch;
+      return new RocksDbEngine(root, name, resources, 0, /* isScratch= */ true);
     } catch (EngineException e) {
       deleteScratch(name);
       throw noSpaceOr(e);
@@ -492,7 +493,16 @@ public final class RocksDbEngine implements KvEngine {
   }
 
   private EngineException failed(String what, Exception cause) {
-    return new EngineException(describe(what), classify(cause), cause);
+    return failed(what, cause, isScratch);
+  }
+
+  /** Damage discards the state, which the loss of a temporary file must not do. */
+  private EngineException failed(String what, Exception cause, boolean inTemporaryFile) {
+    StorageError error = classify(cause);
+    return new EngineException(
+        describe(what),
+        inTemporaryFile && error == StorageError.DAMAGE ? StorageError.DISK_FAILURE : error,
+        cause);
   }
 
   private static StorageError classify(Exception failure) {
