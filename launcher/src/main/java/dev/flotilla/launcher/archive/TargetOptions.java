@@ -132,6 +132,13 @@ public final class TargetOptions {
 
   /** Like {@link #open(String)}, but a folder must be one in which new backups may be made. */
   public OpenArchive openForWriting(String target) {
+    for (String name : List.of("FLOTILLA_BACKUP_SSE", "FLOTILLA_BACKUP_SSE_KMS_KEY")) {
+      if (environment.containsKey(name) && env(name).isEmpty()) {
+        throw CommandFailure.usage(
+            name + " is empty, so the backup would not be encrypted as intended.",
+            "Give it a value, or unset it.");
+      }
+    }
     return open(target, /* forWriting= */ true);
   }
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /**
@@ -151,6 +152,14 @@ final class BackupOptionsTest {
     plain.open(options, "b").close();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"FLOTILLA_BACKUP_SSE", "FLOTILLA_BACKUP_SSE_KMS_KEY"})
+  void anEmptyVariableDoesNotTurnServerSideEncryptionOff(String variable) {
+    TargetOptions options = new TargetOptions(Map.of(variable, " "), temp);
+
+    assertThatThrownBy(() -> new WriteOptions().open(options, "b")).hasMessageContaining(variable);
+  }
+
   @Test
   void otherVariablesDoNotAskForAKey() {
     Map<String, String> others =
@@ -158,7 +167,7 @@ final class BackupOptionsTest {
             "FLOTILLA_BACKUP_DIR",
             "b",
             "FLOTILLA_BACKUP_SSE",
-            "",
+            "aws:kms",
             "FLOTILLA_BACKUP_SSE_KMS_KEY",
             "k");
 

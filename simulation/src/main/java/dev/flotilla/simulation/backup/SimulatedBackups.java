@@ -23,6 +23,7 @@ import dev.flotilla.simulation.world.World;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -140,9 +141,9 @@ public final class SimulatedBackups {
     // group's replicated clock. If the former has jumped, only the latter protects the backup. That
     // clock may have lagged when it timestamped the backup, which then looks older than it is, so
     // allow an earlier deletion.
-    long slackNanos = clock.hasJumped() ? settings.retention().toNanos() / 2 : 0;
-    long retentionStartNanos =
-        world.timeline().nowNanos() - settings.retention().toNanos() + slackNanos;
+    long retentionNanos = Objects.requireNonNull(settings.retention()).toNanos();
+    long slackNanos = clock.hasJumped() ? retentionNanos / 2 : 0;
+    long retentionStartNanos = world.timeline().nowNanos() - retentionNanos + slackNanos;
     source.cuts().stream()
         .filter(cut -> cut.cut().getLabelMillis() == cutMillis)
         .findFirst()
