@@ -56,6 +56,7 @@ public final class HttpConnections implements AutoCloseable {
 
   final HostAndOriginCheck hostAndOriginCheck;
   final AdmissionControl admission;
+  private final RequestAuthenticator.Identifier identifier;
 
   final ExecutorService blockingExecutor;
 
@@ -69,7 +70,20 @@ public final class HttpConnections implements AutoCloseable {
 
   private final Map<String, Integer> countByAddress = new ConcurrentHashMap<>();
 
-  public HttpConnections(
+  /** Creates the connections of an etcd port, which also accept a login with a password. */
+  public static HttpConnections atEtcdPort(
+      HttpOptions options, Routes routes, AdmissionControl admission, MeterRegistry registry) {
+    return new HttpConnections(
+        options,
+        routes,
+        null,
+        admission,
+        admission.access()::identifyAtEtcdPort,
+        registry,
+        newBlockingExecutor());
+  }
+
+  HttpConnections(
       HttpOptions options, Routes routes, AdmissionControl admission, MeterRegistry registry) {
     this(options, routes, null, admission, registry, newBlockingExecutor());
   }
@@ -85,6 +99,25 @@ public final class HttpConnections implements AutoCloseable {
       AdmissionControl admission,
       MeterRegistry registry,
       ExecutorService blockingExecutor) {
+    this(
+        options,
+        routes,
+        application,
+        admission,
+        admission.access()::identify,
+        registry,
+        blockingExecutor);
+  }
+
+  private HttpConnections(
+      HttpOptions options,
+      Routes routes,
+      @Nullable WebApplication application,
+      AdmissionControl admission,
+      RequestAuthenticator.Identifier identifier,
+      MeterRegistry registry,
+      ExecutorService blockingExecutor) {
+    this.identifier = identifier;
     this.routes = routes;
     this.application = application;
     this.hostAndOriginCheck = new HostAndOriginCheck(options.hostNames());
@@ -146,7 +179,9 @@ public final class HttpConnections implements AutoCloseable {
     detectDeadPeer(channel);
     HttpConnection connection =
         new HttpConnection(
-            this, new RequestAuthenticator(admission, proxies, address, channel), channel);
+            this,
+            new RequestAuthenticator(admission, identifier, proxies, address, channel),
+            channel);
     HttpDecoderConfig limits =
         new HttpDecoderConfig()
             .setMaxInitialLineLength(maxLineBytes)

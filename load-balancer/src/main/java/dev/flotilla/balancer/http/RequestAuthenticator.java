@@ -12,6 +12,7 @@ import io.netty.handler.codec.http.HttpHeaders;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,13 @@ import org.jspecify.annotations.Nullable;
  * because it rarely changes. Not thread-safe.
  */
 final class RequestAuthenticator {
+  /** Finds the owner of the credentials, of which each port accepts its own kinds. */
+  interface Identifier {
+    Optional<Principal> identify(AccessRules rules, String credentials);
+  }
+
   private final AdmissionControl admission;
+  private final Identifier identifier;
   private final Set<String> proxies;
   private final Channel channel;
   private final Caller anonymousCaller;
@@ -33,7 +40,12 @@ final class RequestAuthenticator {
 
   /** {@code proxies} are the IP addresses whose {@code X-Forwarded-For} header is trusted. */
   RequestAuthenticator(
-      AdmissionControl admission, Set<String> proxies, String address, Channel channel) {
+      AdmissionControl admission,
+      Identifier identifier,
+      Set<String> proxies,
+      String address,
+      Channel channel) {
+    this.identifier = identifier;
     this.channel = channel;
     this.admission = admission;
     this.proxies = proxies;
@@ -110,8 +122,7 @@ final class RequestAuthenticator {
   }
 
   private Principal identify(AccessRules rules, String credentials) {
-    return admission
-        .access()
+    return identifier
         .identify(rules, credentials)
         .orElseThrow(() -> {
           admission.audit().logFailedLogin(anonymousCaller, "unknown token");

@@ -36,7 +36,10 @@ public final class TestConnection implements AutoCloseable {
             ImmediateEventExecutor.INSTANCE);
     HttpConnection connection =
         new HttpConnection(
-            port, new RequestAuthenticator(gate, Set.of("proxy"), "proxy", channel), channel);
+            port,
+            new RequestAuthenticator(
+                gate, gate.access()::identify, Set.of("proxy"), "proxy", channel),
+            channel);
     channel.pipeline().addFirst(connection.memory).addLast(connection);
     connection.channelActive(channel.pipeline().lastContext());
   }

@@ -79,7 +79,8 @@ public final class EtcdServer implements AutoCloseable {
     List<Route> routes = new ArrayList<>(StatusEndpoints.routes(etcd));
     routes.addAll(JsonGateway.routes(services));
     HttpConnections http =
-        new HttpConnections(options, new Routes(routes, JsonErrors::of), admission, registry);
+        HttpConnections.atEtcdPort(
+            options, new Routes(routes, JsonErrors::of), admission, registry);
     Credentials credentials = options.credentials();
     // Client certificates are optional. HTTP/1.1 is preferred: gRPC clients offer only HTTP/2, and
     // clients that offer both (curl) send JSON.
