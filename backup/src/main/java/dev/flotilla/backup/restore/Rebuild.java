@@ -26,6 +26,7 @@ import dev.flotilla.raft.fsm.StateMachine;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -213,7 +214,9 @@ public final class Rebuild {
 
   private RestoredCluster buildGroups(long bytes, GroupFiller filler) throws IOException {
     AccessTable access =
-        AccessTable.parseFrom(readOldMeta(StateKeys.ACCESS).orElse(ByteString.EMPTY));
+        RestoredMeta.withKeyspaceIds(
+            AccessTable.parseFrom(readOldMeta(StateKeys.ACCESS).orElse(ByteString.EMPTY)),
+            newKeyspaceIds());
     progress.begin("building the groups", bytes);
     for (GroupLayout group : initialState.groups().values()) {
       if (isKv(group)) {
@@ -245,6 +248,15 @@ public final class Rebuild {
     return oldGroups.stream()
         .filter(group -> !group.isKv() && group.name().equals(name))
         .findFirst();
+  }
+
+  /** Returns the id of each keyspace's group in the new cluster, by its id in the backup. */
+  private Map<Integer, Integer> newKeyspaceIds() {
+    Map<Integer, Integer> ids = new HashMap<>();
+    for (GroupLayout group : initialState.groups().values()) {
+      keyspace(group.getName()).ifPresent(old -> ids.put(old.group(), group.getId()));
+    }
+    return ids;
   }
 
   private Optional<ByteString> readOldMeta(String key) {

@@ -6,11 +6,15 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.proto.access.v1.AccessTable;
+import dev.flotilla.proto.access.v1.KeyspaceGrant;
+import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.client.v1.GroupEpoch;
 import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.fsm.AppliedPosition;
+import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -20,6 +24,25 @@ import java.util.TreeMap;
  */
 final class RestoredMeta {
   private RestoredMeta() {}
+
+  /**
+   * Makes each grant for one keyspace follow it to its new id, because the old id may now be
+   * another keyspace's. The grants for a keyspace that had been removed are dropped.
+   */
+  static AccessTable withKeyspaceIds(AccessTable access, Map<Integer, Integer> newIds) {
+    AccessTable.Builder table = access.toBuilder();
+    for (Role.Builder role : table.getRolesBuilderList()) {
+      List<KeyspaceGrant> grants = role.build().getKeyspaceGrantsList();
+      role.clearKeyspaceGrants();
+      for (KeyspaceGrant grant : grants) {
+        Integer id = newIds.get(grant.getGroup());
+        if (id != null) {
+          role.addKeyspaceGrants(grant.toBuilder().setGroup(id));
+        }
+      }
+    }
+    return table.build();
+  }
 
   /** Returns the keys and their values. The restored logs begin at {@code origin}. */
   static SortedMap<String, ByteString> keys(

@@ -19,6 +19,9 @@ import dev.flotilla.control.backup.BackupRecords;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.access.v1.AccessTable;
+import dev.flotilla.proto.access.v1.KeyGrant;
+import dev.flotilla.proto.access.v1.KeyspaceGrant;
+import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.access.v1.User;
 import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.kv.v1.Add;
@@ -251,6 +254,29 @@ final class RebuildTest {
     entries.remove(StateKeys.SECRET_REQUIRED);
     entries.remove(StateKeys.GENERATION);
     assertThat(entries.keySet()).isEqualTo(restored.founded.rawEntries().entries().keySet());
+  }
+
+  @Test
+  void aGrantFollowsItsKeyspaceToItsNewId() throws IOException {
+    int oldId = 7;
+    Role.Builder role = Role.newBuilder().setName("viewer");
+    KeyGrant jobs = KeyGrant.newBuilder().setKey(ByteString.copyFromUtf8("jobs")).build();
+    role.addKeyspaceGrantsBuilder().setGroup(oldId).setKeys(jobs);
+    role.addKeyspaceGrantsBuilder().setGroup(ETCD); // In the backup, a keyspace that was removed.
+    RecordedCluster old = RecordedCluster.of(1);
+    put(
+        old.group(META),
+        StateKeys.ACCESS,
+        AccessTable.newBuilder().addRoles(role).build().toByteString());
+    old.groups.remove(ETCD);
+    Workspace workspace = RecordedCluster.workspace();
+    List<Replay> replays = old.replay(workspace);
+    replays.add(new Replay(workspace, oldId, "etcd", GroupKind.GROUP_KIND_MVCC));
+
+    assertThat(keysOf(RecordedCluster.restore(replays, workspace, 1, at(LATER)).group(META)))
+        .filteredOn(key -> key.getKey().toStringUtf8().equals(StateKeys.ACCESS))
+        .flatMap(key -> AccessTable.parseFrom(key.getValue()).getRoles(0).getKeyspaceGrantsList())
+        .containsExactly(KeyspaceGrant.newBuilder().setGroup(ETCD).setKeys(jobs).build());
   }
 
   @Test
