@@ -13,11 +13,15 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -109,6 +113,7 @@ public final class ClusterSecret {
   }
 
   private final Path file;
+  private final boolean keepsPrivate;
   private final AtomicBoolean reloading = new AtomicBoolean();
   private final AtomicBoolean hasUnprovedCalls = new AtomicBoolean();
   private volatile @Nullable Key key;
@@ -116,20 +121,31 @@ public final class ClusterSecret {
   private volatile boolean required;
   private volatile Runnable listener = () -> {};
 
-  private ClusterSecret(Path file) {
+  private ClusterSecret(Path file, boolean keepsPrivate) {
     this.file = file;
+    this.keepsPrivate = keepsPrivate;
   }
 
   /** Follows a file that need not exist yet. A missing or invalid file is no secret. */
   public static ClusterSecret follow(Path file) {
-    ClusterSecret secret = new ClusterSecret(file);
+    ClusterSecret secret = new ClusterSecret(file, /* keepsPrivate= */ false);
+    secret.reload();
+    return secret;
+  }
+
+  /**
+   * Like {@link #follow}, for the file in a data directory. All users of the machine may be able to
+   * enter that, so a copy which they can read is closed to them.
+   */
+  public static ClusterSecret followOwn(Path file) {
+    ClusterSecret secret = new ClusterSecret(file, /* keepsPrivate= */ true);
     secret.reload();
     return secret;
   }
 
   /** Follows a file that must hold a secret now. */
   public static ClusterSecret load(Path file) throws IOException {
-    ClusterSecret secret = new ClusterSecret(file);
+    ClusterSecret secret = new ClusterSecret(file, /* keepsPrivate= */ false);
     secret.read();
     return secret;
   }
@@ -170,11 +186,26 @@ public final class ClusterSecret {
       throw new IOException(
           "%s is no secret: it needs at least %d random characters".formatted(file, MIN_CHARS));
     }
+    if (keepsPrivate) {
+      closeToOthers();
+    }
     Key before = key;
     Key found = new Key(text);
     if (before == null || !MessageDigest.isEqual(before.text, found.text)) {
       key = found;
       listener.run();
+    }
+  }
+
+  /** The file's group keeps its rights, by which an operator may share the secret on purpose. */
+  private void closeToOthers() {
+    try {
+      Set<PosixFilePermission> permissions = new HashSet<>(Files.getPosixFilePermissions(file));
+      if (permissions.removeAll(PosixFilePermissions.fromString("------rwx"))) {
+        Files.setPosixFilePermissions(file, permissions);
+      }
+    } catch (IOException | UnsupportedOperationException _) {
+      // The file is another user's, or its file system is read-only or has no permissions.
     }
   }
 

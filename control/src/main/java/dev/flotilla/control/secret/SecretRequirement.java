@@ -55,11 +55,11 @@ public record SecretRequirement(MetaStore meta, @Nullable SecretServers servers)
     }
   }
 
-  /** Lets the nodes serve everybody again, unless the cluster's own access control is on. */
+  /** Lets the nodes serve everybody again, unless the cluster or a balancer has access control. */
   public void end() {
     ClusterState state = state();
     Optional<MetaCopy.Entry> access = meta.get(StateKeys.ACCESS).join();
-    if (state.requiresSecret() && !isEnabled(access)) {
+    if (state.requiresSecret() && !isEnabled(access) && !anyBalancerHasAccessFile(state)) {
       meta.commit(
               new MetaTransaction()
                   .ifRevision(StateKeys.ACCESS, access.map(MetaCopy.Entry::revision).orElse(0L))
@@ -81,8 +81,11 @@ public record SecretRequirement(MetaStore meta, @Nullable SecretServers servers)
 
   /** Returns whether access control is on, in the cluster or by a running balancer's file. */
   public boolean isAccessControlled() {
-    return isEnabledInCluster()
-        || (servers != null && servers.anyBalancerHasAccessFile(nodes(state())));
+    return isEnabledInCluster() || anyBalancerHasAccessFile(state());
+  }
+
+  private boolean anyBalancerHasAccessFile(ClusterState state) {
+    return servers != null && servers.anyBalancerHasAccessFile(nodes(state));
   }
 
   /** Returns whether the users and roles that the cluster stores are enabled. */

@@ -68,7 +68,12 @@ public final class ProcessCredentials {
 
   /** Returns the secret that takes the place of certificates, or null with TLS. */
   public static @Nullable ClusterSecret secret(ClusterConfig config) {
-    return config.security().tls() == null ? ClusterSecret.follow(config.secretFile()) : null;
+    if (config.security().tls() != null) {
+      return null;
+    }
+    return config.security().secretFile() == null
+        ? ClusterSecret.followOwn(config.secretFile())
+        : ClusterSecret.follow(config.secretFile());
   }
 
   private static String advice(

@@ -386,6 +386,14 @@ class SecretAcrossMachinesTest {
     try (FlotillaClient client = direct().token("the-token").connect()) {
       assertThat(client.get("salary")).isPresent();
     }
+
+    // While a node is down, the first balancer could not close the nodes again.
+    stop("n3");
+    String open = ports.httpAddress(4);
+    startBalancer("open", 2, "balancer.name=open", "balancer.http=" + open);
+    await().until(() -> HttpProbe.isReady(open));
+    assertThat(new CommandRun().run("access", "disable", "--cluster=http://" + open)).isZero();
+    assertClosed(1);
   }
 
   @Test
