@@ -78,6 +78,10 @@ final class QuotaChanges {
           "'%s' ends inside the number of a Redis database. For that database, write %s/."
               .formatted(prefix, prefix));
     }
+    if (prefix.endsWith("*")) {
+      throw RefusedChange.invalid(
+          "A prefix is no pattern, so this quota would limit nothing. Leave out the *.");
+    }
     if (quota.getEvicts() && prefix.isEmpty()) {
       throw RefusedChange.invalid("A quota on all keys may not evict. Name the cache's prefix.");
     }

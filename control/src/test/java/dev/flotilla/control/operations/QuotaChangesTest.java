@@ -53,6 +53,11 @@ class QuotaChangesTest {
   }
 
   @Test
+  void aPatternIsRefusedBecauseItWouldLimitNothing() {
+    assertRefused("cache/*", false, "no pattern");
+  }
+
+  @Test
   void atMost256QuotasAreAllowed() {
     IntStream.range(0, 256).forEach(i -> set(i + "/", false));
 

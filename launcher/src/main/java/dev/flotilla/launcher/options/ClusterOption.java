@@ -63,7 +63,13 @@ public final class ClusterOption {
 
   /** Returns the cluster that an option or {@code FLOTILLA_CLUSTER} specifies, if any. */
   private Optional<String> explicitValue() {
-    return firstNonEmpty(config, cluster, environment.get(CLUSTER_VARIABLE));
+    String variable = environment.get(CLUSTER_VARIABLE);
+    if (config == null && cluster == null && variable != null && variable.isEmpty()) {
+      // It was probably set from an unset variable, and the default may be the production cluster.
+      throw CommandFailure.usage(
+          CLUSTER_VARIABLE + " is empty.", "Name the cluster in it, or unset it.");
+    }
+    return firstNonEmpty(config, cluster, variable);
   }
 
   private Optional<String> configuredValue() {

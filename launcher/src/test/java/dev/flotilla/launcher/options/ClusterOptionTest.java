@@ -40,6 +40,14 @@ final class ClusterOptionTest {
   }
 
   @Test
+  void anEmptyClusterVariableDoesNotSelectTheDefaultCluster() {
+    Map<String, String> empty = Map.of("FLOTILLA_CLUSTER", "");
+    assertThatThrownBy(parse(empty)::directory).hasMessageContaining("FLOTILLA_CLUSTER is empty");
+    assertThatThrownBy(parse(empty)::balancer).hasMessageContaining("FLOTILLA_CLUSTER is empty");
+    assertThat(parse(empty, "-c", "here").directory()).isEqualTo(Path.of("here"));
+  }
+
+  @Test
   void theConfigFlagCanBeCombinedWithDataDir() {
     assertThat(parse(Map.of(), "--config", "a.yaml", "--data-dir", "here").file())
         .contains(Path.of("a.yaml"));
