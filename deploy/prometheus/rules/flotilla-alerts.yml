@@ -618,7 +618,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Processes of {{ $labels.job }} serve everybody who reaches them.
+          summary: Processes of {{ $labels.job }} run without TLS.
           description: >-
-            Processes of {{ $labels.job }} started with --insecure: {{ $value }}. Their ports have no encryption and ask nobody who calls.
+            Processes of {{ $labels.job }} started with --insecure: {{ $value }}. Their ports have no encryption, and without access control they serve everybody.
           runbook_url: docs/operate/runbook.md#flotillainsecure

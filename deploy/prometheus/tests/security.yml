@@ -55,6 +55,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: flotilla-node}
             exp_annotations:
-              summary: Processes of flotilla-node serve everybody who reaches them.
-              description: "Processes of flotilla-node started with --insecure: 1. Their ports have no encryption and ask nobody who calls."
+              summary: Processes of flotilla-node run without TLS.
+              description: "Processes of flotilla-node started with --insecure: 1. Their ports have no encryption, and without access control they serve everybody."
               runbook_url: docs/operate/runbook.md#flotillainsecure
