@@ -45,9 +45,8 @@ public final class RocksDbEngine implements KvEngine {
   /** Pause between two attempts of a write that waits for a flush or compaction. */
   private static final long STALL_NANOS = 1_000_000L;
 
-  /** Several groups may apply a batch at once, and each also holds its entries and results. */
   private static final long MAX_BATCH_BYTES =
-      Math.clamp(Runtime.getRuntime().maxMemory() / 16, 8 << 20, 128 << 20);
+      maxBatchBytes(Runtime.getRuntime().maxMemory(), Runtime.getRuntime().availableProcessors());
 
   private final Path root;
   private final String directory;
@@ -289,6 +288,14 @@ public final class RocksDbEngine implements KvEngine {
   @Override
   public long maxBatchBytes() {
     return MAX_BATCH_BYTES;
+  }
+
+  /**
+   * A node applies a batch on each core at once, and on at least four threads. The batches share a
+   * quarter of the heap, because each group also holds its entries and results.
+   */
+  public static long maxBatchBytes(long heapBytes, int cores) {
+    return Math.clamp(heapBytes / 4 / Math.clamp(cores, 4, 32), 8 << 20, 128 << 20);
   }
 
   /** The next start deletes what a crash leaves, as it does all but the active generation. */

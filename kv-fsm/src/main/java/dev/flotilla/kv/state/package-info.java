@@ -11,8 +11,8 @@
  * entry bounds nothing, because a small command can read, change or return much. These do:
  *
  * <ul>
- *   <li><b>Changes</b> spill to the disk beyond a sixteenth of the heap, and are still committed
- *       atomically ({@link dev.flotilla.kv.state.WriteBatch}).
+ *   <li><b>Changes</b> spill to the disk beyond a thread's share of the heap, and are still
+ *       committed atomically ({@link dev.flotilla.kv.state.WriteBatch}).
  *   <li><b>A list of keys or records</b> ends after {@link
  *       dev.flotilla.kv.state.ReplicatedState#STEP_BYTES}, keys included, because a key may be as
  *       large as a value. A query then returns a page. A command or a sweep goes on with the next

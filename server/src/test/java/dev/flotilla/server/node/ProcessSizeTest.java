@@ -2,6 +2,7 @@ package dev.flotilla.server.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.kv.engine.RocksDbEngine;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.server.config.Tuning;
 import org.junit.jupiter.api.Test;
@@ -39,6 +40,14 @@ final class ProcessSizeTest {
     assertThat(size.eventLoops(1)).isEqualTo(loops);
     assertThat(size.rocksDbOptions().flushThreads()).isEqualTo(flushes);
     assertThat(size.rocksDbOptions().compactionThreads()).isEqualTo(compactions);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"128, 2", "128, 64", "256, 8", "1024, 16", "1024, 64", "4096, 32"})
+  void theBatchesOfAllApplyThreadsFitAQuarterOfTheHeap(long heap, int cores) {
+    int threads = size(4 * heap, heap, 64, cores).applyThreads();
+    assertThat(threads * RocksDbEngine.maxBatchBytes(heap * MIB, cores))
+        .isLessThanOrEqualTo(heap * MIB / 4);
   }
 
   @Test
