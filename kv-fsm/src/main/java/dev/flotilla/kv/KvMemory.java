@@ -18,11 +18,16 @@ public record KvMemory(
   /** A change in the invalidation log's ring and in its staging array. */
   private static final int INVALIDATION_BYTES = 32;
 
-  /** What the groups of a process share: large values, and the memory for reserved keys. */
+  /**
+   * What the groups of a process share: large values, and the memory for locked and reserved keys.
+   */
   public record Shared(
-      LargeValues largeValues, LongPredicate tryReserveBytes, LongConsumer releaseBytes) {
+      LargeValues largeValues,
+      LockMemory locks,
+      LongPredicate tryReserveBytes,
+      LongConsumer releaseBytes) {
     static Shared alone() {
-      return new Shared(new LargeValues(0), _ -> true, _ -> {});
+      return new Shared(new LargeValues(0), new LockMemory(Long.MAX_VALUE), _ -> true, _ -> {});
     }
   }
 

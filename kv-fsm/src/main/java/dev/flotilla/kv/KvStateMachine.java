@@ -73,7 +73,12 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private static final byte[] TRY_LATER =
       CommandResult.newBuilder().setStatus(Status.STATUS_SLOT_MOVING).build().toByteArray();
 
+  private static final byte[] TOO_MANY_LOCKS =
+      CommandResult.newBuilder().setStatus(Status.STATUS_TOO_MANY_LOCKS).build().toByteArray();
+
   private final KvOptions options;
+  private final LockMemory lockMemory;
+  private final LockMemory.Share ownLocks;
   private final RecordStore records;
   private final CommandExecutor commands;
   private final FlushSteps flushes;
@@ -147,6 +152,13 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     queries =
         new QueryExecutor(engine, state(), records, new TxnQueries(keyValues, records), quotas);
     stats = state().stats();
+    lockMemory = shared.locks();
+    ownLocks = lockMemory.new Share();
+    countLocks();
+  }
+
+  private void countLocks() {
+    ownLocks.set(state().locks().lockedKeysExcludingIntents(), state().locks().lockedKeyBytes());
   }
 
   @Override
@@ -192,6 +204,12 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     // Deferred records return to the expiry index once their slots have stopped migrating.
     state().deferredExpiry().reinsert(expiry());
     records.parts().beginSweep(sweepMode(), entry.fromClients());
+  }
+
+  /** A Resolve takes about as much memory as its Prepare. */
+  @Override
+  protected long pendingBytes() {
+    return state().locks().lockedKeyBytes();
   }
 
   @Override
@@ -240,16 +258,22 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   public boolean screensCommands() {
-    return !state().reservations().isEmpty() || state().resolveThrottle().isActive();
+    return !state().reservations().isEmpty()
+        || state().resolveThrottle().isActive()
+        || lockMemory.isFull();
   }
 
   /**
-   * Rejects a command before it is proposed if it writes a reserved key, or if it would resolve
-   * (apply) a large transaction's writes faster than watchers can be sent the resulting events.
+   * Rejects a command before it is proposed if it writes a reserved key, if it would lock keys
+   * while the {@link LockMemory} is full, or if it would resolve (apply) a large transaction's
+   * writes faster than watchers can be sent the resulting events.
    */
   @Override
   public Optional<byte[]> screen(byte[] command, long groupMillis) {
     Command step = Messages.parse(Command.parser(), command);
+    if (step != null && step.hasPrepare() && lockMemory.isFull()) {
+      return Optional.of(TOO_MANY_LOCKS);
+    }
     if (step != null && state().resolveThrottle().shouldDelay(step, groupMillis)) {
       return Optional.of(TRY_LATER);
     }
@@ -280,6 +304,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   protected void onClosed() {
+    ownLocks.set(0, 0);
     state().reservations().clear();
   }
 
@@ -310,6 +335,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   protected void onStateChanged() {
     state().invalidationLog().publish(applied().index());
     state().databaseCounters().afterCommit();
+    countLocks();
     stats = state().stats();
   }
 

@@ -112,6 +112,34 @@ final class KvBoundsTest {
   }
 
   @Test
+  void theLocksOfAllGroupsKeepALeaderFromProposingMore() {
+    KvMemory.Shared shared =
+        new KvMemory.Shared(new LargeValues(0), new LockMemory(4_000), _ -> true, _ -> {});
+    Attempt attempt = TxnSteps.attempt(5, "other");
+    Command prepare = TxnSteps.prepare(attempt, Commands.put(longKey(0), "v"));
+    CommandResult prepared = replica.apply(prepare);
+    KvOptions options = new KvOptions(1, List.of(KvReplica.ALL_SLOTS), KvSettings.DEFAULT);
+    KvMemory memory = KvMemory.of(32 << 10);
+    try (KvStateMachine other =
+        new KvStateMachine(new MeasuredEngine(1 << 20), options, memory, shared)) {
+      assertThat(other.screensCommands()).isFalse();
+
+      // It opens the replica's engine, which has the lock.
+      KvStateMachine restarted = new KvStateMachine(engine, options, memory, shared);
+
+      assertThat(other.screensCommands()).isTrue();
+      assertThat(other.screen(prepare.toByteArray(), 0).map(KvReplica::parseResult))
+          .map(CommandResult::getStatus)
+          .contains(Status.STATUS_TOO_MANY_LOCKS);
+      byte[] resolve = TxnSteps.resolve(attempt, prepared).toByteArray();
+      assertThat(restarted.screen(resolve, 0)).isEmpty();
+      long next = restarted.applied().index() + 1;
+      restarted.apply(List.of(new CommittedEntry(next, 1, 1, true, List.of(resolve))));
+      assertThat(other.screensCommands()).isFalse();
+    }
+  }
+
+  @Test
   void oneResolveAppliesManyLargePrepares() {
     Attempt attempt = TxnSteps.attempt(5, "other");
     CommandResult.Builder prepared = CommandResult.newBuilder();

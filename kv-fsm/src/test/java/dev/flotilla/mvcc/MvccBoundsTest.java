@@ -255,7 +255,7 @@ final class MvccBoundsTest {
 
     List<byte[]> results = store.machine.apply(entry, /* maxResultBytes= */ 1 << 20).getFirst();
 
-    assertThat(results.stream().filter(result -> !StateMachine.isDropped(result))).hasSize(4);
+    assertThat(results.stream().filter(result -> !StateMachine.isDropped(result))).hasSize(3);
     long revision = store.revision();
     CommandResult retried = store.applyBytes(entry.getFirst().commands().getLast());
     assertThat(retried.getTxn().getResponses(1).getResponseRange().getKvsCount()).isEqualTo(2);

@@ -25,7 +25,11 @@ import java.util.concurrent.CompletableFuture;
  * always complete normally.
  */
 public record HistoryReader(
-    MvccService service, int group, CallOptions options, EventFilter filter) {
+    MvccService service,
+    int group,
+    CallOptions options,
+    EventFilter filter,
+    RevisionMemory memory) {
   /**
    * The query for a group's newest and oldest revision. The response is small. When a slot
    * migrates, its earlier events stay in the old group's history. {@code followsMoves} declares
@@ -43,6 +47,14 @@ public record HistoryReader(
 
   /** An old event costs its group a search among past values, for which other requests wait. */
   private static final int MAX_PAST_EVENTS = 200;
+
+  /** The heap that a parsed event takes besides its serialized bytes. */
+  private static final int EVENT_BYTES = 200;
+
+  /** Creates a reader that collects a revision of any size. */
+  public HistoryReader(MvccService service, int group, CallOptions options, EventFilter filter) {
+    this(service, group, options, filter, new RevisionMemory(Long.MAX_VALUE));
+  }
 
   public HistoryReader(MvccService service, int group, CallOptions options) {
     this(service, group, options, EventFilter.NONE);
@@ -78,7 +90,10 @@ public record HistoryReader(
   public record Batch(List<Event> events, Cursor cursor, long newest, long term)
       implements Result {}
 
-  /** The cursor's history has been compacted. {@code oldest} is the first readable revision. */
+  /**
+   * The cursor's history has been compacted, or its next revision does not fit the {@link
+   * RevisionMemory}. {@code oldest} is the first readable revision.
+   */
   public record Compacted(Cursor oldest) implements Result {}
 
   /** The read failed, or the long poll timed out without a new entry. */
@@ -166,10 +181,21 @@ public record HistoryReader(
     // A non-zero offset means that the page ended in the middle of a revision's events.
     if (page.getNextOffset() != 0) {
       ReadEvents.Builder rest = query.toBuilder().setRevision(next).setOffset(page.getNextOffset());
-      if (query.getPrevKv() && bytesOf(events) > MAX_BYTES_WITH_PREVIOUS) {
+      long bytes = bytesOf(events);
+      if (bytes > MAX_BYTES_WITH_PREVIOUS) {
         rest.setPrevKv(false);
       }
-      return readPage(rest.build(), index, events);
+      if (!memory.canEverHold(bytes + (long) EVENT_BYTES * events.size())) {
+        return CompletableFuture.completedFuture(
+            new Compacted(new Cursor(next + 1, index, /* upToDate= */ false)));
+      }
+      long pageBytes = bytesOf(page.getEventsList()) + (long) EVENT_BYTES * page.getEventsCount();
+      if (!memory.tryReserve(pageBytes)) {
+        return CompletableFuture.completedFuture(
+            unanswered(answer, FailureCode.OVERLOADED, "other reads hold the memory for events"));
+      }
+      return readPage(rest.build(), index, events)
+          .whenComplete((done, failure) -> memory.release(pageBytes));
     }
     Cursor cursor = new Cursor(next, index, next > result.getRevision());
     return CompletableFuture.completedFuture(
@@ -188,8 +214,11 @@ public record HistoryReader(
         answer instanceof MvccAnswer.Read refused
             ? refused.result().getStatus() + " " + refused.result().getMessage()
             : "the group answered a query like a command";
+    return unanswered(answer, FailureCode.BAD_REQUEST, message.strip());
+  }
+
+  private Result unanswered(MvccAnswer answer, FailureCode code, String message) {
     return new Unanswered(
-        KvAnswer.Failed.unanswered(
-            group, answer.term(), FailureCode.BAD_REQUEST, /* isWrite= */ false, message.strip()));
+        KvAnswer.Failed.unanswered(group, answer.term(), code, /* isWrite= */ false, message));
   }
 }

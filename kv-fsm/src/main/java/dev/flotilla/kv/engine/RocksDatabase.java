@@ -50,7 +50,7 @@ final class RocksDatabase implements AutoCloseable {
 
   private static final int MEMTABLE_BLOCK_BYTES = 64 << 10;
 
-  private static final int LEVELS = 7;
+  static final int LEVELS = 7;
 
   /**
    * The number of level-0 files that triggers a compaction, by stagger index (a number that differs

@@ -5,14 +5,15 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.rocksdb.CompactRangeOptions;
-import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileManager;
@@ -115,11 +116,11 @@ final class RocksDbReclaimer implements AutoCloseable {
       tombstones += table.getNumDeletions();
       recordBytes = Math.max(recordBytes, table.getDataSize() / Math.max(1, table.getNumEntries()));
     }
-    List<LiveFileMetaData> tables = db.getLiveFilesMetaData();
-    diskBytes = size(tables);
+    List<Long> levels = levelBytes();
+    diskBytes = size(levels);
     startupRunsLeft = diskBytes >= MIN_PACED_BYTES ? STARTUP_RUNS : 0;
     freedBytes.set(Math.min(diskBytes, tombstones * recordBytes));
-    recentBytes.set(bytesAboveLastLevel(tables));
+    recentBytes.set(bytesAboveLastLevel(levels));
     replacingBytes.set(recentBytes.get());
   }
 
@@ -177,13 +178,13 @@ final class RocksDbReclaimer implements AutoCloseable {
     long freed = freedBytes.get();
     long recent = recentBytes.get();
     long replacing = replacingBytes.get();
-    List<LiveFileMetaData> tables = db.getLiveFilesMetaData();
-    diskBytes = size(tables);
+    List<Long> levels = levelBytes();
+    diskBytes = size(levels);
     paceDeletions();
     // The written bytes are counted before compression, and diskBytes after it. So estimate the
     // garbage by applying the overwriting fraction of the writes to diskBytes.
     double share = (double) replacing / Math.max(1, recent);
-    long replaced = Math.min(bytesAboveLastLevel(tables), (long) (share * diskBytes));
+    long replaced = Math.min(bytesAboveLastLevel(levels), (long) (share * diskBytes));
     if (cooldownRunsLeft > 0) {
       cooldownRunsLeft--;
       boolean canWait = replaced < MAX_COOLDOWN_GARBAGE_BYTES && hasSpaceFor(MAX_STEP_BYTES);
@@ -200,7 +201,7 @@ final class RocksDbReclaimer implements AutoCloseable {
       freedBytes.addAndGet(-freed);
       recentBytes.addAndGet(-recent);
       replacingBytes.addAndGet(-replacing);
-      diskBytes = size(db.getLiveFilesMetaData());
+      diskBytes = size(levelBytes());
       completedRequests = seenRequests;
       cooldownRunsLeft = COOLDOWN_RUNS;
     }
@@ -250,9 +251,25 @@ final class RocksDbReclaimer implements AutoCloseable {
   }
 
   /** Returns the size of the files above the last level. Only their records can hide older ones. */
-  private static long bytesAboveLastLevel(List<LiveFileMetaData> tables) {
-    int last = tables.stream().mapToInt(LiveFileMetaData::level).max().orElse(0);
-    return size(tables.stream().filter(table -> last == 0 || table.level() < last).toList());
+  private static long bytesAboveLastLevel(List<Long> levels) {
+    return size(levels.size() > 1 ? levels.subList(0, levels.size() - 1) : levels);
+  }
+
+  /**
+   * Returns the size of each level, up to the last that has files. The list of live files would
+   * bring the first and the last key of each into the heap, and a key may have megabytes.
+   */
+  private List<Long> levelBytes() throws RocksDBException {
+    Map<String, String> stats = db.getMapProperty("rocksdb.cfstats");
+    List<Long> levels = new ArrayList<>();
+    for (int level = 0; level < RocksDatabase.LEVELS; level++) {
+      String bytes = stats.getOrDefault("compaction.L" + level + ".SizeBytes", "0");
+      levels.add(Long.parseLong(bytes.replaceFirst("\\D.*", ""))); // it has decimals
+    }
+    while (!levels.isEmpty() && levels.getLast() == 0) {
+      levels.removeLast();
+    }
+    return levels;
   }
 
   private long writtenBytes() throws RocksDBException {
@@ -269,8 +286,8 @@ final class RocksDbReclaimer implements AutoCloseable {
         > Math.clamp(liveBytes, MIN_GARBAGE_BYTES, MAX_STEP_BYTES);
   }
 
-  private static long size(List<LiveFileMetaData> tables) {
-    return tables.stream().mapToLong(LiveFileMetaData::size).sum();
+  private static long size(List<Long> levels) {
+    return levels.stream().mapToLong(Long::longValue).sum();
   }
 
   /** Cancels a running compaction and waits for its end. */

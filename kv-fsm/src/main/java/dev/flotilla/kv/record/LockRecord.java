@@ -28,6 +28,9 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
   /** The tag of an optional note, which precedes the tag of the write. */
   private static final int NOTE = 5;
 
+  /** The usual size of an entry's lengths, expiry time and tag. */
+  private static final int ENTRY_BYTES = 12;
+
   /**
    * The lock on one key.
    *
@@ -47,7 +50,13 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
   }
 
   public static LockRecord of(long number, long preparedAtMillis, List<Entry> entries) {
-    RecordWriter writer = new RecordWriter(256).writeByte(RecordFormat.VERSION);
+    // A buffer that doubles would take up to three times the size of a large record.
+    int bytes = 256;
+    for (Entry entry : entries) {
+      bytes += ENTRY_BYTES + entry.key.size() + entry.note.size();
+      bytes += entry.write instanceof PendingWrite.Value value ? value.record().bytes().length : 0;
+    }
+    RecordWriter writer = new RecordWriter(bytes).writeByte(RecordFormat.VERSION);
     writer.writeNumber(number).writeNumber(preparedAtMillis);
     for (Entry entry : entries) {
       writer.writeNumber(entry.key.size()).writeBytes(entry.key).writeNumber(entry.expiresAtMillis);

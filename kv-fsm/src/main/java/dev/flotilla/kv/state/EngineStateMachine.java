@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
@@ -32,6 +33,18 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
 
   /** A result up to this size is always kept, because it takes less than its request did. */
   private static final int SMALL_RESULT_BYTES = 256;
+
+  private static final int LARGE_COMMAND_BYTES = 256 << 10;
+  private static final long HEAP_BYTES_PER_LARGE_COMMAND = 96L << 20;
+
+  /**
+   * The turns of the process's groups at large commands. A transaction of many operations takes
+   * about ten times its size while it is evaluated, and after a start all groups replay at once.
+   */
+  private static final Semaphore LARGE_COMMANDS =
+      new Semaphore(
+          Math.clamp(Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_LARGE_COMMAND, 1, 1_024),
+          /* fair= */ true);
 
   private final KvEngine engine;
   private final S state;
@@ -82,6 +95,11 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     return 0;
   }
 
+  /** Returns the size of earlier commands' keys that a small command may have to work off. */
+  protected long pendingBytes() {
+    return 0;
+  }
+
   /** Returns the mode, which must depend only on the replicated state. */
   protected SweepMode sweepMode() {
     return SweepMode.IN_EVERY_ENTRY;
@@ -125,6 +143,29 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
 
   @Override
   public final List<List<byte[]>> apply(List<CommittedEntry> entries, long maxResultBytes) {
+    if (!hasLargeCommand(entries) && pendingBytes() <= LARGE_COMMAND_BYTES) {
+      return applyAll(entries, maxResultBytes);
+    }
+    LARGE_COMMANDS.acquireUninterruptibly();
+    try {
+      return applyAll(entries, maxResultBytes);
+    } finally {
+      LARGE_COMMANDS.release();
+    }
+  }
+
+  private static boolean hasLargeCommand(List<CommittedEntry> entries) {
+    for (CommittedEntry entry : entries) {
+      for (byte[] command : entry.commands()) {
+        if (command.length > LARGE_COMMAND_BYTES) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private List<List<byte[]>> applyAll(List<CommittedEntry> entries, long maxResultBytes) {
     checkUsable();
     if (entries.isEmpty()) {
       return List.of();
@@ -184,7 +225,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     if (result.length <= SMALL_RESULT_BYTES) {
       return result;
     }
-    if (resultBytesLeft <= 0) {
+    if (result.length > resultBytesLeft) {
       return DROPPED_RESULT;
     }
     resultBytesLeft -= result.length;

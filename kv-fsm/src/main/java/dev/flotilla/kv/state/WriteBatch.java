@@ -6,7 +6,7 @@ import dev.flotilla.kv.engine.MergingIterator;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.IdentityHashMap;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -134,7 +134,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
     if (stagedAtSavepoint == 0) {
       return;
     }
-    Map<Change, byte[]> earliest = new IdentityHashMap<>();
+    Map<Change, byte[]> earliest = new HashMap<>();
     replaced.forEach(undo -> earliest.putIfAbsent(undo.getKey(), undo.getValue()));
     spilled.add(sink ->
         staged.values().stream()

@@ -20,10 +20,12 @@
  *   <li><b>One result</b> has a replicated limit, beyond which its command is refused. <b>All
  *       results</b> of a batch are limited to what the node could send. The others are dropped, and
  *       their clients retry.
+ *   <li><b>Large commands</b> of different groups take turns, one for every 96 MiB of heap.
  *   <li><b>Sessions</b> keep a mebibyte of results or the newest one, and are staged after every
  *       few mebibytes ({@link dev.flotilla.kv.state.SessionTable}).
  *   <li><b>What stays in memory</b>, such as a lock, has its own copy of a key. A parsed command
- *       shares its bytes with its fields, so any field would keep all of it alive.
+ *       shares its bytes with its fields, so any field would keep all of it alive. A leader
+ *       proposes no more locks while those of the node's groups take a sixteenth of its heap.
  * </ul>
  *
  * <p>Only the limit of one result may affect the state. The others differ between replicas and

@@ -1,8 +1,10 @@
 package dev.flotilla.balancer.watch;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.history.EventFilter;
 import dev.flotilla.client.history.HistoryReader;
 import dev.flotilla.client.history.HistoryReader.Cursor;
+import dev.flotilla.client.history.RevisionMemory;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.MvccAnswer;
@@ -38,6 +40,9 @@ public final class EventFeed {
 
   /** Maximum number of concurrent catch-up reads. Each holds a page of about 1 MiB. */
   private static final int MAX_CATCH_UP_READS = 16;
+
+  /** Enough for the most keys of a revision, if they are short, with their previous values. */
+  private static final long MIN_REVISION_BYTES = 80 << 20;
 
   /** The time for which events are delivered before the loop serves its other clients. */
   private static final long TIME_SLICE_NANOS = 3_000_000L;
@@ -116,7 +121,10 @@ public final class EventFeed {
   private EventFeed(
       MvccService service, int group, TaskLoop loop, MemoryPool memory, boolean smallPolls) {
     this.recent = new RecentEvents(memory, loop);
-    this.history = new HistoryReader(service, group, CallOptions.DEFAULT);
+    RevisionMemory revisions =
+        new RevisionMemory(Math.max(MIN_REVISION_BYTES, memory.plan().heapBytes() / 4));
+    this.history =
+        new HistoryReader(service, group, CallOptions.DEFAULT, EventFilter.NONE, revisions);
     this.smallPolls = smallPolls;
     this.loop = loop;
     this.feedTask = loop.environment().task("watch-feed");

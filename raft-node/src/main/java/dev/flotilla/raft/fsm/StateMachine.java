@@ -47,8 +47,8 @@ public interface StateMachine extends AutoCloseable {
 
   /**
    * Like {@link #apply(List)}, but may return {@link #DROPPED_RESULT} in place of large results
-   * once {@code maxResultBytes} are used up. A page of small commands can return far more than the
-   * heap holds.
+   * that exceed {@code maxResultBytes} together. A page of small commands can return far more than
+   * the heap holds.
    */
   default List<List<byte[]>> apply(List<CommittedEntry> entries, long maxResultBytes) {
     return apply(entries);

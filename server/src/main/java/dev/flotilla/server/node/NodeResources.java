@@ -2,6 +2,7 @@ package dev.flotilla.server.node;
 
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.LargeValues;
+import dev.flotilla.kv.LockMemory;
 import dev.flotilla.kv.engine.ReadPool;
 import dev.flotilla.kv.engine.RocksDbLibrary;
 import dev.flotilla.kv.engine.RocksDbResources;
@@ -46,7 +47,8 @@ public record NodeResources(
     ExecutorService reclaims,
     NodeMemory memory,
     CacheBudget caches,
-    LargeValues largeValues)
+    LargeValues largeValues,
+    LockMemory locks)
     implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeResources.class);
 
@@ -58,6 +60,7 @@ public record NodeResources(
 
   private static final int MAX_QUEUED_READ_TASKS = 8_192;
 
+  private static final int LOCKS_HEAP_DIVISOR = 16;
   private static final int LARGE_VALUES_HEAP_DIVISOR = 8;
   private static final long MAX_LARGE_VALUES_BYTES = 128 << 20;
 
@@ -112,7 +115,8 @@ public record NodeResources(
         reclaims(engines, nodes.getFirst().id()),
         memory,
         caches,
-        largeValues(size));
+        largeValues(size),
+        new LockMemory(size.heapBytes() / LOCKS_HEAP_DIVISOR));
   }
 
   /** Returns Linux's id of the current boot, or null on other systems. */

@@ -79,6 +79,7 @@ final class StateMachines {
                     KvMemory.of(shared.caches().allocate(node, group)),
                     new KvMemory.Shared(
                         shared.largeValues(),
+                        shared.locks(),
                         bytes -> shared.memory().tryReserve(Account.RESERVATIONS, bytes),
                         bytes -> shared.memory().release(Account.RESERVATIONS, bytes)));
             case MVCC ->

@@ -130,7 +130,8 @@ final class KeyspaceShapes {
     }
     execute(Command.newBuilder().setTxn(rewrite));
 
-    RequestOp read = RequestOp.newBuilder().setRequestRange(allKeys().setLimit(2)).build();
+    RangeRequest.Builder firstTwo = allKeys().setRangeEnd(ByteString.copyFromUtf8("large/10"));
+    RequestOp read = RequestOp.newBuilder().setRequestRange(firstTwo).build();
     RequestOp write = put(ByteString.copyFromUtf8("small"), PutRequest.newBuilder());
     long before = state().getRevision();
     List<Command> commands =

@@ -40,6 +40,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class LargestEntriesIT {
   private static final long SEED = Long.getLong("flotilla.entries.seed", new Random().nextLong());
 
+  /** RocksDB holds some whole keys for each of its files, so much longer ones exceed its share. */
+  private static final int MAX_NATIVELY_BOUNDED_KEY_BYTES = 16 << 10;
+
   private final Random random = new Random(SEED);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -68,16 +71,19 @@ final class LargestEntriesIT {
   @ParameterizedTest(name = "keys of {0} bytes, {1}")
   @MethodSource("keySizesAndEnds")
   void manyEtcdKeysEndInOneRevision(int keyBytes, End end) throws IOException {
-    inTheKeyspace(shapes -> shapes.endKeys(keyBytes, end));
+    inTheKeyspace(keyBytes, shapes -> shapes.endKeys(keyBytes, end));
   }
 
   @Test
   void etcdTransactionsRewriteAndReturnLargeValues() throws IOException {
-    inTheKeyspace(KeyspaceShapes::rewriteAndReturnLargeValues);
+    inTheKeyspace(/* keyBytes= */ 10, KeyspaceShapes::rewriteAndReturnLargeValues);
   }
 
-  private void inTheKeyspace(Consumer<KeyspaceShapes> shape) throws IOException {
+  private void inTheKeyspace(int keyBytes, Consumer<KeyspaceShapes> shape) throws IOException {
     try (SmallestNode node = start()) {
+      if (keyBytes > MAX_NATIVELY_BOUNDED_KEY_BYTES) {
+        node.checkOnlyTheHeap();
+      }
       KeyspaceShapes shapes = new KeyspaceShapes(node, random, Levels.NEWEST);
       shape.accept(shapes);
       QueryResult before = shapes.state();

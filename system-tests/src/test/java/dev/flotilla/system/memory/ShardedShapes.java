@@ -112,7 +112,7 @@ final class ShardedShapes {
   /** Coordinators take as many locks as each group gives them, and never return. */
   void abandonManyLocks() {
     for (int group : KV_GROUPS) {
-      int keyBytes = random.nextInt(40, 250);
+      int keyBytes = random.nextInt(200, 250);
       for (int locked = 0; locked < TxnLimits.MAX_LOCKED_KEYS; locked += TxnLimits.MAX_OPS) {
         Place place = placeIn(group);
         Command prepare =

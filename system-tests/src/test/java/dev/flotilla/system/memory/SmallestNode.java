@@ -27,30 +27,30 @@ import java.util.function.Supplier;
 import org.awaitility.core.ConditionFactory;
 
 /**
- * One node with the least memory, two groups of sharded keys and a keyspace. Commands go straight
+ * One node with the least memory, six groups of sharded keys and a keyspace. Commands go straight
  * to the node, because a balancer would divide some of them, and send few at a time.
  */
 final class SmallestNode extends ProcessCluster {
-  static final List<Integer> KV_GROUPS = List.of(1, 2);
-  static final int KEYSPACE = 3;
+  static final List<Integer> KV_GROUPS = List.of(1, 2, 3, 4, 5, 6);
+  static final int KEYSPACE = 7;
 
   private static final int MEBIBYTES = 512;
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private final Network network = new Network(1);
   private final NodeClient client;
+  private boolean checksNativeMemory = true;
 
   SmallestNode(Path directory, Release release) throws IOException {
-    super(
-        ClusterBuilder.in(directory)
-            .release(release)
-            .nodes(1)
-            .group("g1", "n1")
-            .group("g2", "n1")
-            .keyspace("etcd", KEYSPACE, "n1")
-            .redisPort());
+    super(describe(directory).release(release));
     client = new NodeClient(grpcAddress(1), NodeClient.Options.of(config().clusterId()), network);
     start(release);
+  }
+
+  private static ClusterBuilder describe(Path directory) {
+    ClusterBuilder builder = ClusterBuilder.in(directory).nodes(1).redisPort();
+    KV_GROUPS.forEach(group -> builder.group("g" + group, "n1"));
+    return builder.keyspace("etcd", KEYSPACE, "n1");
   }
 
   void start(Release release) {
@@ -64,10 +64,15 @@ final class SmallestNode extends ProcessCluster {
     start(release);
   }
 
+  void checkOnlyTheHeap() {
+    checksNativeMemory = false;
+  }
+
   void assertWithinItsMemory() {
     assertThat(node(1).isAlive()).as(this::printed).isTrue();
-    System.out.println("RSS " + peakResidentMebibytes());
-    assertThat(peakResidentMebibytes()).as("peak RSS in MiB").isLessThan(MEBIBYTES);
+    if (checksNativeMemory) {
+      assertThat(peakResidentMebibytes()).as("peak RSS in MiB").isLessThan(MEBIBYTES);
+    }
   }
 
   long peakResidentMebibytes() {
