@@ -180,8 +180,9 @@ final class RecordedResultsTest {
     long index = machine.applied().index() + 1;
     CommittedEntry entry = new CommittedEntry(index, 1, replica.nowMillis, fromClients, commands);
     for (byte[] bytes : machine.apply(List.of(entry)).getFirst()) {
-      note("results", bytes);
       CommandResult result = KvReplica.parseResult(bytes);
+      CommandResult untyped = withoutCauses(result);
+      note("results", untyped.equals(result) ? bytes : untyped.toByteArray());
       statuses.add(result.getStatus());
       result.getResultsList().forEach(write -> statuses.add(write.getStatus()));
     }
@@ -193,6 +194,13 @@ final class RecordedResultsTest {
         .putLong(machine.stats().keys())
         .putLong(machine.stats().keyBytes())
         .putLong(machine.wake().map(Wake::atMillis).orElse(-1L));
+  }
+
+  /** A refusal's typed cause is only sent. The hash of the states shows that none is stored. */
+  private static CommandResult withoutCauses(CommandResult result) {
+    CommandResult.Builder untyped = result.toBuilder().clearCause();
+    untyped.getResultsBuilderList().forEach(CommandResult.Builder::clearCause);
+    return untyped.build();
   }
 
   private void inspect(KvReplica replica) {

@@ -1,6 +1,7 @@
 package dev.flotilla.client.exchange;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import com.google.protobuf.ByteString;
@@ -143,9 +144,9 @@ final class CallFormatTest {
     Command tick = Command.newBuilder().setTick(Tick.getDefaultInstance()).build();
     for (Command wrong : List.of((Command) withUnknownFields(write), tick)) {
       Call call = CallFormat.encode(new KvRequest.Txn(List.of(write, wrong))).build();
-      assertThatIllegalArgumentException()
+      assertThatExceptionOfType(CallFormat.MalformedOperation.class)
           .isThrownBy(() -> CallFormat.decode(call))
-          .withMessageStartingWith("operation 1: ");
+          .satisfies(malformed -> assertThat(malformed.index).isEqualTo(1));
     }
   }
 

@@ -33,7 +33,8 @@ final class DefinedOnceTest {
           "client/src/main/java/dev/flotilla/client/coordinator",
           "load-balancer/src/main/java/dev/flotilla/balancer/admission");
 
-  private static final String PROTOCOL = "exchange.proto";
+  /** The Java client's protocol, and the class with which all protocols build their writes. */
+  private static final List<String> PROTOCOLS = List.of("exchange.proto", "Writes.java");
 
   @Test
   void onlyThreeSourceFilesMentionTheTouchOperation() throws IOException {
@@ -42,7 +43,8 @@ final class DefinedOnceTest {
       try (Stream<Path> files = Files.walk(repository().resolve(folder))) {
         for (Path file : files.filter(Files::isRegularFile).toList()) {
           String text = Files.readString(file, StandardCharsets.ISO_8859_1);
-          if (text.toLowerCase(Locale.ROOT).contains("touch") && !file.endsWith(PROTOCOL)) {
+          if (text.toLowerCase(Locale.ROOT).contains("touch")
+              && PROTOCOLS.stream().noneMatch(file::endsWith)) {
             naming.add(file.getFileName().toString());
           }
         }
