@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.kv.engine.LockMemory;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 

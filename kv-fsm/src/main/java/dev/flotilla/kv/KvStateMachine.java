@@ -3,6 +3,7 @@ package dev.flotilla.kv;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.engine.LockMemory;
 import dev.flotilla.kv.move.MoveExecutor;
 import dev.flotilla.kv.move.MoveQueries;
 import dev.flotilla.kv.quota.QuotaAudit;

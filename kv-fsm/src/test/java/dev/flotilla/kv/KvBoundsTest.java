@@ -2,6 +2,7 @@ package dev.flotilla.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.kv.engine.LockMemory;
 import dev.flotilla.kv.engine.MeasuredEngine;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;

@@ -1,7 +1,7 @@
 package dev.flotilla.kv.engine;
 
-import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.FileTree;
+import dev.flotilla.raft.env.NioDisk;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -142,13 +142,13 @@ final class EngineDirectory {
 
   static void fsync(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      DiskFiles.force(channel, /* metadata= */ true);
+      NioDisk.force(channel, /* metadata= */ true);
     }
   }
 
   static void fsyncDirectory(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      DiskFiles.force(channel, /* metadata= */ true);
+      NioDisk.force(channel, /* metadata= */ true);
     }
   }
 

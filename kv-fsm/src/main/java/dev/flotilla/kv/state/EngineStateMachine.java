@@ -1,6 +1,7 @@
 package dev.flotilla.kv.state;
 
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.engine.LargeCommandTurns;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.NoSpaceException;
@@ -10,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
@@ -35,16 +35,6 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   private static final int SMALL_RESULT_BYTES = 256;
 
   private static final int LARGE_COMMAND_BYTES = 256 << 10;
-  private static final long HEAP_BYTES_PER_LARGE_COMMAND = 96L << 20;
-
-  /**
-   * The turns of the process's groups at large commands. A transaction of many operations takes
-   * about ten times its size while it is evaluated, and after a start all groups replay at once.
-   */
-  private static final Semaphore LARGE_COMMANDS =
-      new Semaphore(
-          Math.clamp(Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_LARGE_COMMAND, 1, 1_024),
-          /* fair= */ true);
 
   private final KvEngine engine;
   private final S state;
@@ -146,12 +136,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     if (!hasLargeCommand(entries) && pendingBytes() <= LARGE_COMMAND_BYTES) {
       return applyAll(entries, maxResultBytes);
     }
-    LARGE_COMMANDS.acquireUninterruptibly();
-    try {
-      return applyAll(entries, maxResultBytes);
-    } finally {
-      LARGE_COMMANDS.release();
-    }
+    return LargeCommandTurns.inTurn(() -> applyAll(entries, maxResultBytes));
   }
 
   private static boolean hasLargeCommand(List<CommittedEntry> entries) {

@@ -1,9 +1,7 @@
 package dev.flotilla.raft.env;
 
 import java.io.IOException;
-import java.io.SyncFailedException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -45,15 +43,6 @@ public final class DiskFiles {
       file.read(0, content);
     }
     return content.flip();
-  }
-
-  /** Syncs a file, and marks a failure as that of an fsync for {@link StorageError}. */
-  public static void force(FileChannel channel, boolean metadata) throws SyncFailedException {
-    try {
-      channel.force(metadata);
-    } catch (IOException e) {
-      throw (SyncFailedException) new SyncFailedException(e.getMessage()).initCause(e);
-    }
   }
 
   public static String parent(String path) {

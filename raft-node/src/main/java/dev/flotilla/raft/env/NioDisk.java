@@ -4,6 +4,7 @@ import static dev.flotilla.raft.env.TransientErrors.RETRY;
 
 import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.io.SyncFailedException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryNotEmptyException;
@@ -203,7 +204,16 @@ public final class NioDisk implements Disk {
       throw new FileNotFoundException(directory + " is not a folder");
     }
     try (FileChannel channel = RETRY.call(() -> FileChannel.open(directory))) {
-      DiskFiles.force(channel, /* metadata= */ true);
+      force(channel, /* metadata= */ true);
+    }
+  }
+
+  /** Syncs a file, and marks a failure as that of an fsync for {@link StorageError}. */
+  public static void force(FileChannel channel, boolean metadata) throws SyncFailedException {
+    try {
+      channel.force(metadata);
+    } catch (IOException e) {
+      throw (SyncFailedException) new SyncFailedException(e.getMessage()).initCause(e);
     }
   }
 }

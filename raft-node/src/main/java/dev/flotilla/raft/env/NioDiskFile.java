@@ -36,7 +36,7 @@ final class NioDiskFile implements DiskFile {
   /** Calls fdatasync, which writes the file system's journal only if the size has changed. */
   @Override
   public void sync() throws IOException {
-    DiskFiles.force(channel, /* metadata= */ false);
+    NioDisk.force(channel, /* metadata= */ false);
   }
 
   private int readOnce(long position, ByteBuffer into) throws IOException {

@@ -2,7 +2,7 @@ package dev.flotilla.server.node;
 
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.LargeValues;
-import dev.flotilla.kv.LockMemory;
+import dev.flotilla.kv.engine.LockMemory;
 import dev.flotilla.kv.engine.ReadPool;
 import dev.flotilla.kv.engine.RocksDbLibrary;
 import dev.flotilla.kv.engine.RocksDbResources;

@@ -82,6 +82,8 @@ final class DeterminismTest {
     OUTSIDE.put("dev/flotilla/kv/engine/EngineDirectory", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbReclaimer", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbResources", "keeps real files");
+    OUTSIDE.put("dev/flotilla/raft/env/TransientErrors", "waits for the real disk");
+    OUTSIDE.put("dev/flotilla/kv/engine/RocksDbSpaceProbe", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbIngestion", "keeps real files");
     OUTSIDE.put("dev/flotilla/control/secret/SecretServers", "waits for a real cluster");
     OUTSIDE.put("dev/flotilla/client/meta/MetaConnection", "opens real connections");
@@ -117,8 +119,12 @@ final class DeterminismTest {
         "dev/flotilla/redis/lua/vm/LiveMemory refers to java/util/IdentityHashMap",
         "is asked which objects are counted, and never walked");
     HARMLESS.put(
-        "dev/flotilla/kv/state/WriteBatch refers to java/util/IdentityHashMap",
+        "dev/flotilla/kv/state/WriteBatch may order a hash table by the hash of"
+            + " Ldev/flotilla/kv/state/WriteBatch$Change;",
         "is asked for a change's earliest value, and never walked");
+    HARMLESS.put(
+        "dev/flotilla/kv/engine/LargeCommandTurns refers to java/util/concurrent/Semaphore",
+        "never waits in the simulator, which applies on one thread");
     for (String key : List.of("pubsub/MessageBatch", "resp/Broadcast")) {
       HARMLESS.put(
           "dev/flotilla/redis/"

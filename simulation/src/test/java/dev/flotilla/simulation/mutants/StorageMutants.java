@@ -34,9 +34,8 @@ final class StorageMutants {
             .in(Focus.CRASHES)
             .edit(
                 "SegmentAllocator",
-                "disk.rename(path + LogFormat.STAGING_SUFFIX, path);"
-                    + " disk.syncDirectory(directory);",
-                "disk.rename(path + LogFormat.STAGING_SUFFIX, path);"),
+                "throws IOException { try { disk.syncDirectory(directory);",
+                "throws IOException { try { disk.list(directory);"),
         Mutant.of(
                 "image-name-not-synced",
                 "H33",

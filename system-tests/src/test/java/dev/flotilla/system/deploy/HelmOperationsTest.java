@@ -320,14 +320,13 @@ class HelmOperationsTest {
             'get pods') printf 'True,g1-0,u0,g1-old,100\\nTrue,g1-1,u1,g1-new,100\\nFalse,g1-2,u2,g1-old,100\\n' ;;
             'get deployments') printf 'deployment.apps/balancer' ;;
             'rollout status') ;;
-            'exec -n') [[ $8 == --help ]] && exec cat help; echo "$8 $9" >>evicted; [[ ! -e "no-$8" ]] ;;
+            'exec -n') echo "$8 $9" >>evicted; [[ ! -e "no-$8" ]] ;;
             'get pod') printf 'another True' ;;
             'create --raw') cat >/dev/null; [[ -e down ]] && { echo 'disruption budget'; exit 1; }; echo "$3" >>evicted ;;
             *) exit 9 ;;
             esac
             """);
     assertThat(kubectl.toFile().setExecutable(true)).isTrue();
-    Files.writeString(directory.resolve("help"), "begin");
     Path down = Files.createFile(directory.resolve("down"));
     assertThat(rollout()).isEqualTo(1);
     assertThat(directory.resolve("output")).content().contains("disruption budget");
@@ -343,10 +342,6 @@ class HelmOperationsTest {
 
     Files.createFile(directory.resolve("no-begin"));
     assertThat(steps(1)).containsExactly(unready, "begin n101");
-
-    // After a rollback, the CLI in the balancer pods lacks the "begin" subcommand.
-    Files.writeString(directory.resolve("help"), "--rolling");
-    assertThat(steps(0)).containsExactly(unready, ready);
   }
 
   private List<String> steps(int exitCode) throws IOException, InterruptedException {

@@ -1,4 +1,4 @@
-package dev.flotilla.kv;
+package dev.flotilla.kv.engine;
 
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -18,15 +18,15 @@ public final class LockMemory {
     this.maxBytes = maxBytes;
   }
 
-  boolean isFull() {
+  public boolean isFull() {
     return usedBytes.get() >= maxBytes;
   }
 
   /** One replica's part, which one thread at a time updates. */
-  final class Share {
+  public final class Share {
     private long bytes;
 
-    void set(int lockedKeys, long keyBytes) {
+    public void set(int lockedKeys, long keyBytes) {
       long now = (long) LOCK_BYTES * lockedKeys + keyBytes;
       if (now != bytes) {
         usedBytes.addAndGet(now - bytes);
