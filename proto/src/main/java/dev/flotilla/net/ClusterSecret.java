@@ -204,7 +204,7 @@ public final class ClusterSecret {
       if (permissions.removeAll(PosixFilePermissions.fromString("------rwx"))) {
         Files.setPosixFilePermissions(file, permissions);
       }
-    } catch (IOException | UnsupportedOperationException _) {
+    } catch (IOException | UnsupportedOperationException ignored) {
       // The file is another user's, or its file system is read-only or has no permissions.
     }
   }
