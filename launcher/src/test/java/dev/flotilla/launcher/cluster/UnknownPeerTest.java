@@ -130,6 +130,7 @@ class UnknownPeerTest {
       requests.onNext(
           RequestBatch.newBuilder()
               .setClusterId(config.clusterId())
+              .setLevel(Levels.NEWEST)
               .addRequests(
                   Request.newBuilder().setId(1).setGroup(1).setCommand(command.toByteString()))
               .build());
