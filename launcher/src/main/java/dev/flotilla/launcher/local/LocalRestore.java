@@ -18,7 +18,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -140,16 +139,21 @@ final class LocalRestore {
       BooleanSupplier cancelled)
       throws IOException, InterruptedException {
     terminal.progress("");
-    Process process =
-        command(
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
                 "--cluster=" + directory.configFile(),
                 "--work-dir=" + directory.restoreDirectory(),
                 "--pending-file=" + directory.restoreMarker(),
                 "--override=limits.key-bytes=" + limits.keyBytes(),
-                "--override=limits.value-bytes=" + Objects.toString(limits.valueBytes(), ""),
                 "--override=limits.mailbox-bytes=" + limits.mailboxBytes(),
                 "--timeout=3m",
-                "--open") // Every new cluster of flotilla up starts without access control.
+                "--open")); // Every new cluster of flotilla up starts without access control.
+    if (limits.valueBytes() != null) {
+      arguments.add("--override=limits.value-bytes=" + limits.valueBytes());
+    }
+    Process process =
+        command(arguments.toArray(String[]::new))
             .redirectErrorStream(false)
             .redirectError(Redirect.INHERIT)
             .redirectOutput(quiet ? Redirect.DISCARD : Redirect.INHERIT)
