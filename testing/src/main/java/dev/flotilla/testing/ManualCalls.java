@@ -16,7 +16,7 @@ public final class ManualCalls {
   public static List<List<String>> of(String program) throws IOException {
     Pattern call = Pattern.compile("(?m)(?:^|`|\\$ )(?:\\./)?flotilla " + program + " ([^`#\\n]+)");
     List<List<String>> calls = new ArrayList<>();
-    for (Path folder : List.of(Path.of(".."), Path.of("..", "docs"))) {
+    for (Path folder : List.of(Checkout.ROOT, Checkout.ROOT.resolve("docs"))) {
       try (Stream<Path> files = Files.walk(folder, folder.endsWith("docs") ? 3 : 1)) {
         for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
           call.matcher(Files.readString(page))

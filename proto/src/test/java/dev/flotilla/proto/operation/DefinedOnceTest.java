@@ -2,6 +2,7 @@ package dev.flotilla.proto.operation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -40,7 +41,7 @@ final class DefinedOnceTest {
   void onlyThreeSourceFilesMentionTheTouchOperation() throws IOException {
     List<String> naming = new ArrayList<>();
     for (String folder : FOLDERS) {
-      try (Stream<Path> files = Files.walk(repository().resolve(folder))) {
+      try (Stream<Path> files = Files.walk(Checkout.ROOT.resolve(folder))) {
         for (Path file : files.filter(Files::isRegularFile).toList()) {
           String text = Files.readString(file, StandardCharsets.ISO_8859_1);
           if (text.toLowerCase(Locale.ROOT).contains("touch")
@@ -54,12 +55,5 @@ final class DefinedOnceTest {
     assertThat(naming)
         .as("files with the word \"touch\", even in a comment; ask CommandOperation instead")
         .containsExactlyInAnyOrder("kv.proto", "CommandOperation.java", "ExpiryOperation.java");
-  }
-
-  private static Path repository() {
-    return Stream.iterate(Path.of("").toAbsolutePath(), at -> at != null, Path::getParent)
-        .filter(at -> Files.isDirectory(at.resolve("kv-fsm")))
-        .findFirst()
-        .orElseThrow();
   }
 }

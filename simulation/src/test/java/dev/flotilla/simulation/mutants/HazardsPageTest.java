@@ -2,6 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Each row of docs/internals/hazards.md lists the mutants that inject its hazard. */
 final class HazardsPageTest {
-  private static final Path PAGE = Path.of("..", "docs/internals/hazards.md");
+  private static final Path PAGE = Checkout.ROOT.resolve("docs/internals/hazards.md");
   private static final Pattern ROW = Pattern.compile("(?m)^\\| (H\\d+) \\|.*\\| ([^|]*)\\|$");
   private static final Pattern NAME = Pattern.compile("`([a-z-]+)`");
   private static final Pattern HAZARD = Pattern.compile("H\\d+");

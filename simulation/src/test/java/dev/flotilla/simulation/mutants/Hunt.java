@@ -1,9 +1,9 @@
 package dev.flotilla.simulation.mutants;
 
+import dev.flotilla.testing.Checkout;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collections;
@@ -84,19 +84,7 @@ final class Hunt {
     String booter = System.getProperty("surefire.test.class.path");
     String entries = booter == null ? System.getProperty("java.class.path") : booter;
     classPath = Pattern.compile(File.pathSeparator).splitAsStream(entries).map(Path::of).toList();
-    compiler = new MutantCompiler(repository(), classPath);
-  }
-
-  /** Returns the repository root, searching upward from the working directory. */
-  private static Path repository() throws IOException {
-    Path at = Path.of("").toAbsolutePath();
-    while (!Files.isDirectory(at.resolve("raft-node/src/main"))) {
-      at = at.getParent();
-      if (at == null) {
-        throw new IOException("the sources are not above the working folder");
-      }
-    }
-    return at;
+    compiler = new MutantCompiler(Checkout.ROOT, classPath);
   }
 
   private synchronized PackageUsers users() throws IOException {

@@ -2,8 +2,8 @@ package dev.flotilla.system.build;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -27,7 +27,7 @@ final class IsolationTest {
 
   @Test
   void aClassThatChangesGlobalStateRunsAlone() throws IOException {
-    Sources sources = new Sources(Path.of(".."));
+    Sources sources = new Sources(Checkout.ROOT);
     List<String> concurrent = new ArrayList<>();
     List<String> unsafe = new ArrayList<>();
     for (String file : sources.files()) {
@@ -46,7 +46,7 @@ final class IsolationTest {
   /** A test class and its subclass may run at the same time, and they share static fields. */
   @Test
   void aClassWithSubclassesHasNoStaticLifecycleMethods() throws IOException {
-    Sources sources = new Sources(Path.of(".."));
+    Sources sources = new Sources(Checkout.ROOT);
     Set<String> superclasses = new HashSet<>();
     Set<String> withStaticLifecycle = new HashSet<>();
     for (String file : sources.files()) {

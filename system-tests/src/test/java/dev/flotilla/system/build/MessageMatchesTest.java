@@ -2,6 +2,7 @@ package dev.flotilla.system.build;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +24,7 @@ final class MessageMatchesTest {
 
   @Test
   void shippedCodeExaminesOnlyTheListedMessages() throws IOException {
-    Sources sources = new Sources(Path.of(".."));
+    Sources sources = new Sources(Checkout.ROOT);
     Map<String, String> shipped = new TreeMap<>();
     sources.files().stream()
         .filter(file -> SHIPPED.matcher(file).matches())

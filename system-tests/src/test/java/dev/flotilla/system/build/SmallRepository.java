@@ -3,6 +3,7 @@ package dev.flotilla.system.build;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.flotilla.testing.Checkout;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +29,7 @@ final class SmallRepository {
     root = temp.resolve("repository");
     machine = Files.createDirectories(temp.resolve("machine/bin")).getParent();
     for (String script : SCRIPTS) {
-      write(".ci/" + script, Files.readString(Path.of("../.ci", script)));
+      write(".ci/" + script, Files.readString(Checkout.ROOT.resolve(".ci").resolve(script)));
       root.resolve(".ci/" + script).toFile().setExecutable(true);
     }
     write(".ci/suites", String.join("\n", lines) + "\n");

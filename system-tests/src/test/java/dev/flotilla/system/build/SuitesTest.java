@@ -2,6 +2,7 @@ package dev.flotilla.system.build;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
  * them.
  */
 final class SuitesTest {
-  private static final Path ROOT = Path.of("..");
+  private static final Path ROOT = Checkout.ROOT;
   private static final Pattern SLOW = Pattern.compile("^ *@Tag\\(\"slow\"\\)", Pattern.MULTILINE);
 
   private static List<Suite> suites;

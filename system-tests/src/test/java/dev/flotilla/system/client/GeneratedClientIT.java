@@ -7,6 +7,7 @@ import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.HostTools;
 import dev.flotilla.system.cluster.InJvmCluster;
+import dev.flotilla.testing.Checkout;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 final class GeneratedClientIT {
   private static final Path GENERATOR =
-      Path.of("../load-balancer/target/dependency/openapi-generator-cli.jar");
+      Checkout.ROOT.resolve("load-balancer/target/dependency/openapi-generator-cli.jar");
   private static final Path PYTHON =
       Path.of(
           Objects.requireNonNullElse(

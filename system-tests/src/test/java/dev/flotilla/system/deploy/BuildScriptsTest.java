@@ -2,8 +2,8 @@ package dev.flotilla.system.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.testing.Checkout;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,7 +16,7 @@ final class BuildScriptsTest {
   @ValueSource(strings = {"packages/build.sh", "packages/archive.sh", "docker/build.sh"})
   void aScriptFindsItsCheckoutWhenCdpathIsExported(String script) throws Exception {
     ProcessBuilder builder = new ProcessBuilder("bash", "deploy/" + script, "--wrong", "wrong");
-    builder.directory(Path.of("..").toFile()).redirectErrorStream(true);
+    builder.directory(Checkout.ROOT.toFile()).redirectErrorStream(true);
     builder.environment().put("CDPATH", ".");
     Process process = builder.start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

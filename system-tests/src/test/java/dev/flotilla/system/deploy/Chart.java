@@ -1,6 +1,7 @@
 package dev.flotilla.system.deploy;
 
 import com.marcnuri.helm.Helm;
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,7 +9,7 @@ import java.util.stream.Stream;
 
 /** A copy of the Helm chart, which a test may change. */
 record Chart(Path folder) {
-  static final Path FOLDER = Path.of("../deploy/helm/flotilla").toAbsolutePath().normalize();
+  static final Path FOLDER = Checkout.ROOT.resolve("deploy/helm/flotilla");
 
   static Chart copy(Path parent) throws IOException {
     Path copy = Files.createTempDirectory(parent, "chart").resolve("flotilla");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +25,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** The Compose file and its cluster file agree with each other and with Prometheus' targets. */
 class ComposeFileTest {
-  private static final Path DEPLOY = Path.of("..", "deploy").toAbsolutePath().normalize();
+  private static final Path DEPLOY = Checkout.ROOT.resolve("deploy");
   private static final Path COMPOSE = DEPLOY.resolve("compose");
 
   private static JsonNode read(Path file) throws IOException {

@@ -2,6 +2,7 @@ package dev.flotilla.system.deploy;
 
 import com.github.dockerjava.api.exception.DockerException;
 import com.github.dockerjava.api.exception.NotFoundException;
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +21,7 @@ final class ContainerImage {
       System.getProperty("flotilla.container.base", "flotilla-base:bookworm");
 
   private static final String NAME = "flotilla:container-test";
-  private static final Path DEPLOY = Path.of("..", "deploy").toAbsolutePath().normalize();
+  private static final Path DEPLOY = Checkout.ROOT.resolve("deploy");
 
   private ContainerImage() {}
 

@@ -17,6 +17,7 @@ import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.config.Tuning;
+import dev.flotilla.testing.Checkout;
 import dev.flotilla.tls.CertificateIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,7 +43,7 @@ import tools.jackson.databind.JsonNode;
 @EnabledOnOs(OS.LINUX)
 @ResourceLock("Helm's native library")
 class HelmChartTest {
-  private static final Path DEPLOY = Path.of("..", "deploy").toAbsolutePath().normalize();
+  private static final Path DEPLOY = Checkout.ROOT.resolve("deploy");
   private static final Path CHART = DEPLOY.resolve("helm/flotilla");
   private static final Path RULES = DEPLOY.resolve("prometheus/rules");
   private static final String DEFAULTS = "";

@@ -14,6 +14,7 @@ import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.Overrides;
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +35,7 @@ import tools.jackson.databind.JsonNode;
 @EnabledOnOs(OS.LINUX)
 @ResourceLock("Helm's native library")
 class HelmOperationsTest {
-  private static final Path HELM = Path.of("..", "deploy", "helm").toAbsolutePath().normalize();
+  private static final Path HELM = Checkout.ROOT.resolve("deploy/helm");
   private static final String POOL = "pools: [{name: a, id: 11, zone: west-a, nodes: %d}]\n";
 
   @TempDir private Path directory;

@@ -2,6 +2,7 @@ package dev.flotilla.system.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,8 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the arguments that the container's start script passes to a node. */
 @EnabledOnOs(OS.LINUX)
 class StartScriptTest {
-  private static final Path SCRIPT =
-      Path.of("..", "deploy", "docker", "start").toAbsolutePath().normalize();
+  private static final Path SCRIPT = Checkout.ROOT.resolve("deploy/docker/start");
 
   @TempDir private Path directory;
 

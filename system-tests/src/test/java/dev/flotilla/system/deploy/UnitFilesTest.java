@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.testing.Checkout;
 import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -21,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks the required and forbidden settings of the systemd units. */
 class UnitFilesTest {
-  private static final Path UNITS = Path.of("..", "deploy", "systemd").toAbsolutePath().normalize();
+  private static final Path UNITS = Checkout.ROOT.resolve("deploy/systemd");
   private static final String NODE = "flotilla-node@.service";
   private static final String BALANCER = "flotilla-balancer.service";
   private static final String BACKUP = "flotilla-backup.service";

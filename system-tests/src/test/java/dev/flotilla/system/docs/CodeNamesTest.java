@@ -2,6 +2,7 @@ package dev.flotilla.system.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
  * exist.
  */
 final class CodeNamesTest {
-  private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+  private static final Path ROOT = Checkout.ROOT;
   private static final List<String> PAGES = List.of("architecture", "hazards", "verification");
 
   /** A type in mixed case, and a member of it: {@code Fault.Kind}, {@code QuorumTest.h6…}. */
@@ -72,7 +73,7 @@ final class CodeNamesTest {
 
   private static List<Path> javaFiles() throws IOException {
     List<Path> modules;
-    try (Stream<Path> folders = Files.list(ROOT)) {
+    try (Stream<Path> folders = Checkout.modules()) {
       modules = folders.map(each -> each.resolve("src")).filter(Files::exists).toList();
     }
     List<Path> found = new ArrayList<>();

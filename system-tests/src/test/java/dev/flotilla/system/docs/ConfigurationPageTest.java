@@ -6,6 +6,7 @@ import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterDocument;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.Tuning;
+import dev.flotilla.testing.Checkout;
 import dev.flotilla.text.Durations;
 import dev.flotilla.text.Sizes;
 import java.io.IOException;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Test;
  * Checks that docs/reference/configuration.md lists every key, and the default of every tuning key.
  */
 final class ConfigurationPageTest {
-  private static final Path PAGE = Path.of("..", "docs/reference/configuration.md");
+  private static final Path PAGE = Checkout.ROOT.resolve("docs/reference/configuration.md");
   private static final Pattern ROW =
       Pattern.compile("(?m)^\\| `((?:timings|limits|reads)\\.[a-z-]+)` \\| `([^`]+)` \\|");
 
@@ -66,7 +67,8 @@ final class ConfigurationPageTest {
   @Test
   void thePageNamesEveryVariableForUsers() throws IOException {
     String page = Files.readString(PAGE);
-    Path reserved = Path.of("../server/src/main/java/dev/flotilla/server/config/Overrides.java");
+    Path reserved =
+        Checkout.ROOT.resolve("server/src/main/java/dev/flotilla/server/config/Overrides.java");
     Stream<String> variables =
         Pattern.compile("\"(FLOTILLA_\\w+)\"")
             .matcher(Files.readString(reserved))

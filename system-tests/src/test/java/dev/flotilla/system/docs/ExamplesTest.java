@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.system.cluster.SmallCluster;
+import dev.flotilla.testing.Checkout;
 import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -37,7 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Runs every program in {@code examples}, as a reader would. */
 @Tag("slow")
 class ExamplesTest {
-  private static final Path EXAMPLES = Path.of("..", "examples");
+  private static final Path EXAMPLES = Checkout.ROOT.resolve("examples");
 
   @TempDir private static Path temp;
   private static SmallCluster cluster;

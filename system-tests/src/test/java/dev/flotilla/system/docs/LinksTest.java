@@ -3,6 +3,7 @@ package dev.flotilla.system.docs;
 import static dev.flotilla.system.docs.MarkdownPage.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -56,7 +57,7 @@ final class LinksTest {
   @Test
   void everyPageThatTheProductNamesExists() throws IOException {
     List<Path> files = new ArrayList<>(filesIn(ROOT.resolve("deploy")));
-    try (Stream<Path> modules = Files.list(ROOT)) {
+    try (Stream<Path> modules = Checkout.modules()) {
       for (Path sources : modules.map(module -> module.resolve("src/main")).toList()) {
         files.addAll(Files.exists(sources) ? filesIn(sources) : List.of());
       }

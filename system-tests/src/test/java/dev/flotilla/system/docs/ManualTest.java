@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.commands.CommandTree;
+import dev.flotilla.testing.Checkout;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -185,7 +186,7 @@ final class ManualTest {
   /** The modules' test classes by name, and their poms by path. */
   private static Map<String, Path> testFiles() throws IOException {
     Map<String, Path> found = new HashMap<>();
-    try (Stream<Path> modules = Files.list(ROOT)) {
+    try (Stream<Path> modules = Checkout.modules()) {
       for (Path module : modules.filter(path -> Files.exists(path.resolve("src/test"))).toList()) {
         found.put(module.getFileName() + "/pom.xml", module.resolve("pom.xml"));
         try (Stream<Path> files = Files.walk(module.resolve("src"))) {

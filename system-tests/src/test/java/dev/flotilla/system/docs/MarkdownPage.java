@@ -2,6 +2,7 @@ package dev.flotilla.system.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +16,7 @@ import java.util.stream.Stream;
 
 /** A page of the documentation: its headings' anchors, and its links. */
 public record MarkdownPage(Path file, String text) {
-  static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+  static final Path ROOT = Checkout.ROOT;
 
   private static final Pattern HEADING = Pattern.compile("(?m)^#{1,6} (.+)$");
   private static final Pattern LINK = Pattern.compile("\\]\\(([^)#]*)(?:#([^)]+))?\\)");

@@ -7,6 +7,7 @@ import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.TestCluster;
+import dev.flotilla.testing.Checkout;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.MockProxy;
 import dev.flotilla.testing.MockS3;
@@ -39,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class BackupTargetsIT {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
   private static final Path COMPANY =
-      Path.of("../backup-plugins/src/test/resources/company").toAbsolutePath();
+      Checkout.ROOT.resolve("backup-plugins/src/test/resources/company");
 
   @TempDir static Path data;
   private static TestCluster cluster;

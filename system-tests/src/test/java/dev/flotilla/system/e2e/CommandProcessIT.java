@@ -7,6 +7,7 @@ import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Lock;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.system.cluster.SmallCluster;
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CommandProcessIT {
   private static final Duration WAIT = Duration.ofSeconds(90);
   private static final String SCRIPT =
-      System.getProperty("flotilla.script", Path.of("../flotilla").toAbsolutePath().toString());
+      System.getProperty("flotilla.script", Checkout.ROOT.resolve("flotilla").toString());
 
   /** Ignores SIGTERM and starts a daemon. Writes both process ids into the file $0. */
   private static final String STUBBORN =

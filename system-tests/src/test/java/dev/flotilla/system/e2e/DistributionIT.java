@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.cluster.TestCluster;
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor.Version;
 import java.nio.file.Files;
@@ -100,7 +101,7 @@ class DistributionIT {
 
   private static JsonNode billOfMaterials() {
     return Json.MAPPER
-        .readTree(Path.of("../launcher/target/flotilla/sbom.cdx.json"))
+        .readTree(Checkout.ROOT.resolve("launcher/target/flotilla/sbom.cdx.json"))
         .path("components");
   }
 
@@ -111,7 +112,7 @@ class DistributionIT {
             .valueStream()
             .map(each -> each.path("name").asString() + "-" + each.path("version").asString())
             .toList();
-    try (Stream<Path> files = Files.list(Path.of("../launcher/target/flotilla/lib"))) {
+    try (Stream<Path> files = Files.list(Checkout.ROOT.resolve("launcher/target/flotilla/lib"))) {
       assertThat(files.map(file -> file.getFileName().toString()))
           .filteredOn(jar -> named.stream().noneMatch(jar::startsWith))
           .singleElement()
@@ -135,7 +136,7 @@ class DistributionIT {
   @Test
   void holdsWhatServersNeedAndEachLibraryOnce() throws IOException {
     List<String> jars;
-    try (Stream<Path> files = Files.list(Path.of("../launcher/target/flotilla/lib"))) {
+    try (Stream<Path> files = Files.list(Checkout.ROOT.resolve("launcher/target/flotilla/lib"))) {
       jars = files.map(file -> file.getFileName().toString()).sorted().toList();
     }
     assertThat(jars)
@@ -155,7 +156,8 @@ class DistributionIT {
   @Test
   void s3AndEncryptionAreInAFolderOfTheirOwn() throws IOException {
     List<String> jars;
-    try (Stream<Path> files = Files.list(Path.of("../backup-plugins/target/flotilla/lib"))) {
+    try (Stream<Path> files =
+        Files.list(Checkout.ROOT.resolve("backup-plugins/target/flotilla/lib"))) {
       jars = files.map(file -> file.getFileName().toString()).toList();
     }
     List<String> libraries = List.of("s3-", "sdk-core-", "tink-", "flotilla-backup-plugins-");
@@ -174,7 +176,7 @@ class DistributionIT {
   @Test
   void theSimulatorStartsFromTheCheckout() throws IOException, InterruptedException {
     assumeTrue(
-        Files.isDirectory(Path.of("../simulation/target/flotilla")),
+        Files.isDirectory(Checkout.ROOT.resolve("simulation/target/flotilla")),
         "this build leaves out the simulator");
     Release.Ran simulated = TestCluster.run(List.of("simulate", "--seeds", "2", "--from", "11"));
     assertThat(simulated.exitCode()).as(simulated.output()).isZero();

@@ -1,5 +1,6 @@
 package dev.flotilla.system.observability;
 
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +16,7 @@ import org.yaml.snakeyaml.constructor.SafeConstructor;
 
 /** Reads the configurations, rules and rule tests in {@code deploy/prometheus}. */
 final class RuleFiles {
-  static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+  static final Path ROOT = Checkout.ROOT;
   static final Path FOLDER = ROOT.resolve("deploy/prometheus");
 
   private RuleFiles() {}

@@ -2,6 +2,7 @@ package dev.flotilla.system.packages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +16,7 @@ import java.util.Map;
  * @param variables overrides for the inherited environment
  */
 record Workplace(Path folder, Map<String, String> variables) {
-  static final Path CHECKOUT = Path.of("..").toAbsolutePath().normalize();
+  static final Path CHECKOUT = Checkout.ROOT;
   static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   record Result(int exitCode, String out, String err) {}

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.flotilla.system.cluster.HostTools;
+import dev.flotilla.testing.Checkout;
 import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -35,7 +36,7 @@ final class HaProxy implements AutoCloseable {
    */
   HaProxy(Path directory, List<Integer> redisPorts, List<String> probes) throws IOException {
     assumeTrue(Files.exists(Path.of(PROGRAM)), "HAProxy is missing; .ci/full installs it");
-    String original = Files.readString(Path.of("../deploy/haproxy/haproxy.cfg"));
+    String original = Files.readString(Checkout.ROOT.resolve("deploy/haproxy/haproxy.cfg"));
     String withStalePort =
         original
             .replaceAll("(?m)^#(listen|  bind|  server)", "$1")

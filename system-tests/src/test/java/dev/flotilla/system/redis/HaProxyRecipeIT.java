@@ -3,6 +3,7 @@ package dev.flotilla.system.redis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.flotilla.testing.Checkout;
 import dev.flotilla.text.Durations;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -91,7 +92,7 @@ final class HaProxyRecipeIT {
 
   private static String setting(String name) throws IOException {
     return Pattern.compile(" " + name + " (\\d\\w*)")
-        .matcher(Files.readString(Path.of("../deploy/haproxy/haproxy.cfg")))
+        .matcher(Files.readString(Checkout.ROOT.resolve("deploy/haproxy/haproxy.cfg")))
         .results()
         .findFirst()
         .orElseThrow()

@@ -13,6 +13,7 @@ import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.HostTools;
 import dev.flotilla.system.cluster.InJvmCluster;
+import dev.flotilla.testing.Checkout;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
 import java.net.Socket;
@@ -42,7 +43,7 @@ import tools.jackson.databind.json.JsonMapper;
 @Tag("slow")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 final class QuotasTest {
-  private static final Path PAGE = Path.of("../docs/operate/slow-or-full.md");
+  private static final Path PAGE = Checkout.ROOT.resolve("docs/operate/slow-or-full.md");
 
   @TempDir private static Path temp;
   private static InJvmCluster cluster;

@@ -4,6 +4,7 @@ import static dev.flotilla.system.machines.ThreeMachines.REDIS_PORT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.system.cluster.HostTools;
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +30,7 @@ import java.util.stream.Stream;
  * as its writes.
  */
 final class SentinelClients implements AutoCloseable {
-  private static final Path PAGE = Path.of("../docs/reference/sentinel-libraries.md");
+  private static final Path PAGE = Checkout.ROOT.resolve("docs/reference/sentinel-libraries.md");
   private static final Path PROGRAMS = Path.of("src/test/resources/sentinel");
 
   /** A code block whose first line is a comment with the name of its file. */

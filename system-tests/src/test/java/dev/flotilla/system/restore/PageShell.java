@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.testing.Checkout;
 import dev.flotilla.testing.FreePorts;
 import java.io.File;
 import java.io.IOException;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * start.
  */
 abstract class PageShell {
-  final Path root = Path.of("").toAbsolutePath().getParent();
+  final Path root = Checkout.ROOT;
 
   /** Texts of the page, and what a test uses in their place. */
   final Map<String, String> replacements =

@@ -8,6 +8,7 @@ import com.google.protobuf.Message;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
 import dev.flotilla.server.config.HostPort;
+import dev.flotilla.testing.Checkout;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -33,7 +34,7 @@ import javax.net.SocketFactory;
 
 /** Lists all that the ports of a cluster offer, from the sources, and calls it. */
 final class Ports {
-  private static final Path ROOT = Path.of("..");
+  private static final Path ROOT = Checkout.ROOT;
   private static final String BALANCER = "load-balancer/src/main/";
 
   /** How a gRPC call ended, with its first reply. */

@@ -37,6 +37,7 @@ import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
+import dev.flotilla.testing.Checkout;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.tls.CertificateFiles;
 import dev.flotilla.tls.CertificateIdentity;
@@ -105,7 +106,7 @@ class SecureClusterTest {
    */
   @BeforeAll
   static void start() throws Exception {
-    String page = Files.readString(Path.of("..", "docs/operate/security.md"));
+    String page = Files.readString(Checkout.ROOT.resolve("docs/operate/security.md"));
     section = page.substring(page.indexOf("## Three machines"), page.indexOf("## Kubernetes"));
     Matcher yaml = Pattern.compile("```yaml\n(.*?)```", Pattern.DOTALL).matcher(section);
     assertThat(yaml.find()).isTrue();

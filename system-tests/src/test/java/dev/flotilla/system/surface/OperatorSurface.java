@@ -6,6 +6,7 @@ import dev.flotilla.server.config.ClusterDocument;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.PeersDocument;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.testing.Checkout;
 import java.io.IOException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -26,7 +27,8 @@ import tools.jackson.dataformat.yaml.YAMLMapper;
  */
 final class OperatorSurface {
   private static final Path OPEN_API =
-      Path.of("../load-balancer/src/main/resources/dev/flotilla/balancer/http/openapi.yaml");
+      Checkout.ROOT.resolve(
+          "load-balancer/src/main/resources/dev/flotilla/balancer/http/openapi.yaml");
   private static final Pattern METRIC = Pattern.compile("`(flotilla_[a-z0-9_]+)`");
 
   private final SortedSet<String> lines = new TreeSet<>();
@@ -36,11 +38,12 @@ final class OperatorSurface {
     surface.command("flotilla", CommandTree.of(new CommandRun().terminal));
     surface.settings("", ClusterDocument.class);
     surface.settings("", PeersDocument.class);
-    JsonNode chart = Json.MAPPER.readTree(Path.of("../deploy/helm/flotilla/values.schema.json"));
+    JsonNode chart =
+        Json.MAPPER.readTree(Checkout.ROOT.resolve("deploy/helm/flotilla/values.schema.json"));
     surface.values("", chart, chart);
     surface.routes(new YAMLMapper().readTree(OPEN_API));
     METRIC
-        .matcher(Files.readString(Path.of("../docs/reference/metrics.md")))
+        .matcher(Files.readString(Checkout.ROOT.resolve("docs/reference/metrics.md")))
         .results()
         .forEach(metric -> surface.lines.add("metric " + metric.group(1)));
     return surface.lines;
