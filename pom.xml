@@ -23,6 +23,7 @@
     <module>proto/cluster</module>
     <module>proto/etcd</module>
     <module>proto</module>
+    <module>common</module>
     <module>client</module>
     <module>client/bundle</module>
     <module>client/spring-boot-starter</module>
@@ -170,6 +171,11 @@
       <dependency>
         <groupId>dev.flotilla</groupId>
         <artifactId>flotilla-proto</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.flotilla</groupId>
+        <artifactId>flotilla-common</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

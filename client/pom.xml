@@ -22,7 +22,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.flotilla</groupId>
-      <artifactId>flotilla-proto</artifactId>
+      <artifactId>flotilla-common</artifactId>
     </dependency>
     <!-- Caffeine is the bounded cache of leaders. -->
     <dependency>

@@ -17,7 +17,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.flotilla</groupId>
-      <artifactId>flotilla-proto</artifactId>
+      <artifactId>flotilla-common</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.flotilla</groupId>

@@ -17,7 +17,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.flotilla</groupId>
-      <artifactId>flotilla-proto</artifactId>
+      <artifactId>flotilla-common</artifactId>
     </dependency>
     <!-- The transport over plain Netty, which shares its event loops and can use epoll. -->
     <dependency>

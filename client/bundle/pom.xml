@@ -154,6 +154,10 @@
                   <shadedPattern>dev.flotilla.shaded.proto</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>dev.flotilla.common</pattern>
+                  <shadedPattern>dev.flotilla.shaded.common</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>org.snakeyaml</pattern>
                   <shadedPattern>dev.flotilla.shaded.snakeyaml</shadedPattern>
                 </relocation>

@@ -2,12 +2,12 @@ package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.Refusals;
+import dev.flotilla.common.operation.Conditions;
+import dev.flotilla.common.operation.DecimalCounter;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Put;
-import dev.flotilla.proto.operation.Conditions;
-import dev.flotilla.proto.operation.DecimalCounter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

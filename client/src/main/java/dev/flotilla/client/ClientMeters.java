@@ -6,7 +6,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.Op;
 import dev.flotilla.client.routing.request.RetryReason;
-import dev.flotilla.proto.task.Tasks;
+import dev.flotilla.common.task.Tasks;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;

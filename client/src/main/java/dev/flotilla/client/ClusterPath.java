@@ -8,7 +8,7 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.MvccService;
 import dev.flotilla.client.routing.scan.PagedScan;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 

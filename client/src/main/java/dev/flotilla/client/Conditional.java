@@ -2,8 +2,8 @@ package dev.flotilla.client;
 
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.operation.CommandOperation;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

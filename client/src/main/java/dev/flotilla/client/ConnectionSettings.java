@@ -1,8 +1,8 @@
 package dev.flotilla.client;
 
-import dev.flotilla.tls.CertificateFiles;
-import dev.flotilla.tls.CertificateIdentity;
-import dev.flotilla.tls.Credentials;
+import dev.flotilla.common.tls.CertificateFiles;
+import dev.flotilla.common.tls.CertificateIdentity;
+import dev.flotilla.common.tls.Credentials;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

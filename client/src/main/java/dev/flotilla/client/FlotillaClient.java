@@ -5,7 +5,7 @@ import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.RawClient;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;

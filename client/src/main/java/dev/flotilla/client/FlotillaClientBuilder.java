@@ -2,8 +2,8 @@ package dev.flotilla.client;
 
 import dev.flotilla.client.exchange.Balancers;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.text.Urls;
-import dev.flotilla.tls.CertificateFiles;
+import dev.flotilla.common.text.Urls;
+import dev.flotilla.common.tls.CertificateFiles;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;

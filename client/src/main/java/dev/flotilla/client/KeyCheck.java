@@ -1,8 +1,8 @@
 package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.Conditions;
 import dev.flotilla.proto.kv.v1.Condition;
-import dev.flotilla.proto.operation.Conditions;
 
 /**
  * Builds a transaction's condition on a key that the transaction does not change. Each method

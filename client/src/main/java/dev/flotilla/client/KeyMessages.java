@@ -2,13 +2,13 @@ package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.operation.Conditions;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Check;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Read;
-import dev.flotilla.proto.operation.Conditions;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 

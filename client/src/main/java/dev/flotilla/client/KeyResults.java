@@ -4,7 +4,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.Refusals;
 import dev.flotilla.client.routing.scan.ScanCursor;
-import dev.flotilla.proto.operation.UntypedMessages;
+import dev.flotilla.common.operation.UntypedMessages;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Function;

@@ -2,12 +2,12 @@ package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.lock.LockKeys;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
-import dev.flotilla.range.KeyInterval;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.ValueTypes;
 import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
-import dev.flotilla.proto.operation.ValueTypes;
 
 /**
  * A key and its value, as of one revision. An entry comes either from a {@link Keyspace} (an

@@ -1,13 +1,13 @@
 package dev.flotilla.client;
 
 import dev.flotilla.client.routing.request.MvccAnswer;
+import dev.flotilla.common.task.PeriodicTask;
+import dev.flotilla.common.task.Tasks;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.GrantLease;
 import dev.flotilla.proto.mvcc.v1.RenewLeases;
 import dev.flotilla.proto.mvcc.v1.RevokeLease;
-import dev.flotilla.proto.task.PeriodicTask;
-import dev.flotilla.proto.task.Tasks;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package dev.flotilla.client;
 
 import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
-import dev.flotilla.range.KeyInterval;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

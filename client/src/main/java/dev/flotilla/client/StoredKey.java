@@ -2,7 +2,7 @@ package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
-import dev.flotilla.proto.operation.ValueTypes;
+import dev.flotilla.common.operation.ValueTypes;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Optional;

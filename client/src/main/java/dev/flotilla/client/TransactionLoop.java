@@ -5,7 +5,7 @@ import dev.flotilla.client.coordinator.AttemptQueue;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.Refusals;
-import dev.flotilla.net.Backoff;
+import dev.flotilla.common.net.Backoff;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -2,11 +2,11 @@ package dev.flotilla.client;
 
 import dev.flotilla.client.history.HistoryReader;
 import dev.flotilla.client.history.HistoryReader.Cursor;
+import dev.flotilla.common.operation.ValueTypes;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.Event.EventType;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
-import dev.flotilla.proto.operation.ValueTypes;
-import dev.flotilla.range.KeyInterval;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;

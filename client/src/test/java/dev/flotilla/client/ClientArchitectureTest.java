@@ -11,7 +11,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import dev.flotilla.net.Backoff;
+import dev.flotilla.common.net.Backoff;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -104,7 +104,7 @@ final class ClientArchitectureTest {
         .resideInAnyPackage(
             "java..",
             "org.jspecify..",
-            "dev.flotilla.slot..",
+            "dev.flotilla.common.slot..",
             "dev.flotilla.proto.client..",
             "dev.flotilla.client.ring..")
         .check(CLASSES);
@@ -128,9 +128,16 @@ final class ClientArchitectureTest {
                     "com.google.protobuf..",
                     "com.github.benmanes.caffeine..",
                     "io.github.resilience4j..",
-                    "dev.flotilla.slot..",
-                    "dev.flotilla.range..",
+                    "dev.flotilla.common.slot..",
+                    "dev.flotilla.common.range..",
                     "dev.flotilla.proto..",
+                    "dev.flotilla.common.audit..",
+                    "dev.flotilla.common.expiry..",
+                    "dev.flotilla.common.level..",
+                    "dev.flotilla.common.link..",
+                    "dev.flotilla.common.operation..",
+                    "dev.flotilla.common.size..",
+                    "dev.flotilla.common.task..",
                     "dev.flotilla.client.ring..",
                     "dev.flotilla.client.coordinator..",
                     "dev.flotilla.client.routing..")

@@ -3,6 +3,8 @@ package dev.flotilla.kv;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
+import dev.flotilla.common.operation.QuotaRules;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.FindVictims;
 import dev.flotilla.proto.kv.v1.LargeStep;
@@ -11,8 +13,6 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QuotaCommand;
 import dev.flotilla.proto.kv.v1.QuotaQuery;
 import dev.flotilla.proto.kv.v1.Tick;
-import dev.flotilla.proto.operation.QuotaRules;
-import dev.flotilla.proto.task.BackgroundKind;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

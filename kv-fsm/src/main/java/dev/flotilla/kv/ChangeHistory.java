@@ -3,6 +3,7 @@ package dev.flotilla.kv;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.record.KeyCodec;
@@ -15,7 +16,6 @@ import dev.flotilla.proto.mvcc.v1.MovedIn;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.Status;
-import dev.flotilla.range.KeyInterval;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

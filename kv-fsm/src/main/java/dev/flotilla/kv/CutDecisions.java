@@ -1,10 +1,10 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.record.DecisionRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.SlotLock;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

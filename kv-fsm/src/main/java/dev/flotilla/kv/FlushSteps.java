@@ -1,6 +1,8 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.record.FlushLock;
@@ -20,8 +22,6 @@ import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.raft.fsm.Wake;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;

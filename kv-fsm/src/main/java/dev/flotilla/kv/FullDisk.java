@@ -1,10 +1,10 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.kv.move.MoveExecutor;
 import dev.flotilla.kv.quota.QuotaSteps;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.operation.CommandOperation;
 import java.util.function.Predicate;
 
 /** Classifies the commands that a group still accepts when its disk is nearly full. */

@@ -1,10 +1,10 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.KeyHash;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.proto.kv.v1.JournalPage;
 import dev.flotilla.proto.kv.v1.ReadJournal;
-import dev.flotilla.slot.KeyHash;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

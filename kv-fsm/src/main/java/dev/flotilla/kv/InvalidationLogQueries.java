@@ -1,6 +1,7 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
@@ -10,7 +11,6 @@ import dev.flotilla.proto.kv.v1.JournalPage;
 import dev.flotilla.proto.kv.v1.JournalRecord;
 import dev.flotilla.proto.kv.v1.ReadJournal;
 import dev.flotilla.proto.kv.v1.SlotLock;
-import dev.flotilla.slot.Slots;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 

@@ -1,6 +1,8 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.RangeOrder;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
@@ -10,8 +12,6 @@ import dev.flotilla.proto.kv.v1.SizeStep;
 import dev.flotilla.proto.kv.v1.SizeSums;
 import dev.flotilla.proto.kv.v1.SizedKey;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.range.RangeOrder;
-import dev.flotilla.slot.Slots;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;

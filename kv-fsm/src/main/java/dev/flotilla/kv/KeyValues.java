@@ -1,6 +1,7 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.kv.operation.Evaluation;
 import dev.flotilla.kv.operation.KeyOperation;
 import dev.flotilla.kv.operation.KeyOperations;
@@ -17,7 +18,6 @@ import dev.flotilla.kv.txn.TxnGroup;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.QuotaRule;
-import dev.flotilla.proto.operation.CommandOperation;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,8 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.engine.ExternalSorter;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.DataRecord;
@@ -10,8 +12,6 @@ import dev.flotilla.kv.record.PartRecord;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.record.RecordValue;
 import dev.flotilla.proto.kv.v1.ValueType;
-import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.slot.Slots;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.function.BiConsumer;

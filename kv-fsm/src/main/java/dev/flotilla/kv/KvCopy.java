@@ -1,6 +1,8 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MoveExecutor;
 import dev.flotilla.kv.move.MoveState;
@@ -17,8 +19,6 @@ import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.record.Tombstone;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.proto.kv.v1.MoveCommand;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.slot.Slots;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.function.BiConsumer;

@@ -1,7 +1,7 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.common.slot.SlotRange;
 import dev.flotilla.kv.state.SweepMode;
-import dev.flotilla.slot.SlotRange;
 import java.util.List;
 
 /**

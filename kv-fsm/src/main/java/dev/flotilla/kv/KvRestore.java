@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.common.slot.SlotRange;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.intent.IntentResolution;
 import dev.flotilla.kv.move.MoveState;
@@ -18,7 +19,6 @@ import dev.flotilla.kv.state.StateDigest;
 import dev.flotilla.kv.txn.ParticipantSteps;
 import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.raft.fsm.AppliedPosition;
-import dev.flotilla.slot.SlotRange;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;

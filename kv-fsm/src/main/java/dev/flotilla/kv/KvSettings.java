@@ -1,8 +1,8 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.kv.state.SessionLimits;
 import dev.flotilla.proto.kv.v1.Settings;
-import dev.flotilla.proto.operation.ValueLimits;
 
 /**
  * The settings that affect a command's result. The settings are replicated with the slot

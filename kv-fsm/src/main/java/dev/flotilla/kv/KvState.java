@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.count.DatabaseCounters;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MovableState;
@@ -21,7 +22,6 @@ import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.kv.txn.ReservationTable;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.MovedIn;
-import dev.flotilla.slot.Slots;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.common.operation.ValueLimits;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;

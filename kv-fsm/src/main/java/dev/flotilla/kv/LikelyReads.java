@@ -1,6 +1,8 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.quota.QuotaSteps;
 import dev.flotilla.kv.record.KeyCodec;
@@ -9,9 +11,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QuotaCommand;
 import dev.flotilla.proto.kv.v1.ReadJournal;
-import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;

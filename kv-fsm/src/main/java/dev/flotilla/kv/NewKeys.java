@@ -1,10 +1,10 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.RangeOrder;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.proto.kv.v1.Batch;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.range.RangeOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;

@@ -1,15 +1,15 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.kv.operation.KeyOperation;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.txn.StepChecks;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Condition;
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.proto.operation.ValueLimits;
 import org.jspecify.annotations.Nullable;
 
 /** Validates an operation on a single key. Each method returns an error message, or null. */

@@ -1,12 +1,12 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.common.slot.SlotRange;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.move.MoveStates;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.SweepMode;
-import dev.flotilla.slot.SlotRange;
-import dev.flotilla.slot.Slots;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.IntConsumer;

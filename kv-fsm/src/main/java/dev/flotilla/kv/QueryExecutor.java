@@ -3,6 +3,9 @@ package dev.flotilla.kv;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
+import dev.flotilla.common.operation.ValueTypes;
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.count.CountQueries;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.quota.QuotaSteps;
@@ -20,9 +23,6 @@ import dev.flotilla.proto.kv.v1.QuotaResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.StoreState;
-import dev.flotilla.proto.operation.ValueTypes;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.slot.Slots;
 import java.util.function.Supplier;
 
 /**

@@ -1,9 +1,9 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.EventPage;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
-import dev.flotilla.range.KeyInterval;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 

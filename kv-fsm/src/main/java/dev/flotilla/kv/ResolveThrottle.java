@@ -1,9 +1,9 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Resolve;
-import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.slot.Slots;
 
 /**
  * A token bucket that throttles the Resolve steps of large transactions, so that a mass deletion

@@ -1,9 +1,9 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.state.ReplicatedState;
-import dev.flotilla.slot.Slots;
 import java.util.Arrays;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,9 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.range.RangeOrder;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
@@ -9,9 +12,6 @@ import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.range.RangeOrder;
-import dev.flotilla.slot.Slots;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.LinkedHashMap;

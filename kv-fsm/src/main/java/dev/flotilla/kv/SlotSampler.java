@@ -1,6 +1,6 @@
 package dev.flotilla.kv;
 
-import dev.flotilla.slot.Slots;
+import dev.flotilla.common.slot.Slots;
 import java.util.Arrays;
 import java.util.List;
 

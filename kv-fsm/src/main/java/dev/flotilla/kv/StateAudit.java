@@ -1,6 +1,7 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.quota.QuotaAudit;
 import dev.flotilla.kv.record.DataRecord;
@@ -18,7 +19,6 @@ import dev.flotilla.kv.record.RecordValue;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.StateDigest;
-import dev.flotilla.slot.Slots;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Map;

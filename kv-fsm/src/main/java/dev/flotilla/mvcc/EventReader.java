@@ -1,11 +1,11 @@
 package dev.flotilla.mvcc;
 
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.EventPage;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.Status;
-import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package dev.flotilla.mvcc;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.range.RangeOrder;
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.range.RangeOrder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;

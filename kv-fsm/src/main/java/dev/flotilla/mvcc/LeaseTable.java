@@ -1,6 +1,7 @@
 package dev.flotilla.mvcc;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
@@ -8,7 +9,6 @@ import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.mvcc.v1.LeaseInfo;
 import dev.flotilla.proto.mvcc.v1.LeasePage;
 import dev.flotilla.proto.mvcc.v1.Status;
-import dev.flotilla.range.KeyInterval;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;

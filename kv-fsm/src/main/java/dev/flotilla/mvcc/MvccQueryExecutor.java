@@ -1,8 +1,8 @@
 package dev.flotilla.mvcc;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.kv.engine.KvEngine;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.GetLease;
 import dev.flotilla.proto.mvcc.v1.ListLeases;
 import dev.flotilla.proto.mvcc.v1.Query;

@@ -1,6 +1,7 @@
 package dev.flotilla.mvcc;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.kv.state.ExpiryIndex;
@@ -11,7 +12,6 @@ import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Configure;
 import dev.flotilla.proto.mvcc.v1.Settings;
 import dev.flotilla.proto.mvcc.v1.Tick;
-import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;
 import java.util.Optional;

@@ -1,12 +1,12 @@
 package dev.flotilla.mvcc;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.range.RangeOrder;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.Status;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.range.RangeOrder;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,8 +1,10 @@
 package dev.flotilla.mvcc;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.range.RangeOrder;
 import dev.flotilla.kv.state.ReplicatedState;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Compare;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeResponse;
@@ -16,8 +18,6 @@ import dev.flotilla.proto.mvcc.v1.ResponseOp;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.proto.mvcc.v1.TxnResponse;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.range.RangeOrder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

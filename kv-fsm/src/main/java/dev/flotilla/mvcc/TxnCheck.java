@@ -1,6 +1,7 @@
 package dev.flotilla.mvcc;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.mvcc.v1.Compare;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
@@ -8,7 +9,6 @@ import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.RequestOp.RequestCase;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
-import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;

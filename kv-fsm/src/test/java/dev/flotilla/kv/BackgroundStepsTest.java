@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CountKeys;
 import dev.flotilla.proto.kv.v1.LargeStep;
@@ -14,7 +15,6 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QuotaCommand;
 import dev.flotilla.proto.kv.v1.SizeStep;
 import dev.flotilla.proto.kv.v1.Tick;
-import dev.flotilla.proto.task.BackgroundKind;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

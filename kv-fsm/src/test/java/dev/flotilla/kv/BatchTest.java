@@ -13,6 +13,8 @@ import static dev.flotilla.kv.Commands.tick;
 import static dev.flotilla.kv.Commands.touch;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.slot.SlotRange;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.WriteBackEngine;
@@ -22,8 +24,6 @@ import dev.flotilla.proto.kv.v1.Format1Commands;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.slot.SlotRange;
-import dev.flotilla.slot.Slots;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.List;

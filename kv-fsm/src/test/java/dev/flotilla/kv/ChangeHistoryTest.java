@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.common.operation.ValueLimits;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.proto.kv.v1.Command;
@@ -17,8 +19,6 @@ import dev.flotilla.proto.mvcc.v1.EventPage;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.Status;
-import dev.flotilla.proto.operation.ValueLimits;
-import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;

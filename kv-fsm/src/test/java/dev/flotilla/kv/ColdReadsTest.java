@@ -8,6 +8,8 @@ import static dev.flotilla.kv.Commands.put;
 import static dev.flotilla.kv.Commands.utf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.WriteBackEngine;
@@ -20,8 +22,6 @@ import dev.flotilla.proto.kv.v1.ReadJournal;
 import dev.flotilla.proto.kv.v1.Survey;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.slot.Slots;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;

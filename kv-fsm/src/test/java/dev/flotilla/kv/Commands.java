@@ -1,6 +1,8 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.slot.SlotRange;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.AssignSlots;
@@ -15,8 +17,6 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.Settings;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.kv.v1.Touch;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.slot.SlotRange;
 
 /** Factory methods for client commands and queries. */
 final class Commands {

@@ -3,9 +3,9 @@ package dev.flotilla.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.KeyHash;
 import dev.flotilla.proto.kv.v1.JournalPage;
 import dev.flotilla.proto.kv.v1.ReadJournal;
-import dev.flotilla.slot.KeyHash;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;

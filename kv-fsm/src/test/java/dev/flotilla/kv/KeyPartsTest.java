@@ -32,6 +32,7 @@ import static dev.flotilla.proto.kv.v1.Status.STATUS_VALUE_TOO_LARGE;
 import static dev.flotilla.proto.kv.v1.ValueType.VALUE_TYPE_SET;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.PartRecord;
@@ -41,7 +42,6 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
-import dev.flotilla.proto.operation.TxnLimits;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;

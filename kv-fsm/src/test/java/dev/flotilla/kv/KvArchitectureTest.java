@@ -14,11 +14,11 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
-import dev.flotilla.proto.task.BackgroundKind;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -44,11 +44,11 @@ class KvArchitectureTest {
     "dev.flotilla.mvcc..",
     "dev.flotilla.proto.kv.v1..",
     "dev.flotilla.proto.mvcc.v1..",
-    "dev.flotilla.proto.operation..",
-    "dev.flotilla.proto.size..",
-    "dev.flotilla.proto.expiry..",
-    "dev.flotilla.range..",
-    "dev.flotilla.slot..",
+    "dev.flotilla.common.operation..",
+    "dev.flotilla.common.size..",
+    "dev.flotilla.common.expiry..",
+    "dev.flotilla.common.range..",
+    "dev.flotilla.common.slot..",
     "dev.flotilla.raft.fsm..",
   };
 
@@ -112,7 +112,14 @@ class KvArchitectureTest {
             "dev.flotilla.kv.state",
             "dev.flotilla.mvcc",
             "dev.flotilla.proto..",
-            "dev.flotilla.slot..")
+            "dev.flotilla.common.audit..",
+            "dev.flotilla.common.expiry..",
+            "dev.flotilla.common.level..",
+            "dev.flotilla.common.link..",
+            "dev.flotilla.common.operation..",
+            "dev.flotilla.common.size..",
+            "dev.flotilla.common.task..",
+            "dev.flotilla.common.slot..")
         .check(CLASSES);
   }
 
@@ -130,7 +137,7 @@ class KvArchitectureTest {
             RECORD,
             TXN,
             "dev.flotilla.proto.kv.v1..",
-            "dev.flotilla.proto.operation..")
+            "dev.flotilla.common.operation..")
         .check(CLASSES);
   }
 
@@ -157,7 +164,7 @@ class KvArchitectureTest {
         .resideInAnyPackage(RECORD, MOVE)
         .should()
         .dependOnClassesThat()
-        .resideInAnyPackage("dev.flotilla.kv", OPERATION, TXN, "dev.flotilla.proto.operation..")
+        .resideInAnyPackage("dev.flotilla.kv", OPERATION, TXN, "dev.flotilla.common.operation..")
         .check(CLASSES);
   }
 

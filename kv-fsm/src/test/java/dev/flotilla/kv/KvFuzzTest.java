@@ -4,6 +4,8 @@ import static dev.flotilla.kv.FuzzedMessages.parsed;
 import static dev.flotilla.kv.FuzzedMessages.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.slot.SlotRange;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -12,8 +14,6 @@ import dev.flotilla.proto.kv.v1.ListUnfinished;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.slot.SlotRange;
 import dev.flotilla.testing.Fuzzer;
 import java.util.List;
 import org.junit.jupiter.api.Test;

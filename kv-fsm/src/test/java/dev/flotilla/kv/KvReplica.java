@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.common.slot.SlotRange;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.proto.kv.v1.Command;
@@ -8,7 +9,6 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.slot.SlotRange;
 import java.util.Arrays;
 import java.util.List;
 import org.assertj.core.api.Assertions;

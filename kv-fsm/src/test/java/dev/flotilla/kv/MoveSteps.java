@@ -2,6 +2,7 @@ package dev.flotilla.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.Abort;
@@ -17,7 +18,6 @@ import dev.flotilla.proto.kv.v1.Page;
 import dev.flotilla.proto.kv.v1.Release;
 import dev.flotilla.proto.kv.v1.Trim;
 import dev.flotilla.raft.env.SimulatedDisk;
-import dev.flotilla.slot.Slots;
 import java.util.List;
 import java.util.Objects;
 

@@ -85,7 +85,7 @@ class MoveVisibilityTest {
   @Test
   void aLaterOutgoingMoveDoesNotHideAnIncomingOneThatIsNotActiveYet() {
     source.apply(put("{t}a", "v"));
-    target.apply(Commands.assign(2, new dev.flotilla.slot.SlotRange(0, 1)));
+    target.apply(Commands.assign(2, new dev.flotilla.common.slot.SlotRange(0, 1)));
     move.seal();
     MoveCommand freeze =
         MoveCommand.newBuilder().setMoveId(11).setFreeze(Freeze.newBuilder().addSlots(0)).build();

@@ -22,13 +22,13 @@ import static dev.flotilla.proto.kv.v1.Status.STATUS_OUT_OF_BOUNDS;
 import static dev.flotilla.proto.kv.v1.Status.STATUS_VALUE_TOO_LARGE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.operation.Conditions;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.Query;
-import dev.flotilla.proto.operation.Conditions;
-import dev.flotilla.proto.operation.TxnLimits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -4,6 +4,8 @@ import static dev.flotilla.kv.Commands.assign;
 import static dev.flotilla.kv.Commands.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.slot.SlotRange;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -13,8 +15,6 @@ import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;
-import dev.flotilla.slot.SlotRange;
-import dev.flotilla.slot.Slots;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;

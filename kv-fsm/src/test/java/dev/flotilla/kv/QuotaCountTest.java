@@ -7,12 +7,12 @@ import static dev.flotilla.kv.QuotaOrders.set;
 import static dev.flotilla.kv.QuotaOrders.use;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.operation.QuotaLimits;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.QuotaCommand;
 import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.kv.v1.SetQuotas;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.operation.QuotaLimits;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;

@@ -2,6 +2,7 @@ package dev.flotilla.kv;
 
 import static dev.flotilla.kv.Commands.utf8;
 
+import dev.flotilla.common.operation.QuotaRules;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.Evict;
 import dev.flotilla.proto.kv.v1.EvictionGoal;
@@ -14,7 +15,6 @@ import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.kv.v1.QuotaUse;
 import dev.flotilla.proto.kv.v1.SetQuotas;
 import dev.flotilla.proto.kv.v1.Victim;
-import dev.flotilla.proto.operation.QuotaRules;
 import java.util.List;
 import java.util.Objects;
 import org.assertj.core.api.Assertions;

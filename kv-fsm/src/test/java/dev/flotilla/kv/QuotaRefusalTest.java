@@ -7,6 +7,8 @@ import static dev.flotilla.kv.QuotaOrders.use;
 import static dev.flotilla.kv.TxnSteps.txn;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.operation.QuotaLimits;
+import dev.flotilla.common.operation.UntypedMessages;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -14,8 +16,6 @@ import dev.flotilla.proto.kv.v1.Deletes;
 import dev.flotilla.proto.kv.v1.InvalidCause;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Tick;
-import dev.flotilla.proto.operation.QuotaLimits;
-import dev.flotilla.proto.operation.UntypedMessages;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

@@ -1,9 +1,9 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.common.slot.SlotRange;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.slot.SlotRange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

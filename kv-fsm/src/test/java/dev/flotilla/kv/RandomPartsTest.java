@@ -29,6 +29,7 @@ import static dev.flotilla.proto.kv.v1.Status.STATUS_OK;
 import static dev.flotilla.proto.kv.v1.ValueType.VALUE_TYPE_STRING;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.slot.SlotRange;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.proto.kv.v1.Attempt;
@@ -39,7 +40,6 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.AppliedPosition;
-import dev.flotilla.slot.SlotRange;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -20,6 +20,8 @@ import static dev.flotilla.proto.kv.v1.Status.STATUS_OK;
 import static dev.flotilla.proto.kv.v1.Status.STATUS_OUT_OF_BOUNDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.operation.Conditions;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
@@ -28,8 +30,6 @@ import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.proto.operation.Conditions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

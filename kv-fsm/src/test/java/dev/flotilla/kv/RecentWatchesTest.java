@@ -2,10 +2,10 @@ package dev.flotilla.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.EventPage;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
-import dev.flotilla.range.KeyInterval;
 import org.junit.jupiter.api.Test;
 
 class RecentWatchesTest {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.SlotRange;
 import dev.flotilla.kv.operation.CommandFingerprint;
 import dev.flotilla.kv.operation.KeyResult;
 import dev.flotilla.kv.record.DataRecord;
@@ -20,7 +21,6 @@ import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.Session;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.ValueType;
-import dev.flotilla.slot.SlotRange;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;

@@ -14,11 +14,11 @@ import static dev.flotilla.proto.kv.v1.Status.STATUS_CLAIMED;
 import static dev.flotilla.proto.kv.v1.Status.STATUS_OK;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.operation.Conditions;
 import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.Snapshot;
-import dev.flotilla.proto.operation.Conditions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

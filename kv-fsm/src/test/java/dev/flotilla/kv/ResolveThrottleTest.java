@@ -2,11 +2,11 @@ package dev.flotilla.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Resolve;
-import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.slot.Slots;
 import org.junit.jupiter.api.Test;
 
 class ResolveThrottleTest {

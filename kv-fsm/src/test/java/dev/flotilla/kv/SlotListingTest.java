@@ -5,6 +5,7 @@ import static dev.flotilla.kv.Commands.putFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.LargeStep;
@@ -12,7 +13,6 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.raft.env.SimulatedDisk;
-import dev.flotilla.slot.Slots;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;

@@ -81,7 +81,8 @@ class TouchTest {
   }
 
   private DataRecord stored(String key) {
-    byte[] name = KeyCodec.dataKey(dev.flotilla.slot.Slots.of(key.getBytes()), Commands.utf8(key));
+    byte[] name =
+        KeyCodec.dataKey(dev.flotilla.common.slot.Slots.of(key.getBytes()), Commands.utf8(key));
     return DataRecord.parse(replica.engine.get(name));
   }
 

@@ -26,6 +26,7 @@ import static dev.flotilla.proto.kv.v1.Status.STATUS_TOO_MANY_LOCKS;
 import static dev.flotilla.proto.kv.v1.Status.STATUS_VALUE_TOO_LARGE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -34,7 +35,6 @@ import dev.flotilla.proto.kv.v1.ListUnfinished;
 import dev.flotilla.proto.kv.v1.Part;
 import dev.flotilla.proto.kv.v1.Unfinished;
 import dev.flotilla.proto.kv.v1.UnfinishedPage;
-import dev.flotilla.proto.operation.TxnLimits;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

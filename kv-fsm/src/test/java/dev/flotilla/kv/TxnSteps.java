@@ -1,5 +1,7 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.AbortAttempt;
 import dev.flotilla.proto.kv.v1.Attempt;
@@ -21,8 +23,6 @@ import dev.flotilla.proto.kv.v1.Snapshot;
 import dev.flotilla.proto.kv.v1.UnfinishedPage;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.slot.Slots;
 import java.util.List;
 
 /** The steps of transactions, as a coordinator writes them. */

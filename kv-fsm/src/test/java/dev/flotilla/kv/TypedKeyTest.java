@@ -27,6 +27,7 @@ import static dev.flotilla.proto.kv.v1.ValueType.VALUE_TYPE_LIST;
 import static dev.flotilla.proto.kv.v1.ValueType.VALUE_TYPE_STRING;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -35,7 +36,6 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
-import dev.flotilla.proto.operation.TxnLimits;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -5,6 +5,7 @@ import static dev.flotilla.kv.TxnSteps.part;
 import static dev.flotilla.proto.kv.v1.ValueType.VALUE_TYPE_HASH;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.proto.kv.v1.Command;
@@ -15,7 +16,6 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.kv.v1.Snapshot;
 import dev.flotilla.proto.kv.v1.Splice;
-import dev.flotilla.slot.Slots;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;

@@ -6,10 +6,10 @@ import static dev.flotilla.proto.kv.v1.Status.STATUS_INVALID;
 import static dev.flotilla.proto.kv.v1.Status.STATUS_OK;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.raft.env.SimulatedDisk;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

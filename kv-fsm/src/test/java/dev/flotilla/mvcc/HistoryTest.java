@@ -3,6 +3,7 @@ package dev.flotilla.mvcc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.flotilla.common.range.RangePages;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Event;
@@ -18,7 +19,6 @@ import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.range.RangePages;
 import dev.flotilla.simulation.model.MvccRequests;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,8 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.kv.engine.MeasuredEngine;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;

@@ -3,6 +3,8 @@ package dev.flotilla.mvcc;
 import static dev.flotilla.simulation.model.MvccRequests.utf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.range.RangePages;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.WriteBackEngine;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
@@ -11,8 +13,6 @@ import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.raft.env.SimulatedDisk;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.range.RangePages;
 import dev.flotilla.simulation.model.MvccRequests;
 import java.util.BitSet;
 import java.util.NavigableMap;

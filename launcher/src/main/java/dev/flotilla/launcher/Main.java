@@ -1,11 +1,11 @@
 package dev.flotilla.launcher;
 
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.launcher.commands.CommandTree;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.CheckedOutput;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.node.ThreadPriorities;
-import dev.flotilla.text.OneLine;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeChannels;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeChannels;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;

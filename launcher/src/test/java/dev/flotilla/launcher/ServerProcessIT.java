@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.flotilla.common.tls.Credentials;
 import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.cluster.DataDirectory;
@@ -12,7 +13,6 @@ import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.testing.FreePorts;
-import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

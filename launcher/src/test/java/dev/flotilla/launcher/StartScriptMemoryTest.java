@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.OperatingSystemMXBean;
+import dev.flotilla.common.text.InvalidValueException;
+import dev.flotilla.common.text.Sizes;
 import dev.flotilla.launcher.InstalledScript.Started;
-import dev.flotilla.text.InvalidValueException;
-import dev.flotilla.text.Sizes;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;

@@ -2,9 +2,9 @@ package dev.flotilla.balancer;
 
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.operations.Overview.Progress;
 import dev.flotilla.control.operations.Overview.RunningMove;
-import dev.flotilla.slot.Slots;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;

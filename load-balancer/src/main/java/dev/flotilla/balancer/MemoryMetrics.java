@@ -2,10 +2,10 @@ package dev.flotilla.balancer;
 
 import dev.flotilla.balancer.load.LimitMonitor;
 import dev.flotilla.balancer.load.LimitUse;
+import dev.flotilla.common.net.Network;
 import dev.flotilla.control.load.NearlyFullLimits;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPool;
-import dev.flotilla.net.Network;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.function.LongSupplier;

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer;
 
+import dev.flotilla.common.task.Tasks;
 import dev.flotilla.proto.health.v1.FailingTask;
-import dev.flotilla.proto.task.Tasks;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;

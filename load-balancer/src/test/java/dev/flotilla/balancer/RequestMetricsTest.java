@@ -7,7 +7,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.Op;
-import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.common.operation.CommandOperation;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.Map;

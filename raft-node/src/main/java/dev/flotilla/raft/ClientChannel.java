@@ -1,6 +1,6 @@
 package dev.flotilla.raft;
 
-import dev.flotilla.net.Network;
+import dev.flotilla.common.net.Network;
 import dev.flotilla.proto.client.v1.Reply;
 
 /**

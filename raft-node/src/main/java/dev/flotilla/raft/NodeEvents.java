@@ -1,9 +1,9 @@
 package dev.flotilla.raft;
 
+import dev.flotilla.common.audit.MassDeletions;
 import dev.flotilla.proto.admin.v1.EventKind;
 import dev.flotilla.proto.admin.v1.MassDeletion;
 import dev.flotilla.proto.admin.v1.NodeEvent;
-import dev.flotilla.proto.audit.MassDeletions;
 import dev.flotilla.raft.env.Clock;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -17,7 +17,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
-import dev.flotilla.proto.task.BackgroundKind;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.raft.env.StorageError;
 import org.junit.jupiter.api.Test;
 
@@ -173,7 +173,14 @@ final class RaftArchitectureTest {
                     "dev.flotilla.raft.transport..",
                     "dev.flotilla.raft.snapshot..",
                     "dev.flotilla.raft.fsm..",
-                    "dev.flotilla.proto..")))
+                    "dev.flotilla.proto..",
+                    "dev.flotilla.common.audit..",
+                    "dev.flotilla.common.expiry..",
+                    "dev.flotilla.common.level..",
+                    "dev.flotilla.common.link..",
+                    "dev.flotilla.common.operation..",
+                    "dev.flotilla.common.size..",
+                    "dev.flotilla.common.task..")))
         .check(MODULE);
   }
 

@@ -2,11 +2,11 @@ package dev.flotilla.simulation;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import dev.flotilla.common.text.Booleans;
 import dev.flotilla.simulation.Scenarios.Profile;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.CoverageMarks;
-import dev.flotilla.text.Booleans;
 import java.io.PrintWriter;
 import java.util.EnumSet;
 import java.util.List;

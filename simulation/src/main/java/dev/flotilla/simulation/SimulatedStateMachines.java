@@ -1,5 +1,6 @@
 package dev.flotilla.simulation;
 
+import dev.flotilla.common.slot.SlotRange;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.kv.KvStateMachine;
@@ -18,7 +19,6 @@ import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.HostReplicas;
 import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.World;
-import dev.flotilla.slot.SlotRange;
 import java.util.concurrent.Executor;
 
 /**

@@ -2,12 +2,12 @@ package dev.flotilla.simulation;
 
 import static dev.flotilla.simulation.BystanderCluster.MILLI;
 
-import dev.flotilla.admission.AdmissionQueue;
-import dev.flotilla.admission.Demand;
-import dev.flotilla.admission.Presence;
-import dev.flotilla.admission.QueuedTicket;
-import dev.flotilla.admission.QueuedTicket.Refusal;
-import dev.flotilla.admission.Ticket;
+import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.admission.Demand;
+import dev.flotilla.common.admission.Presence;
+import dev.flotilla.common.admission.QueuedTicket;
+import dev.flotilla.common.admission.QueuedTicket.Refusal;
+import dev.flotilla.common.admission.Ticket;
 import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -5,12 +5,12 @@ import static dev.flotilla.simulation.BystanderCluster.MILLI;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.kv.v1.QuotaList;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.simulation.BystanderCluster.Costs;
 import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.Violation;

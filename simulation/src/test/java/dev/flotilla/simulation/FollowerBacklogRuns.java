@@ -7,7 +7,7 @@ import static dev.flotilla.simulation.BystanderCluster.put;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
-import dev.flotilla.proto.level.Levels;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.raft.NodeOptions.Limits;
 import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.Entry;

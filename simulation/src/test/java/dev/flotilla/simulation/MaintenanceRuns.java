@@ -9,7 +9,7 @@ import static dev.flotilla.simulation.BystanderCluster.requireAtMost;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvRequest;
-import dev.flotilla.proto.task.BackgroundKind;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.simulation.BystanderCluster.Costs;
 import dev.flotilla.simulation.world.Host;

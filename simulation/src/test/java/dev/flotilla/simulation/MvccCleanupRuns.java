@@ -6,10 +6,10 @@ import static dev.flotilla.simulation.model.MvccRequests.put;
 import static dev.flotilla.simulation.model.MvccRequests.tick;
 import static dev.flotilla.simulation.model.MvccRequests.txn;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;

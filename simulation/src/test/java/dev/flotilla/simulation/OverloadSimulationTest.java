@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import dev.flotilla.net.ReconnectStormRun;
+import dev.flotilla.common.net.ReconnectStormRun;
 import dev.flotilla.simulation.redis.BatchingRuns;
 import dev.flotilla.simulation.redis.HotKeyPauseRuns;
 import dev.flotilla.simulation.redis.LargeJobQueueRuns;

@@ -1,11 +1,11 @@
 package dev.flotilla.transfer;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
-import dev.flotilla.text.OneLine;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

@@ -17,7 +17,7 @@ import com.google.crypto.tink.streamingaead.StreamingAeadConfig;
 import com.google.crypto.tink.streamingaead.StreamingAeadKey;
 import dev.flotilla.backup.format.Encryption;
 import dev.flotilla.backup.storage.PrivateFiles;
-import dev.flotilla.text.TextEncoding;
+import dev.flotilla.common.text.TextEncoding;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

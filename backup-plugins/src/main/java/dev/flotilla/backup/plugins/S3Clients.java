@@ -1,7 +1,7 @@
 package dev.flotilla.backup.plugins;
 
 import dev.flotilla.backup.plugin.S3Settings;
-import dev.flotilla.text.TextEncoding;
+import dev.flotilla.common.text.TextEncoding;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

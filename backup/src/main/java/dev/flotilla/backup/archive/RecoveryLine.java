@@ -2,6 +2,7 @@ package dev.flotilla.backup.archive;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.kv.move.MoveExecutor;
 import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.state.Messages;
@@ -11,7 +12,6 @@ import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -1,8 +1,8 @@
 package dev.flotilla.backup.archive;
 
 import dev.flotilla.backup.format.ObjectNames;
-import dev.flotilla.text.InvalidValueException;
-import dev.flotilla.text.Times;
+import dev.flotilla.common.text.InvalidValueException;
+import dev.flotilla.common.text.Times;
 import java.time.Instant;
 
 /** The recovery target that an operator requests for a restore. Most goals select a cut. */

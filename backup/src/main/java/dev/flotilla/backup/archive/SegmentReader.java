@@ -5,8 +5,8 @@ import dev.flotilla.backup.format.ArchiveException.Reason;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.ObjectStore;
 import dev.flotilla.backup.format.SegmentName;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.proto.archive.v1.LogSegment;
-import dev.flotilla.proto.level.Levels;
 import java.util.List;
 
 /** Reads archived log segments, which a running backup process may concurrently merge. */

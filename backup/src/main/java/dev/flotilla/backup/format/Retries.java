@@ -1,7 +1,7 @@
 package dev.flotilla.backup.format;
 
 import dev.flotilla.backup.storage.TargetException;
-import dev.flotilla.net.Backoff;
+import dev.flotilla.common.net.Backoff;
 import dev.flotilla.raft.env.Clock;
 import java.io.IOException;
 import java.io.InterruptedIOException;

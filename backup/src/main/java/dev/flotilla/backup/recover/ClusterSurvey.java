@@ -1,6 +1,7 @@
 package dev.flotilla.backup.recover;
 
 import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.admin.v1.NodeStatus;
@@ -8,7 +9,6 @@ import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.recovery.v1.Inspection;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -2,6 +2,7 @@ package dev.flotilla.backup.recover;
 
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Replay;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.kv.KvCopy;
 import dev.flotilla.kv.KvRestore;
@@ -11,7 +12,6 @@ import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.control.v1.MovePhase;
 import dev.flotilla.raft.fsm.AppliedPosition;
-import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;

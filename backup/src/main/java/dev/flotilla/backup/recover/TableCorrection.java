@@ -4,6 +4,7 @@ import static dev.flotilla.proto.control.v1.MovePhase.MOVE_PHASE_ABORTED;
 import static dev.flotilla.proto.control.v1.MovePhase.MOVE_PHASE_COMMITTED;
 import static dev.flotilla.proto.control.v1.MovePhase.MOVE_PHASE_COPYING;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.client.v1.ClusterLayout;
@@ -12,7 +13,6 @@ import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.control.v1.MovePhase;
 import dev.flotilla.proto.kv.v1.MoveSide;
 import dev.flotilla.proto.kv.v1.MoveSide.Phase;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;

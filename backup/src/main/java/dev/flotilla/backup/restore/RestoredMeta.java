@@ -2,6 +2,7 @@ package dev.flotilla.backup.restore;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.kv.KvSettings;
@@ -11,7 +12,6 @@ import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.client.v1.GroupEpoch;
 import dev.flotilla.proto.client.v1.GroupLayout;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import java.util.List;
 import java.util.Map;

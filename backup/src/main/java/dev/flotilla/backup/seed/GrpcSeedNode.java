@@ -1,7 +1,7 @@
 package dev.flotilla.backup.seed;
 
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeChannels;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeChannels;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.StatusRequest;

@@ -1,9 +1,9 @@
 package dev.flotilla.backup.service;
 
+import dev.flotilla.common.net.Backoff;
+import dev.flotilla.common.task.Tasks;
 import dev.flotilla.control.source.SourceException;
-import dev.flotilla.net.Backoff;
 import dev.flotilla.proto.health.v1.FailingTask;
-import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.env.Clock;
 import java.io.IOException;
 import java.time.Duration;

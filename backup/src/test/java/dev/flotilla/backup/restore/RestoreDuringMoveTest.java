@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.backup.replay.Replay;
 import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Abort;
 import dev.flotilla.proto.kv.v1.Activate;
 import dev.flotilla.proto.kv.v1.Export;
@@ -19,7 +20,6 @@ import dev.flotilla.proto.kv.v1.MoveStatus;
 import dev.flotilla.proto.kv.v1.Page;
 import dev.flotilla.proto.kv.v1.Release;
 import dev.flotilla.proto.kv.v1.Trim;
-import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.backup.fixture.ArchiveRig;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.proto.archive.v1.LogSegment;
-import dev.flotilla.proto.level.Levels;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 

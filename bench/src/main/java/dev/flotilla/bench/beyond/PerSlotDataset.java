@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.driver.LoadOperation;
 import dev.flotilla.bench.protocol.RespConnection;
-import dev.flotilla.slot.Slots;
+import dev.flotilla.common.slot.Slots;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

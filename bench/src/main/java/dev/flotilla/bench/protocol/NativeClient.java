@@ -12,9 +12,9 @@ import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.common.operation.Conditions;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
-import dev.flotilla.proto.operation.Conditions;
 import java.util.List;
 import java.util.function.Consumer;
 

@@ -4,7 +4,7 @@ import dev.flotilla.bench.driver.CheckedAnswer;
 import dev.flotilla.bench.driver.Driver;
 import dev.flotilla.bench.driver.LoadOperation;
 import dev.flotilla.bench.driver.OperationFailure.Effect;
-import dev.flotilla.net.Backoff;
+import dev.flotilla.common.net.Backoff;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;

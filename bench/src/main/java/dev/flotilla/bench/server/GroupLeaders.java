@@ -1,7 +1,7 @@
 package dev.flotilla.bench.server;
 
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeAddress;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.AdminGrpc.AdminBlockingStub;
 import dev.flotilla.proto.admin.v1.NodeStatus;

@@ -6,7 +6,7 @@ import dev.flotilla.bench.report.StoredRun;
 import dev.flotilla.bench.server.BenchEnvironment;
 import dev.flotilla.bench.server.Machine;
 import dev.flotilla.bench.server.ServerStarter;
-import dev.flotilla.text.Sizes;
+import dev.flotilla.common.text.Sizes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.flotilla.bench.testbed;
 
-import dev.flotilla.text.Durations;
-import dev.flotilla.text.InvalidValueException;
+import dev.flotilla.common.text.Durations;
+import dev.flotilla.common.text.InvalidValueException;
 import java.util.function.Supplier;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;

@@ -2,7 +2,7 @@ package dev.flotilla.bench.fake;
 
 import dev.flotilla.bench.fake.FakeHttpServer.Reaction;
 import dev.flotilla.bench.fake.FakeHttpServer.Request;
-import dev.flotilla.slot.Slots;
+import dev.flotilla.common.slot.Slots;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;

@@ -18,7 +18,7 @@ import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
-import dev.flotilla.proto.operation.Conditions;
+import dev.flotilla.common.operation.Conditions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

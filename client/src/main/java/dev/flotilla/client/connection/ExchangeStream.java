@@ -1,7 +1,7 @@
 package dev.flotilla.client.connection;
 
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeAddress;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.ReplyBatch;

@@ -1,7 +1,7 @@
 package dev.flotilla.client.connection;
 
-import dev.flotilla.net.Backoff;
-import dev.flotilla.proto.link.RoundTrip;
+import dev.flotilla.common.link.RoundTrip;
+import dev.flotilla.common.net.Backoff;
 import java.util.concurrent.TimeUnit;
 
 /**

@@ -2,8 +2,8 @@ package dev.flotilla.client.connection;
 
 import dev.flotilla.client.routing.RouterEnvironment.Cancellable;
 import dev.flotilla.client.routing.RouterEnvironment.Timer;
-import dev.flotilla.proto.task.PeriodicTask;
-import dev.flotilla.proto.task.Tasks;
+import dev.flotilla.common.task.PeriodicTask;
+import dev.flotilla.common.task.Tasks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;

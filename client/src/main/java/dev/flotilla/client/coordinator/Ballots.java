@@ -1,7 +1,7 @@
 package dev.flotilla.client.coordinator;
 
 import dev.flotilla.client.routing.RouterEnvironment;
-import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.common.operation.TxnLimits;
 import java.util.concurrent.TimeUnit;
 
 /**

@@ -2,10 +2,10 @@ package dev.flotilla.client.coordinator;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Part;
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

@@ -1,6 +1,6 @@
 package dev.flotilla.client.discovery;
 
-import dev.flotilla.net.ClusterSecret;
+import dev.flotilla.common.net.ClusterSecret;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import java.time.Duration;
 import java.util.Optional;

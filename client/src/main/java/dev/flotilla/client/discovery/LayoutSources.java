@@ -1,8 +1,8 @@
 package dev.flotilla.client.discovery;
 
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
-import dev.flotilla.tls.Credentials;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeAddress;
+import dev.flotilla.common.tls.Credentials;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.util.ArrayList;

@@ -3,9 +3,9 @@ package dev.flotilla.client.discovery;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.flotilla.client.connection.TlsFailures;
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
-import dev.flotilla.net.NodeChannels;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeAddress;
+import dev.flotilla.common.net.NodeChannels;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.client.v1.LayoutRequest;

@@ -6,6 +6,8 @@ import com.google.protobuf.UnknownFieldSet;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.MvccRequest;
+import dev.flotilla.common.operation.Conditions;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.exchange.v1.Call;
 import dev.flotilla.proto.exchange.v1.KeyRange;
@@ -19,8 +21,6 @@ import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Touch;
-import dev.flotilla.proto.operation.Conditions;
-import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
 

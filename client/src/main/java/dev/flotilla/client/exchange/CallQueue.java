@@ -7,7 +7,7 @@ import dev.flotilla.client.routing.call.ClientSession;
 import dev.flotilla.client.routing.call.RouterEvents;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.RetryReason;
-import dev.flotilla.net.Backoff;
+import dev.flotilla.common.net.Backoff;
 import dev.flotilla.proto.exchange.v1.Answer;
 import dev.flotilla.proto.exchange.v1.Call;
 import dev.flotilla.proto.exchange.v1.ExchangeHeader;

@@ -4,7 +4,7 @@ import dev.flotilla.client.history.HistoryReader.Cursor;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccService;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,8 +1,8 @@
 package dev.flotilla.client.history;
 
 import dev.flotilla.client.routing.request.MvccAnswer;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.mvcc.v1.Event;
-import dev.flotilla.range.KeyInterval;
 import java.util.List;
 
 /**

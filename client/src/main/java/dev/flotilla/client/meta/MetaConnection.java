@@ -8,7 +8,7 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.client.routing.call.RouterEvents;
-import dev.flotilla.net.Network;
+import dev.flotilla.common.net.Network;
 import java.security.SecureRandom;
 import java.util.Map;
 

@@ -1,6 +1,7 @@
 package dev.flotilla.client.meta;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.mvcc.v1.Compare;
 import dev.flotilla.proto.mvcc.v1.Compare.CompareResult;
 import dev.flotilla.proto.mvcc.v1.Compare.CompareTarget;
@@ -8,7 +9,6 @@ import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
-import dev.flotilla.range.KeyInterval;
 
 /**
  * Builds an etcd-style transaction for the metadata group. The writes take effect atomically, and

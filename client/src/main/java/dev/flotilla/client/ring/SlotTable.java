@@ -1,9 +1,9 @@
 package dev.flotilla.client.ring;
 
+import dev.flotilla.common.slot.SlotRange;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.client.v1.GroupEpoch;
-import dev.flotilla.slot.SlotRange;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

@@ -1,12 +1,12 @@
 package dev.flotilla.client.routing;
 
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.client.v1.Members;
-import dev.flotilla.proto.level.Levels;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package dev.flotilla.client.routing;
 
-import dev.flotilla.proto.task.PeriodicTask;
-import dev.flotilla.proto.task.Tasks;
+import dev.flotilla.common.task.PeriodicTask;
+import dev.flotilla.common.task.Tasks;
 import java.util.random.RandomGenerator;
 
 /**

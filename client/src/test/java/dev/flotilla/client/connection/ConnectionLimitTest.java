@@ -3,7 +3,7 @@ package dev.flotilla.client.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.flotilla.net.Network;
+import dev.flotilla.common.net.Network;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

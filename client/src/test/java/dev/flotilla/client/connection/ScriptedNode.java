@@ -1,6 +1,6 @@
 package dev.flotilla.client.connection;
 
-import dev.flotilla.net.Network;
+import dev.flotilla.common.net.Network;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;

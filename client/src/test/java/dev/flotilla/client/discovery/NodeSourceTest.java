@@ -2,8 +2,8 @@ package dev.flotilla.client.discovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeAddress;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import java.io.IOException;
 import java.net.InetAddress;

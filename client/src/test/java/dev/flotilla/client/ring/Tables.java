@@ -1,6 +1,6 @@
 package dev.flotilla.client.ring;
 
-import dev.flotilla.slot.Slots;
+import dev.flotilla.common.slot.Slots;
 import java.util.stream.IntStream;
 
 /** Slot tables for tests. */

@@ -1,9 +1,9 @@
 package dev.flotilla.control.cluster;
 
+import dev.flotilla.common.net.ConnectFailure;
 import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.Finding.Runbook;
-import dev.flotilla.net.ConnectFailure;
 import java.util.List;
 import java.util.Map;
 

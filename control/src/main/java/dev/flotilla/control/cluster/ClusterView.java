@@ -2,6 +2,7 @@ package dev.flotilla.control.cluster;
 
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.common.net.ConnectFailure;
 import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.control.cluster.NodeAnswer.Unreachable;
@@ -12,7 +13,6 @@ import dev.flotilla.control.operations.Site;
 import dev.flotilla.control.operations.SiteRoundTrip;
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.proto.admin.v1.BackupStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;

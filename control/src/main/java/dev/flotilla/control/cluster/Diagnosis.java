@@ -1,6 +1,9 @@
 package dev.flotilla.control.cluster;
 
 import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.common.net.ConnectFailure;
+import dev.flotilla.common.slot.Slots;
+import dev.flotilla.common.text.Failures;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.ClusterView.Group;
 import dev.flotilla.control.cluster.ClusterView.Member;
@@ -9,9 +12,6 @@ import dev.flotilla.control.cluster.ClusterView.State;
 import dev.flotilla.control.cluster.Finding.Runbook;
 import dev.flotilla.control.cluster.NodeAnswer.Unreachable;
 import dev.flotilla.control.operations.Overview;
-import dev.flotilla.net.ConnectFailure;
-import dev.flotilla.slot.Slots;
-import dev.flotilla.text.Failures;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;

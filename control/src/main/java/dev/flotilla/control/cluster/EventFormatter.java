@@ -1,8 +1,8 @@
 package dev.flotilla.control.cluster;
 
+import dev.flotilla.common.operation.UntypedMessages;
 import dev.flotilla.proto.admin.v1.BackupAction;
 import dev.flotilla.proto.admin.v1.NodeEvent;
-import dev.flotilla.proto.operation.UntypedMessages;
 import java.time.Instant;
 import java.util.Map;
 import java.util.regex.Matcher;

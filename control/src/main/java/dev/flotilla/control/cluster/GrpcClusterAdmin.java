@@ -1,9 +1,11 @@
 package dev.flotilla.control.cluster;
 
+import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.net.ConnectFailure;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeChannels;
+import dev.flotilla.common.task.Tasks;
 import dev.flotilla.control.cluster.NodeAnswer.Unreachable;
-import dev.flotilla.net.ConnectFailure;
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeChannels;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.AdminGrpc.AdminStub;
 import dev.flotilla.proto.admin.v1.BootstrapReply;
@@ -18,8 +20,6 @@ import dev.flotilla.proto.admin.v1.RaiseFormatRequest;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.proto.task.Tasks;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;

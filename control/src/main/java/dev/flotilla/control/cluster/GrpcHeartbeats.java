@@ -1,9 +1,9 @@
 package dev.flotilla.control.cluster;
 
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeAddress;
+import dev.flotilla.common.net.Retransmissions;
 import dev.flotilla.control.health.HeartbeatCalls;
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
-import dev.flotilla.net.Retransmissions;
 import dev.flotilla.proto.health.v1.BalancerInfo;
 import dev.flotilla.proto.health.v1.HeartbeatsGrpc;
 import dev.flotilla.proto.health.v1.LinkHeartbeat;

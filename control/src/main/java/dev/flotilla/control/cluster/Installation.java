@@ -1,8 +1,8 @@
 package dev.flotilla.control.cluster;
 
-import static dev.flotilla.text.ShellWords.quote;
+import static dev.flotilla.common.text.ShellWords.quote;
 
-import dev.flotilla.net.ConnectFailure;
+import dev.flotilla.common.net.ConnectFailure;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

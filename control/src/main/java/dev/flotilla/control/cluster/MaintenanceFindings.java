@@ -1,5 +1,7 @@
 package dev.flotilla.control.cluster;
 
+import dev.flotilla.common.task.Tasks;
+import dev.flotilla.common.text.Failures;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.ClusterView.Group;
 import dev.flotilla.control.cluster.ClusterView.Member;
@@ -11,8 +13,6 @@ import dev.flotilla.proto.admin.v1.BackupTargetStatus;
 import dev.flotilla.proto.admin.v1.BalancerStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.health.v1.FailingTask;
-import dev.flotilla.proto.task.Tasks;
-import dev.flotilla.text.Failures;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

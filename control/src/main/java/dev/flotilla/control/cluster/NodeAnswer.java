@@ -1,6 +1,6 @@
 package dev.flotilla.control.cluster;
 
-import dev.flotilla.net.ConnectFailure;
+import dev.flotilla.common.net.ConnectFailure;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import org.jspecify.annotations.Nullable;
 

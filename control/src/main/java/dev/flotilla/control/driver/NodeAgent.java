@@ -1,10 +1,11 @@
 package dev.flotilla.control.driver;
 
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.net.Backoff;
+import dev.flotilla.common.task.PeriodicTask;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateStore;
-import dev.flotilla.net.Backoff;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.proto.admin.v1.NodeStatus;
@@ -16,7 +17,6 @@ import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.client.v1.Members;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.LeaderMove;
-import dev.flotilla.proto.task.PeriodicTask;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;

@@ -1,5 +1,6 @@
 package dev.flotilla.control.driver;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.planner.PlacementRule;
 import dev.flotilla.control.planner.Plan;
@@ -17,7 +18,6 @@ import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.ReplicaMove;
 import dev.flotilla.proto.control.v1.Resharding;
 import dev.flotilla.proto.control.v1.Share;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -2,6 +2,7 @@ package dev.flotilla.control.driver;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.task.Tasks;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.NodeCalls;
 import dev.flotilla.control.state.ClusterState;
@@ -10,7 +11,6 @@ import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.NodeStatus;
-import dev.flotilla.proto.task.Tasks;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;

@@ -1,13 +1,13 @@
 package dev.flotilla.control.health;
 
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.task.PeriodicTask;
 import dev.flotilla.control.NodeCalls;
 import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.health.v1.HealthMark;
-import dev.flotilla.proto.task.PeriodicTask;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;

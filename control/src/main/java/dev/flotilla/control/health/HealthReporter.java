@@ -2,11 +2,11 @@ package dev.flotilla.control.health;
 
 import com.google.protobuf.UnknownFieldSet;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.task.PeriodicTask;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.health.v1.BalancerReport;
 import dev.flotilla.proto.health.v1.HealthReport;
 import dev.flotilla.proto.health.v1.LinkHeartbeat;
-import dev.flotilla.proto.task.PeriodicTask;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package dev.flotilla.control.health;
 
 import dev.flotilla.client.routing.RouterEnvironment.Ticker;
+import dev.flotilla.common.link.RoundTrip;
 import dev.flotilla.proto.health.v1.LinkHeartbeat;
 import dev.flotilla.proto.health.v1.LinkReport;
-import dev.flotilla.proto.link.RoundTrip;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package dev.flotilla.control.load;
 
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeChannels;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeChannels;
 import dev.flotilla.proto.load.v1.LoadBoardsGrpc;
 import dev.flotilla.proto.load.v1.LoadOfBalancers;
 import dev.flotilla.proto.load.v1.LoadPost;

@@ -2,12 +2,12 @@ package dev.flotilla.control.load;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.cluster.HotSlot;
 import dev.flotilla.proto.health.v1.HotSlotReport;
 import dev.flotilla.proto.load.v1.LoadKind;
 import dev.flotilla.proto.load.v1.LoadRow;
 import dev.flotilla.proto.load.v1.LoadSummary;
-import dev.flotilla.slot.Slots;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumMap;

@@ -1,11 +1,11 @@
 package dev.flotilla.control.move;
 
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.Move;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;

@@ -1,6 +1,7 @@
 package dev.flotilla.control.move;
 
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.task.PeriodicTask;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.state.ClusterState;
@@ -8,7 +9,6 @@ import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.control.v1.MovePhase;
-import dev.flotilla.proto.task.PeriodicTask;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;

@@ -1,7 +1,7 @@
 package dev.flotilla.control.move;
 
 import dev.flotilla.client.routing.RouterEnvironment;
-import dev.flotilla.net.Backoff;
+import dev.flotilla.common.net.Backoff;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;

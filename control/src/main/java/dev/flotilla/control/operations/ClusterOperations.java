@@ -2,6 +2,7 @@ package dev.flotilla.control.operations;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.meta.MetaException;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.NodeCalls;
 import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.quota.QuotaReport;
@@ -10,7 +11,6 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.kv.v1.Quota;
-import dev.flotilla.proto.level.Levels;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

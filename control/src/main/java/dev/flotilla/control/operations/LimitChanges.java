@@ -1,11 +1,11 @@
 package dev.flotilla.control.operations;
 
+import dev.flotilla.common.operation.ValueLimits;
+import dev.flotilla.common.text.Sizes;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.kv.v1.RaiseValueLimit;
-import dev.flotilla.proto.operation.ValueLimits;
-import dev.flotilla.text.Sizes;
 import java.util.List;
 
 /** Validates and prepares a request to raise the maximum value size. */

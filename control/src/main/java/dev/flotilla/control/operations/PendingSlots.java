@@ -1,8 +1,8 @@
 package dev.flotilla.control.operations;
 
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.NodeReports;
-import dev.flotilla.slot.Slots;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;

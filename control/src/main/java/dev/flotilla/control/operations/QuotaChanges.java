@@ -1,13 +1,13 @@
 package dev.flotilla.control.operations;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.QuotaLimits;
+import dev.flotilla.common.range.RangeOrder;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.kv.v1.QuotaList;
-import dev.flotilla.proto.operation.QuotaLimits;
-import dev.flotilla.range.RangeOrder;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;

@@ -1,12 +1,12 @@
 package dev.flotilla.control.planner;
 
+import dev.flotilla.common.task.NodeBudget;
+import dev.flotilla.common.text.Booleans;
+import dev.flotilla.common.text.Durations;
+import dev.flotilla.common.text.InvalidValueException;
+import dev.flotilla.common.text.Sizes;
 import dev.flotilla.control.health.HealthSettings;
 import dev.flotilla.proto.control.v1.Placement;
-import dev.flotilla.proto.task.NodeBudget;
-import dev.flotilla.text.Booleans;
-import dev.flotilla.text.Durations;
-import dev.flotilla.text.InvalidValueException;
-import dev.flotilla.text.Sizes;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;

@@ -2,6 +2,7 @@ package dev.flotilla.control.quota;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.operation.QuotaRules;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.proto.kv.v1.Evict;
 import dev.flotilla.proto.kv.v1.EvictionGoal;
@@ -9,7 +10,6 @@ import dev.flotilla.proto.kv.v1.FindVictims;
 import dev.flotilla.proto.kv.v1.QuotaCommand;
 import dev.flotilla.proto.kv.v1.QuotaQuery;
 import dev.flotilla.proto.kv.v1.QuotaResult;
-import dev.flotilla.proto.operation.QuotaRules;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;

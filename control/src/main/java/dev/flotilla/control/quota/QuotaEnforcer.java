@@ -2,6 +2,8 @@ package dev.flotilla.control.quota;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.operation.QuotaRules;
+import dev.flotilla.common.task.PeriodicTask;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
@@ -16,8 +18,6 @@ import dev.flotilla.proto.kv.v1.QuotaMeasure;
 import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.kv.v1.QuotaUse;
 import dev.flotilla.proto.kv.v1.SetQuotas;
-import dev.flotilla.proto.operation.QuotaRules;
-import dev.flotilla.proto.task.PeriodicTask;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;

@@ -1,12 +1,12 @@
 package dev.flotilla.control.quota;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.kv.v1.QuotaList;
 import dev.flotilla.proto.kv.v1.QuotaUse;
-import dev.flotilla.slot.Slots;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package dev.flotilla.control.ring;
 import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
 import dev.flotilla.client.ring.SlotTable;
-import dev.flotilla.slot.Slots;
+import dev.flotilla.common.slot.Slots;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.List;

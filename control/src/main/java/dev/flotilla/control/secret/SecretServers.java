@@ -1,11 +1,11 @@
 package dev.flotilla.control.secret;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.net.ClusterSecret;
+import dev.flotilla.common.text.Failures;
 import dev.flotilla.control.cluster.ClusterAdmin;
 import dev.flotilla.control.cluster.NodeAnswer;
-import dev.flotilla.net.ClusterSecret;
 import dev.flotilla.proto.admin.v1.StatusRequest;
-import dev.flotilla.text.Failures;
 import io.grpc.Deadline;
 import java.io.IOException;
 import java.time.Duration;

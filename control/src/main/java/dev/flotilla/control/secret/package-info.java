@@ -1,6 +1,6 @@
 /**
- * Makes the nodes of a cluster without TLS require its {@link dev.flotilla.net.ClusterSecret} while
- * access control is on.
+ * Makes the nodes of a cluster without TLS require its {@link
+ * dev.flotilla.common.net.ClusterSecret} while access control is on.
  *
  * <p>The order of the steps locks no server out, and leaves no node open. First, every node and
  * balancer must have the same secret. Then the metadata group records the requirement, which each

@@ -1,7 +1,7 @@
 package dev.flotilla.control.source;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.flotilla.proto.level.Levels;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.proto.source.v1.CheckpointFile;
 import dev.flotilla.proto.source.v1.EtcdSnapshotHeader;
 import java.io.DataInputStream;

@@ -2,10 +2,10 @@ package dev.flotilla.control.source;
 
 import static dev.flotilla.control.source.SourceRetries.unavailable;
 
+import dev.flotilla.common.net.Network;
 import dev.flotilla.control.source.SourceException.Reason;
 import dev.flotilla.control.source.SourceNodes.ReadKind;
 import dev.flotilla.control.source.TopologySnapshot.LocatedReplica;
-import dev.flotilla.net.Network;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.source.v1.BackupSourceGrpc.BackupSourceBlockingStub;
 import dev.flotilla.proto.source.v1.Cut;

@@ -1,7 +1,7 @@
 package dev.flotilla.control.source;
 
-import dev.flotilla.proto.task.PeriodicTask;
-import dev.flotilla.proto.task.Tasks;
+import dev.flotilla.common.task.PeriodicTask;
+import dev.flotilla.common.task.Tasks;
 import java.time.Duration;
 
 /**

@@ -1,7 +1,8 @@
 package dev.flotilla.control.source;
 
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeChannels;
+import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeChannels;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.Program;
@@ -9,7 +10,6 @@ import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.client.v1.LayoutRequest;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.source.v1.BackupSourceGrpc;
 import dev.flotilla.proto.source.v1.BackupSourceGrpc.BackupSourceBlockingStub;
 import io.grpc.ManagedChannel;

@@ -1,7 +1,7 @@
 package dev.flotilla.control.source;
 
+import dev.flotilla.common.net.Backoff;
 import dev.flotilla.control.source.SourceException.Reason;
-import dev.flotilla.net.Backoff;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package dev.flotilla.control.upgrade;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateStore;
-import dev.flotilla.proto.level.Levels;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

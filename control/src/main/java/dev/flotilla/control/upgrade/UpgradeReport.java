@@ -1,9 +1,9 @@
 package dev.flotilla.control.upgrade;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.proto.admin.v1.BalancerStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
-import dev.flotilla.proto.level.Levels;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

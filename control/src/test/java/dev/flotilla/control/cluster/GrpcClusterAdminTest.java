@@ -2,7 +2,7 @@ package dev.flotilla.control.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.net.Network;
+import dev.flotilla.common.net.Network;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import io.grpc.Deadline;
 import java.net.InetAddress;

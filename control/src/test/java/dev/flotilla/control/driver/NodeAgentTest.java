@@ -3,12 +3,12 @@ package dev.flotilla.control.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.task.Tasks;
 import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.health.v1.FailingTask;
-import dev.flotilla.proto.task.Tasks;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;

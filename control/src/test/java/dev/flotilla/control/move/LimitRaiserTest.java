@@ -2,9 +2,9 @@ package dev.flotilla.control.move;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.operation.ValueLimits;
 import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;

@@ -3,6 +3,7 @@ package dev.flotilla.control.move;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.state.StateChange;
@@ -12,7 +13,6 @@ import dev.flotilla.proto.control.v1.Resharding;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.proto.kv.v1.MoveResult;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.slot.Slots;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

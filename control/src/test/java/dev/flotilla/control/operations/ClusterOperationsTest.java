@@ -3,6 +3,7 @@ package dev.flotilla.control.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.operations.RefusedChange.Kind;
 import dev.flotilla.control.state.StateChange;
@@ -17,7 +18,6 @@ import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.Pace;
 import dev.flotilla.proto.control.v1.Resharding;
-import dev.flotilla.proto.level.Levels;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,6 +2,8 @@ package dev.flotilla.control.planner;
 
 import com.google.protobuf.MessageLite;
 import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.health.HealthView;
 import dev.flotilla.control.health.NodeHealth;
@@ -23,8 +25,6 @@ import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.Placement;
 import dev.flotilla.proto.health.v1.HealthMark;
 import dev.flotilla.proto.health.v1.Liveness;
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IntSummaryStatistics;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.client.ring.SlotTable;
-import dev.flotilla.slot.SlotRange;
-import dev.flotilla.slot.Slots;
+import dev.flotilla.common.slot.SlotRange;
+import dev.flotilla.common.slot.Slots;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

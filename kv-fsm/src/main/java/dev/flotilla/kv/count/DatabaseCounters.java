@@ -1,5 +1,6 @@
 package dev.flotilla.kv.count;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MovableState;
 import dev.flotilla.kv.move.MoveState;
@@ -11,7 +12,6 @@ import dev.flotilla.kv.record.KeyListener;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.DatabaseCount;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;

@@ -1,5 +1,6 @@
 package dev.flotilla.kv.intent;
 
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.DataRecord.PartsId;
 import dev.flotilla.kv.record.IntentHeader;
@@ -15,7 +16,6 @@ import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.StoredPart;
-import dev.flotilla.proto.operation.TxnLimits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -1,6 +1,9 @@
 package dev.flotilla.kv.intent;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.operation.QuotaLimits;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.operation.KeyState;
 import dev.flotilla.kv.operation.KeyWrite;
 import dev.flotilla.kv.record.DataRecord;
@@ -26,9 +29,6 @@ import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.proto.operation.QuotaLimits;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

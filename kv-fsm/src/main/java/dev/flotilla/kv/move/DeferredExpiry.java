@@ -1,10 +1,10 @@
 package dev.flotilla.kv.move;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.SlotRecord;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordKeys;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;

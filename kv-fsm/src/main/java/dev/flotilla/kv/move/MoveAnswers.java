@@ -1,8 +1,8 @@
 package dev.flotilla.kv.move;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.MoveResult;
 import dev.flotilla.proto.kv.v1.MoveStatus;
-import dev.flotilla.slot.Slots;
 import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,11 +1,11 @@
 package dev.flotilla.kv.operation;
 
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.operation.DecimalCounter;
 import dev.flotilla.kv.operation.KeyResult.Code;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.proto.operation.DecimalCounter;
 import java.util.OptionalLong;
 
 /** The operations that treat a key's value as a {@link DecimalCounter}. */

@@ -1,9 +1,9 @@
 package dev.flotilla.kv.operation;
 
+import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.kv.operation.KeyResult.Code;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Touch;
-import dev.flotilla.proto.operation.CommandOperation;
 
 /**
  * The operations that change when a key expires. The value and its revision stay the same; only the

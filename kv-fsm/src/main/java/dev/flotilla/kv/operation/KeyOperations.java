@@ -1,7 +1,7 @@
 package dev.flotilla.kv.operation;
 
+import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.operation.CommandOperation;
 import java.util.EnumMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

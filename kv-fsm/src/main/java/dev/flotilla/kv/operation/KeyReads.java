@@ -1,11 +1,11 @@
 package dev.flotilla.kv.operation;
 
+import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.operation.CommandOperation;
 
 /** Evaluates the read-only operations of a transaction: condition checks and reads. */
 public final class KeyReads {

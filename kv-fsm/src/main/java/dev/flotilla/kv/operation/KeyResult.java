@@ -1,14 +1,14 @@
 package dev.flotilla.kv.operation;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.QuotaLimits;
+import dev.flotilla.common.operation.ValueTypes;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.ValueType;
-import dev.flotilla.proto.operation.QuotaLimits;
-import dev.flotilla.proto.operation.ValueTypes;
 
 /**
  * The result of a single-key command. The client's session stores all fields, so that a retried

@@ -1,10 +1,10 @@
 package dev.flotilla.kv.operation;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.UntypedMessages;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.CommandResult;
-import dev.flotilla.proto.operation.UntypedMessages;
 
 /**
  * Encodes a transaction's response for the client's session, which stores it to deduplicate

@@ -1,5 +1,6 @@
 package dev.flotilla.kv.operation;
 
+import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.kv.operation.KeyResult.Code;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.proto.kv.v1.Command;
@@ -8,7 +9,6 @@ import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Splice;
 import dev.flotilla.proto.kv.v1.ValueType;
-import dev.flotilla.proto.operation.CommandOperation;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -3,7 +3,7 @@
  * a command is a pure function that returns a write and a result, and stores nothing. The state
  * machine therefore decides whether and when the write takes effect.
  *
- * <p>{@link dev.flotilla.proto.operation.CommandOperation} holds the operations' metadata. To
+ * <p>{@link dev.flotilla.common.operation.CommandOperation} holds the operations' metadata. To
  * deduplicate retries, client sessions store each command's fingerprint (a hash) and result, so the
  * encoding of both must never change.
  */

@@ -1,6 +1,6 @@
 package dev.flotilla.kv.quota;
 
-import dev.flotilla.proto.operation.QuotaLimits;
+import dev.flotilla.common.operation.QuotaLimits;
 import java.util.Arrays;
 
 /**

@@ -1,13 +1,13 @@
 package dev.flotilla.kv.quota;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.proto.kv.v1.QuotaMeasure;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;

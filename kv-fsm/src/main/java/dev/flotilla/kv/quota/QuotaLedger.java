@@ -1,6 +1,9 @@
 package dev.flotilla.kv.quota;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.QuotaLimits;
+import dev.flotilla.common.range.RangeOrder;
+import dev.flotilla.common.slot.KeyHash;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyListener;
@@ -14,9 +17,6 @@ import dev.flotilla.proto.kv.v1.InvalidCause;
 import dev.flotilla.proto.kv.v1.QuotaMeasure;
 import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.kv.v1.SetQuotas;
-import dev.flotilla.proto.operation.QuotaLimits;
-import dev.flotilla.range.RangeOrder;
-import dev.flotilla.slot.KeyHash;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;

@@ -1,6 +1,8 @@
 package dev.flotilla.kv.quota;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.QuotaRules;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordFormat;
@@ -10,8 +12,6 @@ import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.kv.v1.QuotaMeasure;
 import dev.flotilla.proto.kv.v1.QuotaRule;
-import dev.flotilla.proto.operation.QuotaRules;
-import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;

@@ -1,6 +1,8 @@
 package dev.flotilla.kv.quota;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.Conditions;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
@@ -22,8 +24,6 @@ import dev.flotilla.proto.kv.v1.QuotaResult;
 import dev.flotilla.proto.kv.v1.QuotaUse;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Victim;
-import dev.flotilla.proto.operation.Conditions;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.EnumMap;

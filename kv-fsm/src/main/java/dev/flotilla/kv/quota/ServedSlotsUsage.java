@@ -1,9 +1,9 @@
 package dev.flotilla.kv.quota;
 
+import dev.flotilla.common.operation.QuotaLimits;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.kv.record.Databases;
 import dev.flotilla.proto.kv.v1.QuotaMeasure;
-import dev.flotilla.proto.operation.QuotaLimits;
-import dev.flotilla.range.KeyInterval;
 import java.util.Objects;
 
 /**

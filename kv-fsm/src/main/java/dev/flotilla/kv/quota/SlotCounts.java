@@ -1,10 +1,10 @@
 package dev.flotilla.kv.quota;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.ReplicatedState;
-import dev.flotilla.slot.Slots;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.IntPredicate;

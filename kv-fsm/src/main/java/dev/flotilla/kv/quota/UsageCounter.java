@@ -1,9 +1,9 @@
 package dev.flotilla.kv.quota;
 
+import dev.flotilla.common.size.KeyBytes;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.proto.kv.v1.QuotaMeasure;
-import dev.flotilla.proto.size.KeyBytes;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

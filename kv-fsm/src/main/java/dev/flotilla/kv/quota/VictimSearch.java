@@ -1,6 +1,8 @@
 package dev.flotilla.kv.quota;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.KeyHash;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
@@ -8,8 +10,6 @@ import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.proto.kv.v1.FindVictims;
 import dev.flotilla.proto.kv.v1.QuotaResult;
 import dev.flotilla.proto.kv.v1.Victim;
-import dev.flotilla.slot.KeyHash;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

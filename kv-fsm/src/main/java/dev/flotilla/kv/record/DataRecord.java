@@ -2,12 +2,12 @@ package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.common.expiry.FieldExpiry;
+import dev.flotilla.common.size.KeyBytes;
 import dev.flotilla.kv.state.RecordHash;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
-import dev.flotilla.proto.expiry.FieldExpiry;
 import dev.flotilla.proto.kv.v1.ValueType;
-import dev.flotilla.proto.size.KeyBytes;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,10 +1,10 @@
 package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.expiry.FieldExpiry;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.kv.state.StateDigest;
-import dev.flotilla.proto.expiry.FieldExpiry;
 import dev.flotilla.proto.kv.v1.DueKeyPage;
 import dev.flotilla.proto.kv.v1.ListDueKeys;
 import java.nio.ByteBuffer;

@@ -1,11 +1,11 @@
 package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.kv.v1.SlotLock;
-import dev.flotilla.range.KeyInterval;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;

@@ -1,13 +1,13 @@
 package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.range.RangeOrder;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.SlotLock;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.range.RangeOrder;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

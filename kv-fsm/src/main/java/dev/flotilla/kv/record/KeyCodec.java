@@ -2,11 +2,11 @@ package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.record.DataRecord.PartsId;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.Attempt;
-import dev.flotilla.slot.Slots;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 

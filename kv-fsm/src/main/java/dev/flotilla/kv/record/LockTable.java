@@ -1,12 +1,12 @@
 package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.RangeOrder;
 import dev.flotilla.kv.engine.HashedKey;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.SlotLock;
-import dev.flotilla.range.RangeOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;

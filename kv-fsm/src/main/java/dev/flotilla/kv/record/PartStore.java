@@ -1,12 +1,12 @@
 package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.kv.record.DataRecord.PartsId;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.StoredPart;
-import dev.flotilla.proto.operation.TxnLimits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

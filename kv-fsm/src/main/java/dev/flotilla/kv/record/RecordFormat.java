@@ -59,7 +59,7 @@ import dev.flotilla.kv.state.StateDigest;
  * metadata of a large record, and is valid only if its generation is the current one. The
  * generation rises when a release that does not maintain summaries has changed the records. <i>Due
  * keys</i> index the hashes with expiring fields, whose values begin with a {@link
- * dev.flotilla.proto.expiry.FieldExpiry}. {@link RecordKeys} describes the expiry index and the
+ * dev.flotilla.common.expiry.FieldExpiry}. {@link RecordKeys} describes the expiry index and the
  * group's header record, whose extension holds the key counts of the Redis databases.
  *
  * <p>The <i>number</i> of a lock is the slot's revision when the lock was taken. A <i>deferred

@@ -1,11 +1,11 @@
 package dev.flotilla.kv.record;
 
+import dev.flotilla.common.expiry.FieldExpiry;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.state.RecordHash;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.ReplicatedState;
-import dev.flotilla.proto.expiry.FieldExpiry;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;

@@ -1,9 +1,9 @@
 package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
-import dev.flotilla.range.KeyInterval;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -1,5 +1,6 @@
 package dev.flotilla.kv.txn;
 
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.kv.operation.KeyState;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.LockRecord;
@@ -12,7 +13,6 @@ import dev.flotilla.proto.kv.v1.Prepare;
 import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.operation.TxnLimits;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;

@@ -1,5 +1,7 @@
 package dev.flotilla.kv.txn;
 
+import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.operation.UntypedMessages;
 import dev.flotilla.kv.record.DecisionRecord;
 import dev.flotilla.kv.record.FenceRecord;
 import dev.flotilla.kv.record.IntentHeader;
@@ -12,8 +14,6 @@ import dev.flotilla.proto.kv.v1.Forget;
 import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.proto.operation.UntypedMessages;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 package dev.flotilla.kv.txn;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Part;
-import dev.flotilla.proto.operation.CommandOperation;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

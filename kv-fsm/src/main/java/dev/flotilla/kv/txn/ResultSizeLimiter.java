@@ -1,10 +1,10 @@
 package dev.flotilla.kv.txn;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.StoredPart;
-import dev.flotilla.proto.operation.TxnLimits;
 import java.util.List;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;

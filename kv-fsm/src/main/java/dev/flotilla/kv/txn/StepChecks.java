@@ -1,5 +1,8 @@
 package dev.flotilla.kv.txn;
 
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.operation.TxnAnswer;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
@@ -13,9 +16,6 @@ import dev.flotilla.proto.kv.v1.Prepare;
 import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.slot.Slots;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;

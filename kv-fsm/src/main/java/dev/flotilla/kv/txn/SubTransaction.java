@@ -1,6 +1,9 @@
 package dev.flotilla.kv.txn;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.operation.Evaluation;
 import dev.flotilla.kv.operation.KeyOperation;
 import dev.flotilla.kv.operation.KeyOperations;
@@ -22,9 +25,6 @@ import dev.flotilla.proto.kv.v1.Part;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.LinkedHashMap;

@@ -1,6 +1,8 @@
 package dev.flotilla.kv.txn;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.QuotaLimits;
+import dev.flotilla.common.operation.QuotaRules;
 import dev.flotilla.kv.quota.QuotaLedger;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
@@ -9,8 +11,6 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.QuotaGrowth;
 import dev.flotilla.proto.kv.v1.QuotaRule;
-import dev.flotilla.proto.operation.QuotaLimits;
-import dev.flotilla.proto.operation.QuotaRules;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,6 +1,8 @@
 package dev.flotilla.kv.txn;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.DecisionRecord;
 import dev.flotilla.kv.record.KeyCodec;
@@ -17,8 +19,6 @@ import dev.flotilla.proto.kv.v1.Snapshot;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Unfinished;
 import dev.flotilla.proto.kv.v1.UnfinishedPage;
-import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.slot.Slots;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 package dev.flotilla.kv.txn;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.QuotaLimits;
+import dev.flotilla.common.operation.QuotaRules;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.QuotaGrowth;
-import dev.flotilla.proto.operation.QuotaLimits;
-import dev.flotilla.proto.operation.QuotaRules;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;

@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.admin;
 
+import dev.flotilla.common.text.ShellWords;
+import dev.flotilla.common.tls.CertificateIdentity;
 import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.connect.ClusterOptions;
@@ -10,8 +12,6 @@ import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Tls;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.ShellWords;
-import dev.flotilla.tls.CertificateIdentity;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;

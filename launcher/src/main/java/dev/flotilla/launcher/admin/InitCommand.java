@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.admin;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.upgrade.UpgradeReport;
 import dev.flotilla.launcher.cluster.SettingWarnings;
@@ -10,7 +11,6 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Group;
 import dev.flotilla.server.json.Json;

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.admin;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.control.upgrade.UpgradeReport;
@@ -14,7 +15,6 @@ import dev.flotilla.launcher.status.QuotaTable;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.json.Json;
 import java.io.IOException;
 import java.time.Duration;

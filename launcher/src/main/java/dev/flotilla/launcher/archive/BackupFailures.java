@@ -1,11 +1,11 @@
 package dev.flotilla.launcher.archive;
 
 import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.common.text.Failures;
 import dev.flotilla.control.source.SourceException;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.raft.env.DiskFullException;
-import dev.flotilla.text.Failures;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 

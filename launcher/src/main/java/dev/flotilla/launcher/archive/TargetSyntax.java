@@ -1,9 +1,9 @@
 package dev.flotilla.launcher.archive;
 
+import dev.flotilla.common.text.OneLine;
+import dev.flotilla.common.text.ShellWords;
+import dev.flotilla.common.text.Urls;
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.text.OneLine;
-import dev.flotilla.text.ShellWords;
-import dev.flotilla.text.Urls;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.certs;
 
-import dev.flotilla.tls.CertificateIdentity;
+import dev.flotilla.common.tls.CertificateIdentity;
 import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.math.BigInteger;

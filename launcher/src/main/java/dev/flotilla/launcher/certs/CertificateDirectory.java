@@ -1,11 +1,11 @@
 package dev.flotilla.launcher.certs;
 
+import dev.flotilla.common.tls.CertificateIdentity;
+import dev.flotilla.common.tls.Pem;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.raft.env.AtomicFile;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.node.PrivateDirectory;
-import dev.flotilla.tls.CertificateIdentity;
-import dev.flotilla.tls.Pem;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.file.DirectoryStream;

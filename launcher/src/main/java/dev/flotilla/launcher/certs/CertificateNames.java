@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.certs;
 
+import dev.flotilla.common.tls.CertificateIdentity;
+import dev.flotilla.common.tls.CertificateIdentity.Role;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Endpoint;
@@ -7,8 +9,6 @@ import dev.flotilla.server.config.ClusterDocument;
 import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.ProcessCredentials;
-import dev.flotilla.tls.CertificateIdentity;
-import dev.flotilla.tls.CertificateIdentity.Role;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

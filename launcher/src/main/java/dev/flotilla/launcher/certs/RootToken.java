@@ -1,13 +1,13 @@
 package dev.flotilla.launcher.certs;
 
 import dev.flotilla.balancer.access.AccessRules;
+import dev.flotilla.common.tls.Credentials;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ProcessCredentials;
-import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

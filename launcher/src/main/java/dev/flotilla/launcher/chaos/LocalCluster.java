@@ -2,6 +2,7 @@ package dev.flotilla.launcher.chaos;
 
 import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.operator.LocalNodes.RefusedException;
+import dev.flotilla.common.net.ClusterSecret;
 import dev.flotilla.launcher.cluster.FlotillaProcess;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.ProcessFile;
@@ -9,7 +10,6 @@ import dev.flotilla.launcher.cluster.SupervisorInbox;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.TlsOptions;
-import dev.flotilla.net.ClusterSecret;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.net.ClusterSecret;
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.net.ClusterSecret;
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.raft.env.AtomicFile;
 import dev.flotilla.raft.env.DirectoryInUseException;
 import dev.flotilla.raft.env.DirectoryLock;

@@ -1,12 +1,12 @@
 package dev.flotilla.launcher.cluster;
 
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.tls.Credentials;
 import dev.flotilla.control.cluster.GrpcClusterAdmin;
-import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.health.v1.FailingTask;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ProcessCredentials;
-import dev.flotilla.tls.Credentials;
 import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.flotilla.launcher.cluster;
 
+import dev.flotilla.common.text.Failures;
+import dev.flotilla.common.text.ShellWords;
 import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.Installations;
-import dev.flotilla.text.Failures;
-import dev.flotilla.text.ShellWords;
 import java.io.IOException;
 import java.nio.file.AccessMode;
 import java.nio.file.DirectoryStream;

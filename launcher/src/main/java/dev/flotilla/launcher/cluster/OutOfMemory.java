@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.cluster;
 
-import dev.flotilla.proto.task.Tasks;
+import dev.flotilla.common.task.Tasks;
 import java.io.IOException;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;

@@ -1,12 +1,12 @@
 package dev.flotilla.launcher.cluster;
 
+import dev.flotilla.common.text.Failures;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Node;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
-import dev.flotilla.text.Failures;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

@@ -1,14 +1,14 @@
 package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.common.text.TextFile;
+import dev.flotilla.common.tls.CertificateFiles;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.raft.env.AtomicFile;
 import dev.flotilla.server.Version;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.TextFile;
-import dev.flotilla.tls.CertificateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

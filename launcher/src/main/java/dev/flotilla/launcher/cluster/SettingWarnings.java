@@ -1,13 +1,13 @@
 package dev.flotilla.launcher.cluster;
 
+import dev.flotilla.common.text.ShellWords;
+import dev.flotilla.common.text.Sizes;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.Tuning;
 import dev.flotilla.server.layout.LayoutFile;
-import dev.flotilla.text.ShellWords;
-import dev.flotilla.text.Sizes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.cluster;
 
+import dev.flotilla.common.task.PeriodicTask;
+import dev.flotilla.common.task.Tasks;
 import dev.flotilla.launcher.terminal.StopSignals;
-import dev.flotilla.proto.task.PeriodicTask;
-import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.server.node.PrivateDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;

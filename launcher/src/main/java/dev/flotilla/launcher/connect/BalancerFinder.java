@@ -1,12 +1,12 @@
 package dev.flotilla.launcher.connect;
 
 import dev.flotilla.client.meta.MetaConnection;
+import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.net.LocalHost;
 import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
-import dev.flotilla.net.LocalHost;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.layout.FileLayout;
 import java.time.Duration;

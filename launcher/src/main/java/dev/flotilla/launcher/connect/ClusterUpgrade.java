@@ -2,6 +2,7 @@ package dev.flotilla.launcher.connect;
 
 import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.client.meta.MetaException;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.secret.SecretException;
 import dev.flotilla.control.secret.SecretRequirement;
@@ -10,7 +11,6 @@ import dev.flotilla.control.upgrade.Finalization;
 import dev.flotilla.control.upgrade.UpgradeReport;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.transport.RecentBalancers;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.FileLayout;

@@ -1,9 +1,9 @@
 package dev.flotilla.launcher.connect;
 
+import dev.flotilla.common.net.ConnectFailure;
+import dev.flotilla.common.text.Failures;
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.server.config.HostPort;
-import dev.flotilla.text.Failures;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;

@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.connect;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.text.OneLine;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;

@@ -11,7 +11,7 @@ import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.client.routing.call.RouterEvents;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.transfer.cluster.StoreConnection;
 import java.io.IOException;
 import java.security.SecureRandom;

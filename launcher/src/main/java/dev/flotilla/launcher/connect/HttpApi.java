@@ -1,10 +1,10 @@
 package dev.flotilla.launcher.connect;
 
+import dev.flotilla.common.text.OneLine;
+import dev.flotilla.common.text.ShellWords;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.OneLine;
-import dev.flotilla.text.ShellWords;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

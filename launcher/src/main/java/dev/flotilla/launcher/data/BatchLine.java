@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.common.text.DidYouMean;
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.DidYouMean;
-import dev.flotilla.text.OneLine;
 import dev.flotilla.transfer.jsonl.ExportMarkers;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

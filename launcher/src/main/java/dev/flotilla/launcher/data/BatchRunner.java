@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.server.json.Json;
 import java.util.ArrayList;
 import java.util.HashSet;

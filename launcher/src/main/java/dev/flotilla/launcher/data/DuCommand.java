@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.DatabaseHint;
 import dev.flotilla.launcher.connect.HttpApi;
@@ -9,7 +10,6 @@ import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.OneLine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

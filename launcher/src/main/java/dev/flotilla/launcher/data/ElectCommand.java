@@ -2,13 +2,13 @@ package dev.flotilla.launcher.data;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.KeyspaceEntry;
+import dev.flotilla.common.text.OneLine;
+import dev.flotilla.common.text.ShellWords;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.OneLine;
-import dev.flotilla.text.ShellWords;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;

@@ -2,13 +2,13 @@ package dev.flotilla.launcher.data;
 
 import static dev.flotilla.launcher.connect.HttpApi.keyPath;
 
+import dev.flotilla.common.text.Durations;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.Durations;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

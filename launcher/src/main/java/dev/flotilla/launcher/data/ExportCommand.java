@@ -2,6 +2,7 @@ package dev.flotilla.launcher.data;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.CopyWarnings;
 import dev.flotilla.launcher.connect.DatabaseHint;
@@ -12,7 +13,6 @@ import dev.flotilla.launcher.migration.FlotillaRedisPort;
 import dev.flotilla.launcher.migration.RedisExport;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.rdb.RdbDialect;
 import dev.flotilla.transfer.Copier;
 import dev.flotilla.transfer.CopyReport;

@@ -2,6 +2,8 @@ package dev.flotilla.launcher.data;
 
 import static dev.flotilla.launcher.connect.HttpApi.keyPath;
 
+import dev.flotilla.common.text.OneLine;
+import dev.flotilla.common.text.ShellWords;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.DatabaseHint;
 import dev.flotilla.launcher.connect.HttpApi;
@@ -10,8 +12,6 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.OneLine;
-import dev.flotilla.text.ShellWords;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;

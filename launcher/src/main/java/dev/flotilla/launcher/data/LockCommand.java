@@ -2,11 +2,11 @@ package dev.flotilla.launcher.data;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Keyspace;
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.text.OneLine;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.text.TextLines;
+import dev.flotilla.common.text.TextLines;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayDeque;

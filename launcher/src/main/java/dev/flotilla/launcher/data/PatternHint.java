@@ -1,9 +1,9 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.OneLine;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -1,11 +1,11 @@
 package dev.flotilla.launcher.data;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.launcher.hints.RedisCommandNames;
 import dev.flotilla.launcher.hints.RedisSetOptions;
 import dev.flotilla.redis.resp.InlineCommand;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.OneLine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
@@ -7,7 +8,6 @@ import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.OneLine;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.proto.operation.TxnLimits;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

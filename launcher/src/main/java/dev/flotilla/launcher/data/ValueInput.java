@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.common.operation.ValueLimits;
+import dev.flotilla.common.text.TextFile;
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.proto.operation.ValueLimits;
-import dev.flotilla.text.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.exit;
 
+import dev.flotilla.common.text.Failures;
 import dev.flotilla.server.ServerException;
-import dev.flotilla.text.Failures;
 import dev.flotilla.transfer.TransferException;
 import org.jspecify.annotations.Nullable;
 

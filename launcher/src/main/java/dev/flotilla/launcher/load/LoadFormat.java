@@ -1,9 +1,9 @@
 package dev.flotilla.launcher.load;
 
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.control.load.LoadSources;
 import dev.flotilla.control.load.ShownKey;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.text.OneLine;
 import java.util.Locale;
 import java.util.Optional;
 

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.load;
 
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.control.load.SlowEntries;
 import dev.flotilla.control.load.SlowReport;
 import dev.flotilla.launcher.connect.ClientOptions;
@@ -8,7 +9,6 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.text.OneLine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.StringJoiner;

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.load;
 
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.control.load.TopReport;
 import dev.flotilla.control.load.TopReport.Rates;
 import dev.flotilla.launcher.connect.ClientOptions;
@@ -9,7 +10,6 @@ import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.text.OneLine;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

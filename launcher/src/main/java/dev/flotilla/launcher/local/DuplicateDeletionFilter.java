@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.proto.audit.MassDeletions;
+import dev.flotilla.common.audit.MassDeletions;
 import dev.flotilla.server.json.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;

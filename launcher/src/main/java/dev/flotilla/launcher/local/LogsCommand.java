@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.common.text.DidYouMean;
+import dev.flotilla.common.text.ShellWords;
 import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.Poller;
@@ -14,8 +16,6 @@ import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.Installations;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.DidYouMean;
-import dev.flotilla.text.ShellWords;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

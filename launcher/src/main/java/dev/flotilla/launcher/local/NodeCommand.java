@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.common.text.DidYouMean;
 import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.cluster.DataDirectory;
@@ -28,7 +29,6 @@ import dev.flotilla.server.node.NodeResources;
 import dev.flotilla.server.node.NodeStopReason;
 import dev.flotilla.server.node.PrivateDirectory;
 import dev.flotilla.server.node.ProcessTerminator;
-import dev.flotilla.text.DidYouMean;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.local;
 
 import dev.flotilla.balancer.redis.RedisOptions;
+import dev.flotilla.common.text.ShellWords;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.cluster.StartScript;
@@ -9,7 +10,6 @@ import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.ShellWords;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;

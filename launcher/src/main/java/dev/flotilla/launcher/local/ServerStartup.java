@@ -1,6 +1,8 @@
 package dev.flotilla.launcher.local;
 
 import dev.flotilla.balancer.trace.BalancerTraces;
+import dev.flotilla.common.text.Booleans;
+import dev.flotilla.common.text.InvalidValueException;
 import dev.flotilla.launcher.cluster.OutOfMemory;
 import dev.flotilla.launcher.cluster.SettingWarnings;
 import dev.flotilla.launcher.cluster.StartScript;
@@ -12,8 +14,6 @@ import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.node.LogFiles;
 import dev.flotilla.server.node.NativeLibraries;
 import dev.flotilla.server.node.PrivateDirectory;
-import dev.flotilla.text.Booleans;
-import dev.flotilla.text.InvalidValueException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.upgrade.UpgradeReport;
 import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
@@ -27,7 +28,6 @@ import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Banner;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.env.DirectoryLock;
 import dev.flotilla.server.Version;
 import dev.flotilla.server.config.ClusterConfig;

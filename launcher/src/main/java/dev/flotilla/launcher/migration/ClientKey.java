@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.migration;
 
-import dev.flotilla.text.TextFile;
+import dev.flotilla.common.text.TextFile;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Path;

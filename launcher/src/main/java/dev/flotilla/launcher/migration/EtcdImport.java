@@ -1,12 +1,12 @@
 package dev.flotilla.launcher.migration;
 
+import dev.flotilla.common.text.TextFile;
+import dev.flotilla.common.tls.Pem;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.TextFile;
-import dev.flotilla.tls.Pem;
 import dev.flotilla.transfer.etcd.CopyException;
 import dev.flotilla.transfer.etcd.EtcdCopy;
 import dev.flotilla.transfer.etcd.EtcdEndpoint;

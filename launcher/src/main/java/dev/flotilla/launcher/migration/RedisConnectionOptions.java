@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.migration;
 
+import dev.flotilla.common.text.TextFile;
+import dev.flotilla.common.tls.Pem;
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.text.TextFile;
-import dev.flotilla.tls.Pem;
 import dev.flotilla.transfer.resp.MasterLocator;
 import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisAddress;

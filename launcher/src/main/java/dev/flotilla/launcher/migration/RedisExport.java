@@ -1,9 +1,9 @@
 package dev.flotilla.launcher.migration;
 
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.transfer.live.ChangeFeed;
 import dev.flotilla.transfer.live.CopyTarget;

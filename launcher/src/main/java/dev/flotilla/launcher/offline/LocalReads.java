@@ -3,13 +3,13 @@ package dev.flotilla.launcher.offline;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.StoredPart;
 import dev.flotilla.proto.kv.v1.ValueType;
-import dev.flotilla.proto.operation.TxnLimits;
 import java.util.List;
 import java.util.function.LongFunction;
 

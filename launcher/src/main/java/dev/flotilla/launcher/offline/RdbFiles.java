@@ -2,8 +2,8 @@ package dev.flotilla.launcher.offline;
 
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.restore.RestoreRefusedException;
+import dev.flotilla.common.text.ForeignFormats;
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.text.ForeignFormats;
 import dev.flotilla.transfer.file.InputFile;
 import dev.flotilla.transfer.rdb.AppendOnlyFiles;
 import java.io.IOException;

@@ -1,5 +1,8 @@
 package dev.flotilla.launcher.options;
 
+import dev.flotilla.common.text.Failures;
+import dev.flotilla.common.text.ShellWords;
+import dev.flotilla.common.text.Urls;
 import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.HttpProbe;
@@ -11,9 +14,6 @@ import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
-import dev.flotilla.text.Failures;
-import dev.flotilla.text.ShellWords;
-import dev.flotilla.text.Urls;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 package dev.flotilla.launcher.options;
 
-import dev.flotilla.text.Booleans;
-import dev.flotilla.text.Durations;
-import dev.flotilla.text.InvalidValueException;
-import dev.flotilla.text.ShellWords;
-import dev.flotilla.text.Sizes;
+import dev.flotilla.common.text.Booleans;
+import dev.flotilla.common.text.Durations;
+import dev.flotilla.common.text.InvalidValueException;
+import dev.flotilla.common.text.ShellWords;
+import dev.flotilla.common.text.Sizes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

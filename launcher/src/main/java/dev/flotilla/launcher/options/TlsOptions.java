@@ -1,12 +1,12 @@
 package dev.flotilla.launcher.options;
 
+import dev.flotilla.common.text.Failures;
+import dev.flotilla.common.tls.CertificateFiles;
+import dev.flotilla.common.tls.Credentials;
+import dev.flotilla.common.tls.Pem;
 import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ProcessCredentials;
-import dev.flotilla.text.Failures;
-import dev.flotilla.tls.CertificateFiles;
-import dev.flotilla.tls.Credentials;
-import dev.flotilla.tls.Pem;
 import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.options;
 
+import dev.flotilla.common.text.TextFile;
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

@@ -2,6 +2,7 @@ package dev.flotilla.launcher.restart;
 
 import dev.flotilla.balancer.operator.LocalNodes.Action;
 import dev.flotilla.balancer.operator.LocalNodes.RefusedException;
+import dev.flotilla.common.text.Durations;
 import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.ClusterView.Node;
@@ -18,7 +19,6 @@ import dev.flotilla.proto.control.v1.Restart;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.config.Installations;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.Durations;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.setup;
 
+import dev.flotilla.common.tls.Pem;
 import dev.flotilla.launcher.connect.BootstrapChecks;
-import dev.flotilla.tls.Pem;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.setup;
 
+import dev.flotilla.common.text.TextFile;
 import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.connect.BootstrapChecks;
@@ -7,7 +8,6 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;
-import dev.flotilla.text.TextFile;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;

@@ -2,6 +2,8 @@ package dev.flotilla.launcher.setup;
 
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.common.text.ShellWords;
+import dev.flotilla.common.text.TextFile;
 import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.exit.CommandFailure;
@@ -11,8 +13,6 @@ import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.ShellWords;
-import dev.flotilla.text.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

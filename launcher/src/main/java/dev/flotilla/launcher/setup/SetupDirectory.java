@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.setup;
 
 import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.common.text.TextFile;
 import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.connect.BootstrapChecks;
@@ -11,7 +12,6 @@ import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.server.node.PrivateDirectory;
-import dev.flotilla.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.shell;
 
+import dev.flotilla.common.text.TextFile;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.text.TextFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.shell;
 
+import dev.flotilla.common.text.TextLines;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
@@ -7,7 +8,6 @@ import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.options.TlsOptions;
 import dev.flotilla.launcher.options.TokenOption;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.text.TextLines;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;

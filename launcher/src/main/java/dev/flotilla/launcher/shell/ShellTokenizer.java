@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.shell;
 
+import dev.flotilla.common.text.ShellWords;
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.text.ShellWords;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

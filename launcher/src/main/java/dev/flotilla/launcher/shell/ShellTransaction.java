@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.shell;
 
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.server.json.Json;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;

@@ -1,11 +1,11 @@
 package dev.flotilla.launcher.status;
 
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.text.OneLine;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.terminal;
 
-import dev.flotilla.text.OneLine;
+import dev.flotilla.common.text.OneLine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.terminal;
 
-import dev.flotilla.text.OneLine;
+import dev.flotilla.common.text.OneLine;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.topology;
 
+import dev.flotilla.common.operation.ValueLimits;
+import dev.flotilla.common.text.Sizes;
 import dev.flotilla.control.operations.LimitsReport;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.connect.ClientOptions;
@@ -8,8 +10,6 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.proto.operation.ValueLimits;
-import dev.flotilla.text.Sizes;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.topology;
 
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.control.quota.QuotaReport;
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.launcher.connect.ClientOptions;
@@ -12,7 +13,6 @@ import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.status.QuotaTable;
 import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.text.OneLine;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;

@@ -3,11 +3,11 @@ package dev.flotilla.launcher.certs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.flotilla.common.tls.CertificateIdentity;
+import dev.flotilla.common.tls.Credentials;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.tls.CertificateIdentity;
-import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,10 +3,10 @@ package dev.flotilla.launcher.certs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.flotilla.common.tls.CertificateFiles;
+import dev.flotilla.common.tls.Credentials;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.tls.CertificateFiles;
-import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.NodeAnswer;
 import dev.flotilla.control.upgrade.UpgradeReport;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.Role;
-import dev.flotilla.proto.level.Levels;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -3,6 +3,8 @@ package dev.flotilla.launcher.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.tls.CertificateFiles;
+import dev.flotilla.common.tls.Credentials;
 import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.cluster.DataDirectory;
@@ -23,8 +25,6 @@ import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.testing.FreePorts;
-import dev.flotilla.tls.CertificateFiles;
-import dev.flotilla.tls.Credentials;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;

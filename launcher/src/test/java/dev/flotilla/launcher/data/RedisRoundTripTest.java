@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.ExchangeConnection;
@@ -20,7 +21,6 @@ import dev.flotilla.launcher.migration.RedisImport;
 import dev.flotilla.launcher.migration.RedisProcess;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.dump.CollectionReader;
 import dev.flotilla.redis.rdb.RdbDialect;
 import dev.flotilla.testing.FreePorts;

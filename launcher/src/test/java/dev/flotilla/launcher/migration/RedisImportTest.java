@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.slot.Slots;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.testing.FreePorts;

@@ -3,11 +3,11 @@ package dev.flotilla.launcher.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.common.tls.Pem;
 import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.tls.Pem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.common.text.Durations;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.commands.CommandTree;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.SmallCluster;
-import dev.flotilla.text.Durations;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -2,16 +2,16 @@ package dev.flotilla.launcher.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.tls.Credentials;
 import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.net.Network;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.testing.FreePorts;
-import dev.flotilla.tls.Credentials;
 import io.grpc.Server;
 import java.io.IOException;
 import java.net.InetSocketAddress;

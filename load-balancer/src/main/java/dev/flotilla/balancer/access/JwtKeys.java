@@ -2,10 +2,10 @@ package dev.flotilla.balancer.access;
 
 import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.util.DefaultResourceRetriever;
-import dev.flotilla.proto.task.PeriodicTask;
-import dev.flotilla.proto.task.Tasks;
-import dev.flotilla.text.Comments;
-import dev.flotilla.text.TextFile;
+import dev.flotilla.common.task.PeriodicTask;
+import dev.flotilla.common.task.Tasks;
+import dev.flotilla.common.text.Comments;
+import dev.flotilla.common.text.TextFile;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

@@ -14,7 +14,7 @@ import com.nimbusds.jose.jwk.JWKSelector;
 import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
-import dev.flotilla.proto.task.WarningLimit;
+import dev.flotilla.common.task.WarningLimit;
 import java.text.ParseException;
 import java.time.Duration;
 import java.time.Instant;

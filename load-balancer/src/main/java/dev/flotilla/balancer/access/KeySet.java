@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.access;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.range.RangeOrder;
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.range.RangeOrder;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

@@ -1,11 +1,11 @@
 package dev.flotilla.balancer.access;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.secret.SecretException;
 import dev.flotilla.control.secret.SecretRequirement;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.client.v1.ClusterLayout;
-import dev.flotilla.proto.level.Levels;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.access;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import java.util.List;
 import java.util.Map;
 

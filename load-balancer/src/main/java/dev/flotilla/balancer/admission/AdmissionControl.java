@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.admission;
 
-import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.access.Privilege;
@@ -12,13 +11,14 @@ import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.ValueReader;
+import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.control.load.NearlyFullLimits;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.SharedBuffers;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.proto.operation.ValueLimits;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.admission;
 
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.memory.MemoryPlan;
-import dev.flotilla.proto.operation.ValueLimits;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

@@ -2,12 +2,12 @@ package dev.flotilla.balancer.admission;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.audit.DeletionLogLimiter;
+import dev.flotilla.common.audit.MassDeletions;
+import dev.flotilla.common.task.PeriodicTask;
+import dev.flotilla.common.task.Tasks;
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.proto.admin.v1.MassDeletion;
-import dev.flotilla.proto.audit.DeletionLogLimiter;
-import dev.flotilla.proto.audit.MassDeletions;
-import dev.flotilla.proto.task.PeriodicTask;
-import dev.flotilla.proto.task.Tasks;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;

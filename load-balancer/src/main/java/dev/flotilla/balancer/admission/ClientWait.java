@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.admission;
 
-import dev.flotilla.admission.AdmissionQueue;
-import dev.flotilla.admission.Presence;
+import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.admission.Presence;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;

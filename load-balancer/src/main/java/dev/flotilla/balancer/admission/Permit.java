@@ -1,7 +1,6 @@
 package dev.flotilla.balancer.admission;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.admission.Demand;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.load.CallerProtocol;
 import dev.flotilla.balancer.load.OperationRecord;
@@ -16,13 +15,14 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.client.routing.request.ValueReader;
 import dev.flotilla.client.routing.scan.MergingScan;
+import dev.flotilla.common.admission.Demand;
+import dev.flotilla.common.audit.MassDeletions;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.Holdings;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.MemoryPool.Reservation;
 import dev.flotilla.memory.SharedBuffers;
-import dev.flotilla.proto.audit.MassDeletions;
-import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

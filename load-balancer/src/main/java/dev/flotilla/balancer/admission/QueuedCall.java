@@ -1,14 +1,14 @@
 package dev.flotilla.balancer.admission;
 
-import dev.flotilla.admission.AdmissionQueue;
-import dev.flotilla.admission.Demand;
-import dev.flotilla.admission.Presence;
-import dev.flotilla.admission.QueuedTicket;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.admission.Demand;
+import dev.flotilla.common.admission.Presence;
+import dev.flotilla.common.admission.QueuedTicket;
 import java.util.BitSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

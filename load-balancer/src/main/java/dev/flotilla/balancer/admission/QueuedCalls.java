@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.admission;
 
-import dev.flotilla.admission.Demand;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -9,11 +8,12 @@ import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.client.routing.request.MvccService;
+import dev.flotilla.common.admission.Demand;
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPool.Reservation;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.LinkedHashMap;

@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.admission;
 
-import dev.flotilla.admission.AdmissionQueue;
+import dev.flotilla.common.admission.AdmissionQueue;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

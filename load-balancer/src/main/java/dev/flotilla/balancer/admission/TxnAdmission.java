@@ -4,8 +4,8 @@ import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.operation.CommandOperation;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

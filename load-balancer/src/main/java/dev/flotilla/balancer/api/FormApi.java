@@ -15,7 +15,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.Writes;
-import dev.flotilla.proto.operation.Conditions;
+import dev.flotilla.common.operation.Conditions;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

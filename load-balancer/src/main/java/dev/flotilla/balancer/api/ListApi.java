@@ -15,8 +15,8 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.scan.MergingScan;
 import dev.flotilla.client.routing.scan.ScanCursor;
-import dev.flotilla.proto.operation.ValueTypes;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.operation.ValueTypes;
+import dev.flotilla.common.range.KeyInterval;
 import java.util.Set;
 
 /**

@@ -2,8 +2,8 @@ package dev.flotilla.balancer.api;
 
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.common.operation.Conditions;
 import dev.flotilla.proto.kv.v1.Condition;
-import dev.flotilla.proto.operation.Conditions;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.regex.Matcher;

@@ -21,7 +21,7 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.scan.RangeDelete;
 import dev.flotilla.client.routing.scan.RangeDelete.Progress;
 import dev.flotilla.client.routing.scan.ScanCursor;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -2,7 +2,7 @@ package dev.flotilla.balancer.cache;
 
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.cache.RollCalls;
-import dev.flotilla.proto.task.Tasks;
+import dev.flotilla.common.task.Tasks;
 import io.netty.channel.EventLoop;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;

@@ -1,7 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.MessageLite;
-import dev.flotilla.admission.Presence;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.access.Privilege;
@@ -12,6 +11,7 @@ import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.balancer.http.CertificateCheck;
 import dev.flotilla.client.routing.TraceParent;
+import dev.flotilla.common.admission.Presence;
 import dev.flotilla.memory.Account;
 import dev.flotilla.proto.etcd.v3.ElectionGrpc;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;

@@ -1,10 +1,10 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.TrackedOperation;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.common.admission.AdmissionQueue;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import java.util.concurrent.CompletableFuture;

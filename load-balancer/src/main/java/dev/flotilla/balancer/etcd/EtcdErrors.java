@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
 import dev.flotilla.client.routing.request.KvAnswer;
-import dev.flotilla.text.Failures;
+import dev.flotilla.common.text.Failures;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.concurrent.CompletionException;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.etcd.MethodTable.UnaryHandler;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.request.MvccAnswer;
-import dev.flotilla.net.ReplyBudget;
+import dev.flotilla.common.net.ReplyBudget;
 import dev.flotilla.proto.etcd.v3.CampaignRequest;
 import dev.flotilla.proto.etcd.v3.CampaignResponse;
 import dev.flotilla.proto.etcd.v3.ElectionGrpc;

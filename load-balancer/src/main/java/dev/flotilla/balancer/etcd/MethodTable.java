@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.net.CallAttributes;
+import dev.flotilla.common.net.CallAttributes;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptors;

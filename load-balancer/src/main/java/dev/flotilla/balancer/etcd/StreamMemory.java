@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
 import dev.flotilla.client.history.TaskLoop;
-import dev.flotilla.net.ReplyBudget;
+import dev.flotilla.common.net.ReplyBudget;
 import io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 

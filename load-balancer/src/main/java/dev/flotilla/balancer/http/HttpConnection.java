@@ -6,8 +6,8 @@ import static dev.flotilla.balancer.http.ClientTimeouts.NANOS_PER_BYTE;
 
 import dev.flotilla.balancer.admission.Caller;
 import dev.flotilla.balancer.http.Routes.Route;
+import dev.flotilla.common.net.Network;
 import dev.flotilla.memory.Holdings;
-import dev.flotilla.net.Network;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;

@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.http;
 
-import dev.flotilla.tls.Credentials;
+import dev.flotilla.common.tls.Credentials;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.http;
 
 import com.google.protobuf.UnsafeByteOperations;
-import dev.flotilla.text.ParserMessages;
+import dev.flotilla.common.text.ParserMessages;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;

@@ -5,7 +5,7 @@ import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.Caller;
-import dev.flotilla.tls.TlsDetector;
+import dev.flotilla.common.tls.TlsDetector;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;

@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.http;
 
-import dev.flotilla.text.Booleans;
-import dev.flotilla.text.Durations;
-import dev.flotilla.text.InvalidValueException;
+import dev.flotilla.common.text.Booleans;
+import dev.flotilla.common.text.Durations;
+import dev.flotilla.common.text.InvalidValueException;
 import java.util.function.Supplier;
 
 /**

@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.http;
 
-import dev.flotilla.admission.Presence;
 import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.Caller;
@@ -8,6 +7,7 @@ import dev.flotilla.balancer.admission.LargeBody;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.client.routing.TraceParent;
+import dev.flotilla.common.admission.Presence;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;

@@ -1,10 +1,10 @@
 package dev.flotilla.balancer.http;
 
 import dev.flotilla.balancer.admission.AdmissionControl;
-import dev.flotilla.net.Listeners;
-import dev.flotilla.net.Network;
-import dev.flotilla.tls.Credentials;
-import dev.flotilla.tls.TlsDetector;
+import dev.flotilla.common.net.Listeners;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.tls.Credentials;
+import dev.flotilla.common.tls.TlsDetector;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;

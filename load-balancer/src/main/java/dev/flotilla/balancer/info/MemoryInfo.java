@@ -2,8 +2,8 @@ package dev.flotilla.balancer.info;
 
 import com.google.protobuf.ByteString;
 import com.sun.management.OperatingSystemMXBean;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.control.quota.QuotaStatus;
-import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.view.RedisKeys;
 import java.lang.management.ManagementFactory;
 import java.util.List;

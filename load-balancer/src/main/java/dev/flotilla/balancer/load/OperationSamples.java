@@ -2,11 +2,11 @@ package dev.flotilla.balancer.load;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.load.LoadTable;
 import dev.flotilla.control.load.LoadTable.Subject;
 import dev.flotilla.control.load.LoadTable.Sums;
 import dev.flotilla.proto.load.v1.LoadKind;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;

@@ -2,8 +2,8 @@ package dev.flotilla.balancer.load;
 
 import static java.util.stream.Collectors.joining;
 
-import dev.flotilla.admission.AdmissionQueue;
-import dev.flotilla.admission.AdmissionQueue.Backlog;
+import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.admission.AdmissionQueue.Backlog;
 import dev.flotilla.control.load.NearlyFullLimits;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;

@@ -9,7 +9,7 @@ import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.client.routing.request.KvService;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Locale;

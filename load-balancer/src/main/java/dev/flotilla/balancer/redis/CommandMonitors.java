@@ -10,7 +10,7 @@ import static dev.flotilla.redis.command.CommandFlag.STALE;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.admission.Permit;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.resp.Reply;

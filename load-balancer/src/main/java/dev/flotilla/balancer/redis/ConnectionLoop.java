@@ -2,7 +2,7 @@ package dev.flotilla.balancer.redis;
 
 import dev.flotilla.balancer.cache.CacheLoop;
 import dev.flotilla.client.routing.cache.RollCalls;
-import dev.flotilla.net.Network;
+import dev.flotilla.common.net.Network;
 import dev.flotilla.redis.runtime.IoLoop;
 import io.netty.channel.EventLoop;
 import io.netty.channel.SingleThreadEventLoop;

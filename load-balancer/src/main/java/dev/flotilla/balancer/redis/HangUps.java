@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.redis;
 
-import dev.flotilla.admission.Demand;
-import dev.flotilla.admission.Presence;
-import dev.flotilla.net.AcceptedSocket;
+import dev.flotilla.common.admission.Demand;
+import dev.flotilla.common.admission.Presence;
+import dev.flotilla.common.net.AcceptedSocket;
 import io.netty.channel.Channel;
 
 /** Tells a client that has timed out from one that sends and closes. */

@@ -1,10 +1,11 @@
 package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.admission.Presence;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.ConnectionBuffers;
 import dev.flotilla.balancer.admission.RequestKind;
+import dev.flotilla.common.admission.Presence;
+import dev.flotilla.common.tls.TlsDetector;
 import dev.flotilla.memory.Holdings;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.memory.ConnectionMemory;
@@ -14,7 +15,6 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.session.PendingCommand;
 import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.redis.view.RedisLimit;
-import dev.flotilla.tls.TlsDetector;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;

@@ -1,10 +1,10 @@
 package dev.flotilla.balancer.sizes;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.RangeOrder;
 import dev.flotilla.proto.kv.v1.FolderSum;
 import dev.flotilla.proto.kv.v1.SizeSums;
 import dev.flotilla.proto.kv.v1.SizedKey;
-import dev.flotilla.range.RangeOrder;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

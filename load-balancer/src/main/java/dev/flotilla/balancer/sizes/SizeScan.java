@@ -2,10 +2,10 @@ package dev.flotilla.balancer.sizes;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.SizeStep;
 import dev.flotilla.proto.kv.v1.SizeSums;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.slot.Slots;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;

@@ -14,7 +14,7 @@ import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;

@@ -3,8 +3,8 @@ package dev.flotilla.balancer.sizes;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
+import dev.flotilla.common.operation.ValueTypes;
 import dev.flotilla.proto.kv.v1.SizedKey;
-import dev.flotilla.proto.operation.ValueTypes;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 

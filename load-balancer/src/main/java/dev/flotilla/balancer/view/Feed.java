@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.view;
 
 import dev.flotilla.balancer.access.Permissions;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.control.cluster.ClusterEvent;
-import dev.flotilla.range.KeyInterval;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;

@@ -2,9 +2,9 @@ package dev.flotilla.balancer.view;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Permissions;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.quota.QuotaStatus;
-import dev.flotilla.range.KeyInterval;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;

@@ -1,10 +1,10 @@
 package dev.flotilla.balancer.watch;
 
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.Caches;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.mvcc.v1.Event;
-import dev.flotilla.range.KeyInterval;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.watch;
 
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.mvcc.v1.Event;
-import dev.flotilla.range.KeyInterval;
 import java.util.List;
 
 /**

@@ -27,7 +27,7 @@ import dev.flotilla.balancer.admission.NoGroups;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.balancer.admission.TestGates;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.testing.Fuzzer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;

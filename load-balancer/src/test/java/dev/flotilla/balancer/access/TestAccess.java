@@ -1,12 +1,12 @@
 package dev.flotilla.balancer.access;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
 import dev.flotilla.proto.access.v1.Level;
 import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.access.v1.User;
-import dev.flotilla.range.KeyInterval;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;

@@ -2,9 +2,9 @@ package dev.flotilla.balancer.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.memory.MemoryPlan;
-import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.proto.operation.ValueLimits;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.util.concurrent.EventExecutor;

@@ -1,9 +1,9 @@
 package dev.flotilla.balancer.admission;
 
-import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.common.admission.AdmissionQueue;
 import dev.flotilla.memory.Account;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

@@ -4,15 +4,15 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.admission.AdmissionQueue;
-import dev.flotilla.admission.Demand;
-import dev.flotilla.admission.Ticket;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.admission.Demand;
+import dev.flotilla.common.admission.Ticket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;

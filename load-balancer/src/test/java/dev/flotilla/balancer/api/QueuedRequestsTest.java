@@ -3,7 +3,6 @@ package dev.flotilla.balancer.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.admission.Presence;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.TestGates;
@@ -11,6 +10,7 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.admission.Presence;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

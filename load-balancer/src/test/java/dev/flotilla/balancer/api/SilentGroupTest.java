@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.admission.AdmissionControl;
@@ -14,7 +13,8 @@ import dev.flotilla.balancer.http.Routes;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.TestConnection;
 import dev.flotilla.client.routing.request.KvAnswer;
-import dev.flotilla.slot.Slots;
+import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.slot.Slots;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.ArrayDeque;

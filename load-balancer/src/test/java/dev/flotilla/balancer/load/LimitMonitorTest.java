@@ -2,11 +2,11 @@ package dev.flotilla.balancer.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.admission.AdmissionQueue;
-import dev.flotilla.admission.Demand;
-import dev.flotilla.admission.Presence;
-import dev.flotilla.admission.QueuedTicket;
 import dev.flotilla.balancer.load.LimitMonitor.Kind;
+import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.admission.Demand;
+import dev.flotilla.common.admission.Presence;
+import dev.flotilla.common.admission.QueuedTicket;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.cluster.Finding;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.balancer.etcd.LocalKeyspace;
 import dev.flotilla.balancer.membership.TestBalancers.Instance;
 import dev.flotilla.client.routing.request.MvccRequest;
-import dev.flotilla.proto.level.Levels;
+import dev.flotilla.common.level.Levels;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;

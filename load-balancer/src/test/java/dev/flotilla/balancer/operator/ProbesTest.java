@@ -15,7 +15,7 @@ import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
-import dev.flotilla.slot.Slots;
+import dev.flotilla.common.slot.Slots;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.flotilla.balancer.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;

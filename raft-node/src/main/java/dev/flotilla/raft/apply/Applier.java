@@ -1,9 +1,9 @@
 package dev.flotilla.raft.apply;
 
+import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.client.v1.ErrorCode;
-import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.core.Entry;
 import dev.flotilla.raft.env.Clock;

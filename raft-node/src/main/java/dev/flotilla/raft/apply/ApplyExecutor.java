@@ -1,6 +1,6 @@
 package dev.flotilla.raft.apply;
 
-import dev.flotilla.proto.task.NodeBudget;
+import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.env.Clock;
 import java.util.List;

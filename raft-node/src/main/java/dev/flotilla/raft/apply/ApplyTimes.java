@@ -1,8 +1,8 @@
 package dev.flotilla.raft.apply;
 
 import com.google.protobuf.UnsafeByteOperations;
-import dev.flotilla.proto.task.BackgroundKind;
-import dev.flotilla.proto.task.NodeBudget;
+import dev.flotilla.common.task.BackgroundKind;
+import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.raft.DurationStat;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.request.ClientCall;

@@ -1,8 +1,8 @@
 package dev.flotilla.raft.apply;
 
+import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
-import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.env.Clock;
 import java.util.ArrayList;

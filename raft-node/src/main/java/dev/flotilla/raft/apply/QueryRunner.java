@@ -1,10 +1,10 @@
 package dev.flotilla.raft.apply;
 
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
-import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.request.ClientCall;
 import dev.flotilla.raft.request.ReplyOutbox;

@@ -1,6 +1,6 @@
 package dev.flotilla.raft.apply;
 
-import dev.flotilla.proto.task.NodeBudget;
+import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.Disk;

@@ -1,6 +1,6 @@
 package dev.flotilla.raft.apply;
 
-import dev.flotilla.proto.task.BackgroundKind;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.raft.GroupMetrics;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.StateMachine;

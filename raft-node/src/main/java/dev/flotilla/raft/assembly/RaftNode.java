@@ -1,12 +1,12 @@
 package dev.flotilla.raft.assembly;
 
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
-import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.FatalHandler;
 import dev.flotilla.raft.NodeEnvironment;

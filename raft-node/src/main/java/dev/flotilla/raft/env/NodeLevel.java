@@ -1,6 +1,6 @@
 package dev.flotilla.raft.env;
 
-import dev.flotilla.proto.level.Levels;
+import dev.flotilla.common.level.Levels;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 

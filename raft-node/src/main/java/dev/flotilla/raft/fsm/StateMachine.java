@@ -1,7 +1,7 @@
 package dev.flotilla.raft.fsm;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.task.BackgroundKind;
+import dev.flotilla.common.task.BackgroundKind;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

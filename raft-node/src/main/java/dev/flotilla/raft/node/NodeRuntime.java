@@ -1,5 +1,7 @@
 package dev.flotilla.raft.node;
 
+import dev.flotilla.common.audit.MassDeletions;
+import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.EventKind;
 import dev.flotilla.proto.admin.v1.MassDeletion;
@@ -7,11 +9,9 @@ import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
-import dev.flotilla.proto.audit.MassDeletions;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
-import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.BackupHandler;
 import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.FatalHandler;

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.node;
 
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.admin.v1.BackgroundStatus;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.MembershipStatus;
@@ -7,7 +8,6 @@ import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.PeerProgress;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
-import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.GroupMetrics;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.CoreStatus;

@@ -1,11 +1,11 @@
 package dev.flotilla.raft.replica;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.LeaderHint;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
-import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.GroupMetrics;
 import dev.flotilla.raft.apply.ApplierWork;
 import dev.flotilla.raft.apply.StateMachineHandle;

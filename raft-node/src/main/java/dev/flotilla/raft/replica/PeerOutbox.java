@@ -1,7 +1,7 @@
 package dev.flotilla.raft.replica;
 
+import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.proto.raft.v1.MessageBatch;
-import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.core.Effect;
 import dev.flotilla.raft.core.Entry;
 import dev.flotilla.raft.core.Message;

@@ -1,7 +1,7 @@
 package dev.flotilla.raft.replica;
 
+import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.proto.raft.v1.MessageBatch;
-import dev.flotilla.proto.task.NodeBudget;
 import java.util.List;
 
 /**

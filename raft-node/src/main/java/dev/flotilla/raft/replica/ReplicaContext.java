@@ -1,6 +1,6 @@
 package dev.flotilla.raft.replica;
 
-import dev.flotilla.proto.task.NodeBudget;
+import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.NodeEvents;
 import dev.flotilla.raft.NodeMetrics;

@@ -2,7 +2,7 @@ package dev.flotilla.raft.replica;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.flotilla.proto.task.BackgroundKind;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.raft.apply.StateMachineHandle;
 import dev.flotilla.raft.core.Input;
 import dev.flotilla.raft.request.CommandFrame;

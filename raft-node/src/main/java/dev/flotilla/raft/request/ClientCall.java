@@ -1,10 +1,10 @@
 package dev.flotilla.raft.request;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
-import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.fsm.StateMachine;
 import java.util.List;

@@ -2,14 +2,14 @@ package dev.flotilla.raft.snapshot;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.flotilla.net.Backoff;
+import dev.flotilla.common.net.Backoff;
+import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.SnapshotChunk;
 import dev.flotilla.proto.raft.v1.SnapshotFile;
 import dev.flotilla.proto.raft.v1.SnapshotManifest;
 import dev.flotilla.proto.raft.v1.SnapshotOffer;
 import dev.flotilla.proto.raft.v1.SnapshotProgress;
-import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.core.flow.WanCongestionWindow;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;

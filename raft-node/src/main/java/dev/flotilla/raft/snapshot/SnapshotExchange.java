@@ -1,11 +1,11 @@
 package dev.flotilla.raft.snapshot;
 
+import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.SnapshotManifest;
 import dev.flotilla.proto.raft.v1.SnapshotOffer;
 import dev.flotilla.proto.raft.v1.SnapshotProgress;
 import dev.flotilla.proto.raft.v1.SnapshotStatus;
-import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.env.Disk;

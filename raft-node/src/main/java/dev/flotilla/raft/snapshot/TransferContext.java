@@ -1,8 +1,8 @@
 package dev.flotilla.raft.snapshot;
 
+import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.SnapshotProgress;
-import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.Transport;
 import java.util.function.LongSupplier;

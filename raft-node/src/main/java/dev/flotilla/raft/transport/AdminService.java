@@ -1,6 +1,11 @@
 package dev.flotilla.raft.transport;
 
-import dev.flotilla.net.CallAttributes;
+import dev.flotilla.common.audit.DeletionLogLimiter;
+import dev.flotilla.common.audit.MassDeletions;
+import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.net.CallAttributes;
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.task.Tasks;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.BootstrapReply;
 import dev.flotilla.proto.admin.v1.BootstrapRequest;
@@ -15,14 +20,9 @@ import dev.flotilla.proto.admin.v1.RecordDeletionReply;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
-import dev.flotilla.proto.audit.DeletionLogLimiter;
-import dev.flotilla.proto.audit.MassDeletions;
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.AdminAudit;
 import dev.flotilla.raft.NodeHandler;
 import dev.flotilla.raft.env.NodeLevel;
-import dev.flotilla.range.KeyInterval;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;

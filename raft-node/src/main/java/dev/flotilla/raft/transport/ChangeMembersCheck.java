@@ -1,6 +1,6 @@
 package dev.flotilla.raft.transport;
 
-import dev.flotilla.net.NodeAddress;
+import dev.flotilla.common.net.NodeAddress;
 import dev.flotilla.proto.admin.v1.AddMember;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.raft.core.Member;

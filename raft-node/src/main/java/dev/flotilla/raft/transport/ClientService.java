@@ -1,7 +1,7 @@
 package dev.flotilla.raft.transport;
 
-import dev.flotilla.net.CallAttributes;
-import dev.flotilla.net.Network;
+import dev.flotilla.common.net.CallAttributes;
+import dev.flotilla.common.net.Network;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.client.v1.ErrorCode;

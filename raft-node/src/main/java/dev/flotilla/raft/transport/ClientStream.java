@@ -1,7 +1,7 @@
 package dev.flotilla.raft.transport;
 
-import dev.flotilla.net.Network;
-import dev.flotilla.net.ReplyBudget;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.ReplyBudget;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.ReplyBatch;
 import dev.flotilla.raft.ClientChannel;

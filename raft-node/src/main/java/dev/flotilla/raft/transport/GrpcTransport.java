@@ -1,8 +1,8 @@
 package dev.flotilla.raft.transport;
 
 import com.google.protobuf.MessageLite;
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeAddress;
 import dev.flotilla.proto.admin.v1.MemoryAccount;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.MessageBatch;

@@ -1,6 +1,6 @@
 package dev.flotilla.raft.transport;
 
-import dev.flotilla.proto.level.Levels;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.proto.raft.v1.Hello;
 import dev.flotilla.raft.env.NodeLevel;
 import java.io.IOException;

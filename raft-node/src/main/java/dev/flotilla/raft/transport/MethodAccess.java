@@ -1,14 +1,16 @@
 package dev.flotilla.raft.transport;
 
-import static dev.flotilla.tls.CertificateIdentity.Role.ADMIN;
-import static dev.flotilla.tls.CertificateIdentity.Role.BACKUP;
-import static dev.flotilla.tls.CertificateIdentity.Role.BALANCER;
-import static dev.flotilla.tls.CertificateIdentity.Role.CLIENT;
-import static dev.flotilla.tls.CertificateIdentity.Role.MONITOR;
-import static dev.flotilla.tls.CertificateIdentity.Role.NODE;
+import static dev.flotilla.common.tls.CertificateIdentity.Role.ADMIN;
+import static dev.flotilla.common.tls.CertificateIdentity.Role.BACKUP;
+import static dev.flotilla.common.tls.CertificateIdentity.Role.BALANCER;
+import static dev.flotilla.common.tls.CertificateIdentity.Role.CLIENT;
+import static dev.flotilla.common.tls.CertificateIdentity.Role.MONITOR;
+import static dev.flotilla.common.tls.CertificateIdentity.Role.NODE;
 
-import dev.flotilla.net.CallAttributes;
-import dev.flotilla.net.LocalCaller;
+import dev.flotilla.common.net.CallAttributes;
+import dev.flotilla.common.net.LocalCaller;
+import dev.flotilla.common.tls.CertificateIdentity;
+import dev.flotilla.common.tls.CertificateIdentity.Role;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.client.v1.AuthenticationGrpc;
@@ -21,8 +23,6 @@ import dev.flotilla.proto.recovery.v1.RecoveryGrpc;
 import dev.flotilla.proto.restore.v1.RestoreGrpc;
 import dev.flotilla.proto.source.v1.BackupSourceGrpc;
 import dev.flotilla.proto.source.v1.CutsGrpc;
-import dev.flotilla.tls.CertificateIdentity;
-import dev.flotilla.tls.CertificateIdentity.Role;
 import io.grpc.Attributes;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Grpc;

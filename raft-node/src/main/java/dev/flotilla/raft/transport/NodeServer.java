@@ -1,8 +1,8 @@
 package dev.flotilla.raft.transport;
 
-import dev.flotilla.net.CallAttributes;
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
+import dev.flotilla.common.net.CallAttributes;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeAddress;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.raft.NodeHandler;
 import dev.flotilla.raft.env.SystemError;

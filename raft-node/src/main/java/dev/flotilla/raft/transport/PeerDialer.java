@@ -1,9 +1,9 @@
 package dev.flotilla.raft.transport;
 
 import com.google.protobuf.MessageLite;
-import dev.flotilla.net.Backoff;
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
+import dev.flotilla.common.net.Backoff;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeAddress;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;

@@ -1,7 +1,7 @@
 package dev.flotilla.raft.transport;
 
-import dev.flotilla.net.Network;
-import dev.flotilla.proto.link.RoundTrip;
+import dev.flotilla.common.link.RoundTrip;
+import dev.flotilla.common.net.Network;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;

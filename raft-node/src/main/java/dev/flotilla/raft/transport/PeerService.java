@@ -1,8 +1,8 @@
 package dev.flotilla.raft.transport;
 
 import com.google.protobuf.MessageLite;
-import dev.flotilla.net.CallAttributes;
-import dev.flotilla.net.Network;
+import dev.flotilla.common.net.CallAttributes;
+import dev.flotilla.common.net.Network;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.Hello;
 import dev.flotilla.proto.raft.v1.MessageBatch;

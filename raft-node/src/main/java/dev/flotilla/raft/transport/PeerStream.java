@@ -1,7 +1,7 @@
 package dev.flotilla.raft.transport;
 
 import com.google.protobuf.MessageLite;
-import dev.flotilla.net.Network;
+import dev.flotilla.common.net.Network;
 import dev.flotilla.raft.env.NodeMemory;
 import dev.flotilla.raft.env.NodeMemory.Account;
 import io.grpc.Status;

@@ -1,10 +1,10 @@
 package dev.flotilla.raft.transport;
 
+import dev.flotilla.common.task.Tasks;
 import dev.flotilla.proto.admin.v1.BalancerStatus;
 import dev.flotilla.proto.admin.v1.Program;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.health.v1.FailingTask;
-import dev.flotilla.proto.task.Tasks;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;

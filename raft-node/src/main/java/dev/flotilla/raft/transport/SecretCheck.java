@@ -1,15 +1,15 @@
 package dev.flotilla.raft.transport;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.net.CallAttributes;
-import dev.flotilla.net.ClusterSecret;
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
+import dev.flotilla.common.net.CallAttributes;
+import dev.flotilla.common.net.ClusterSecret;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeAddress;
+import dev.flotilla.common.tls.CertificateIdentity.Role;
 import dev.flotilla.proto.client.v1.AuthenticationGrpc;
 import dev.flotilla.proto.client.v1.ChallengeReply;
 import dev.flotilla.proto.client.v1.ChallengeRequest;
 import dev.flotilla.proto.raft.v1.PeerGrpc;
-import dev.flotilla.tls.CertificateIdentity.Role;
 import io.grpc.Attributes;
 import io.grpc.BindableService;
 import io.grpc.Context;

@@ -2,7 +2,7 @@ package dev.flotilla.raft.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.proto.task.NodeBudget;
+import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.SnapshotMeta;

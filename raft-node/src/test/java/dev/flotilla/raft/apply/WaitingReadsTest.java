@@ -3,9 +3,9 @@ package dev.flotilla.raft.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Reply;
-import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.GroupMetrics;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.core.Entry;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.flotilla.proto.level.Levels;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.testing.Fuzzer;
 import java.io.IOException;
 import java.nio.ByteBuffer;

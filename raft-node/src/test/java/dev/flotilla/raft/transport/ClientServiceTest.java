@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.net.CallAttributes;
-import dev.flotilla.net.Network;
+import dev.flotilla.common.net.CallAttributes;
+import dev.flotilla.common.net.Network;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.client.v1.ErrorCode;

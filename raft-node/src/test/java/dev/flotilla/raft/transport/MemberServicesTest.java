@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeAddress;
 import dev.flotilla.proto.admin.v1.AddMember;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;

@@ -2,11 +2,11 @@ package dev.flotilla.raft.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.tls.CertificateIdentity;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.control.v1.ControlGrpc;
 import dev.flotilla.proto.load.v1.LoadBoardsGrpc;
-import dev.flotilla.tls.CertificateIdentity;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;

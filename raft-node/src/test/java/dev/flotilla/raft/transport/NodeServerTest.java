@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.connection.NodeClient;
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeAddress;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.StatusRequest;

@@ -2,7 +2,7 @@ package dev.flotilla.raft.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.net.Network;
+import dev.flotilla.common.net.Network;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;

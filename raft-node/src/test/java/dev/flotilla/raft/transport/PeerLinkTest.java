@@ -2,7 +2,7 @@ package dev.flotilla.raft.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.proto.level.Levels;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.proto.raft.v1.Hello;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.raft.env.NodeMemory;

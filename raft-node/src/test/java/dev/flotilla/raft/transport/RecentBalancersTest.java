@@ -2,11 +2,11 @@ package dev.flotilla.raft.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.proto.admin.v1.BalancerStatus;
 import dev.flotilla.proto.admin.v1.Program;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.health.v1.FailingTask;
-import dev.flotilla.proto.level.Levels;
 import org.junit.jupiter.api.Test;
 
 final class RecentBalancersTest {

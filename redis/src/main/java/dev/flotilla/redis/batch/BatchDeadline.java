@@ -1,10 +1,10 @@
 package dev.flotilla.redis.batch;
 
-import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.client.routing.request.KvService;
-import dev.flotilla.net.Backoff;
+import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.net.Backoff;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import java.util.BitSet;
 import java.util.concurrent.TimeUnit;

@@ -1,8 +1,8 @@
 package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.proto.size.KeyBytes;
+import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.size.KeyBytes;
 import dev.flotilla.redis.job.ExecutionTier;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobSource;

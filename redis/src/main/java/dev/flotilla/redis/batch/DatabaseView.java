@@ -1,7 +1,7 @@
 package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.redis.command.PlainSet;
 import dev.flotilla.redis.job.ExecutionTier;
 import dev.flotilla.redis.job.Job;

@@ -1,7 +1,7 @@
 package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobResult;

@@ -1,9 +1,9 @@
 package dev.flotilla.redis.batch;
 
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import java.util.List;
 import java.util.Map;

@@ -1,19 +1,19 @@
 package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.size.KeyBytes;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.StoredPart;
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.proto.size.KeyBytes;
 import dev.flotilla.redis.large.LargeAttempt;
 import dev.flotilla.redis.pubsub.MessageLog;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.LimitExceeded;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -2,7 +2,8 @@ package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.LatencyPhase;
-import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.redis.batch.FullQuotas.QuotaState;
 import dev.flotilla.redis.job.ExecutionTier;
 import dev.flotilla.redis.job.Job;
@@ -15,7 +16,6 @@ import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.view.LimitExceeded;
-import dev.flotilla.slot.Slots;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

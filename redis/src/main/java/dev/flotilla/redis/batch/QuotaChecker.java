@@ -1,9 +1,9 @@
 package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.operation.QuotaLimits;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.proto.operation.QuotaLimits;
 import dev.flotilla.redis.batch.FullQuotas.QuotaState;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;

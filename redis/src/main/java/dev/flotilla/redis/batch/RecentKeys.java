@@ -1,7 +1,7 @@
 package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.slot.KeyHash;
+import dev.flotilla.common.slot.KeyHash;
 import java.util.concurrent.TimeUnit;
 
 /** Detects keys that are written in quick succession. A hash collision makes it forget a key. */

@@ -3,7 +3,7 @@ package dev.flotilla.redis.batch;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.cache.CachedRecord;
 import dev.flotilla.client.routing.cache.RollCalls;
-import dev.flotilla.proto.expiry.FieldExpiry;
+import dev.flotilla.common.expiry.FieldExpiry;
 import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.RedisKeys;

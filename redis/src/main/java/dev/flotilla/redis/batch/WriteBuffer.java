@@ -1,8 +1,8 @@
 package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.memory.JobMemory;
 import dev.flotilla.redis.pubsub.MessageLog;
 import dev.flotilla.redis.view.Item;

@@ -2,13 +2,13 @@ package dev.flotilla.redis.dump;
 
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.operation.Conditions;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Put;
-import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.redis.tree.StoredCollection;
 import java.io.UncheckedIOException;
 import java.util.Iterator;

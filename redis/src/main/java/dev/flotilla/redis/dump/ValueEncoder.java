@@ -1,8 +1,8 @@
 package dev.flotilla.redis.dump;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.proto.kv.v1.PartEdit;
-import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.view.Item;

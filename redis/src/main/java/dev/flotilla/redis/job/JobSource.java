@@ -1,7 +1,7 @@
 package dev.flotilla.redis.job;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.admission.Presence;
+import dev.flotilla.common.admission.Presence;
 
 /**
  * The per-connection state of the {@linkplain dev.flotilla.redis.lane lanes}. They may run on a

@@ -1,7 +1,7 @@
 package dev.flotilla.redis.keys;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.redis.view.DatabaseKeys;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,9 +1,9 @@
 package dev.flotilla.redis.lane;
 
-import dev.flotilla.admission.AdmissionQueue;
-import dev.flotilla.admission.Demand;
-import dev.flotilla.admission.Presence;
-import dev.flotilla.admission.QueuedTicket;
+import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.admission.Demand;
+import dev.flotilla.common.admission.Presence;
+import dev.flotilla.common.admission.QueuedTicket;
 import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.job.Assignment;
 import dev.flotilla.redis.job.Job;

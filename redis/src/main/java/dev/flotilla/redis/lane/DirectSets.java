@@ -1,14 +1,14 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.admission.Demand;
-import dev.flotilla.admission.Ticket;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.admission.Demand;
+import dev.flotilla.common.admission.Ticket;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.redis.batch.BatchContext;

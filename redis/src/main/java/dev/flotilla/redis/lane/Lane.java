@@ -1,8 +1,8 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.admission.Demand;
 import dev.flotilla.client.routing.cache.Lookup;
+import dev.flotilla.common.admission.Demand;
 import dev.flotilla.redis.job.Assignment;
 import dev.flotilla.redis.job.Job;
 import java.util.ArrayDeque;

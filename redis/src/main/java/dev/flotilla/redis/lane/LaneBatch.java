@@ -1,8 +1,8 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.admission.Ticket;
 import dev.flotilla.client.routing.LatencyPhase;
+import dev.flotilla.common.admission.Ticket;
 import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.batch.BatchDeadline;
 import dev.flotilla.redis.batch.CommitSizing;

@@ -1,10 +1,10 @@
 package dev.flotilla.redis.lane;
 
-import dev.flotilla.admission.AdmissionQueue;
-import dev.flotilla.admission.Presence;
-import dev.flotilla.admission.QueuedTicket.Refusal;
-import dev.flotilla.admission.Ticket;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.admission.Presence;
+import dev.flotilla.common.admission.QueuedTicket.Refusal;
+import dev.flotilla.common.admission.Ticket;
 import dev.flotilla.memory.Account;
 import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.batch.BatchDeadline;

@@ -1,7 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.admission.Demand;
+import dev.flotilla.common.admission.Demand;
 import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.job.Assignment;
 import dev.flotilla.redis.job.Job;

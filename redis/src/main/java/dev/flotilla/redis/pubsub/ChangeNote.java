@@ -1,7 +1,7 @@
 package dev.flotilla.redis.pubsub;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.redis.view.KeyEvent;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,16 +1,16 @@
 package dev.flotilla.redis.pubsub;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.mvcc.v1.Event;
-import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.syntax.PackedStrings;
 import dev.flotilla.redis.tree.StoredString;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.LimitExceeded;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;

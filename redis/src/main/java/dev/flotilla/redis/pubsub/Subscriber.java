@@ -1,9 +1,9 @@
 package dev.flotilla.redis.pubsub;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPool;
-import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.Broadcast;

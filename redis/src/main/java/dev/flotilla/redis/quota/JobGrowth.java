@@ -1,9 +1,9 @@
 package dev.flotilla.redis.quota;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.QuotaRules;
+import dev.flotilla.common.size.KeyBytes;
 import dev.flotilla.proto.kv.v1.QuotaGrowth;
-import dev.flotilla.proto.operation.QuotaRules;
-import dev.flotilla.proto.size.KeyBytes;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.tree.StoredCollection;

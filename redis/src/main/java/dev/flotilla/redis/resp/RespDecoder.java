@@ -2,7 +2,7 @@ package dev.flotilla.redis.resp;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.common.operation.ValueLimits;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

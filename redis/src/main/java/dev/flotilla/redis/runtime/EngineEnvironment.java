@@ -1,7 +1,7 @@
 package dev.flotilla.redis.runtime;
 
-import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.admission.AdmissionQueue;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.concurrent.Executor;

@@ -1,7 +1,7 @@
 package dev.flotilla.redis.session;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;

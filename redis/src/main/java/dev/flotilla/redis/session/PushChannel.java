@@ -1,7 +1,7 @@
 package dev.flotilla.redis.session;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Broadcast;
 import dev.flotilla.redis.resp.Reply;

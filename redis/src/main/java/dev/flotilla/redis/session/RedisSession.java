@@ -1,6 +1,6 @@
 package dev.flotilla.redis.session;
 
-import dev.flotilla.admission.Presence;
+import dev.flotilla.common.admission.Presence;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.job.JobSource;

@@ -1,6 +1,6 @@
 package dev.flotilla.redis.tracking;
 
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.redis.resp.Broadcast;
 
 /** A connection that receives CLIENT TRACKING invalidations, its own or redirected ones. */

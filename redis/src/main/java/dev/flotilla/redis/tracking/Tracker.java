@@ -1,7 +1,7 @@
 package dev.flotilla.redis.tracking;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.redis.resp.Broadcast;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.RedisKeys;

@@ -1,7 +1,7 @@
 package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.expiry.FieldExpiry;
+import dev.flotilla.common.expiry.FieldExpiry;
 import dev.flotilla.redis.view.CommandContext;
 import java.util.List;
 import java.util.Objects;

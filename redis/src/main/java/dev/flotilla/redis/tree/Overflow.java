@@ -2,8 +2,8 @@ package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyView;
 import java.nio.ByteBuffer;

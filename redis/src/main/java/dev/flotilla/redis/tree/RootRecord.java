@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.flotilla.proto.expiry.FieldExpiry;
+import dev.flotilla.common.expiry.FieldExpiry;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyType;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;

@@ -1,7 +1,7 @@
 package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import java.util.List;

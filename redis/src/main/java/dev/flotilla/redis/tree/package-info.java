@@ -74,7 +74,7 @@
  * <h2>Expiring hash fields</h2>
  *
  * A hash keeps the fields that have a deadline (expiration time) in two auxiliary trees instead of
- * its first tree. Its root is then preceded by a {@link dev.flotilla.proto.expiry.FieldExpiry}
+ * its first tree. Its root is then preceded by a {@link dev.flotilla.common.expiry.FieldExpiry}
  * header, and {@code last-number} is 0. When both trees are empty, they and that header are
  * omitted.
  *
@@ -108,7 +108,7 @@
  *
  * <h2>Changing the format</h2>
  *
- * {@link dev.flotilla.proto.size.KeyBytes} also parses roots, for the nodes' size accounting.
+ * {@link dev.flotilla.common.size.KeyBytes} also parses roots, for the nodes' size accounting.
  *
  * <p>Anything that this format does not describe is rejected with an error, and the command changes
  * nothing. That includes a different first byte, extra bytes anywhere, and an unknown type. The

@@ -1,7 +1,7 @@
 package dev.flotilla.redis.view;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.expiry.FieldExpiry;
+import dev.flotilla.common.expiry.FieldExpiry;
 import dev.flotilla.proto.kv.v1.ValueType;
 import org.jspecify.annotations.Nullable;
 

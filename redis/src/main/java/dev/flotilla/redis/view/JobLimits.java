@@ -1,6 +1,6 @@
 package dev.flotilla.redis.view;
 
-import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.common.operation.TxnLimits;
 
 /**
  * The memory limits of one job (a command, a MULTI or a script). A job starts with the {@link

@@ -1,7 +1,7 @@
 package dev.flotilla.redis.view;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import java.util.List;
 
 /**

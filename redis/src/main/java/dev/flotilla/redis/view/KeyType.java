@@ -5,8 +5,8 @@ import static dev.flotilla.redis.view.TreeSchema.Length.NONE;
 import static dev.flotilla.redis.view.TreeSchema.Length.atLeast;
 import static dev.flotilla.redis.view.TreeSchema.Length.exactly;
 
+import dev.flotilla.common.operation.ValueTypes;
 import dev.flotilla.proto.kv.v1.ValueType;
-import dev.flotilla.proto.operation.ValueTypes;
 import dev.flotilla.redis.view.TreeSchema.Length;
 import dev.flotilla.redis.view.TreeSchema.Order;
 import java.util.List;

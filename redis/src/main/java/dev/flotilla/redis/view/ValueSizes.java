@@ -1,6 +1,6 @@
 package dev.flotilla.redis.view;
 
-import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.common.operation.ValueLimits;
 
 /**
  * The sizes that decide how a string, an element or a message is stored. A <i>large value</i>

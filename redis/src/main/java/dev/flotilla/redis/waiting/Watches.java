@@ -4,7 +4,7 @@ import dev.flotilla.client.history.EventFilter;
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.history.KeyWatches;
 import dev.flotilla.client.routing.WatchPosition;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import java.util.Optional;
 
 /**

@@ -3,7 +3,7 @@ package dev.flotilla.redis.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.redis.tree.PageCache;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -9,9 +9,9 @@ import static dev.flotilla.redis.resp.Reply.integer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.PartEdit;
-import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;

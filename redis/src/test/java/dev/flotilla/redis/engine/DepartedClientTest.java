@@ -6,7 +6,7 @@ import static dev.flotilla.redis.resp.Reply.bulk;
 import static dev.flotilla.redis.resp.Reply.integer;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.admission.Presence;
+import dev.flotilla.common.admission.Presence;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;

@@ -3,10 +3,10 @@ package dev.flotilla.redis.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.LargeJobOptions;
-import dev.flotilla.slot.Slots;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

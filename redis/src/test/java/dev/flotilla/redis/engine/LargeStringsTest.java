@@ -3,9 +3,9 @@ package dev.flotilla.redis.engine;
 import static dev.flotilla.redis.resp.Reply.bulk;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.slot.Slots;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;

@@ -7,7 +7,7 @@ import static dev.flotilla.redis.resp.Reply.bulk;
 import static dev.flotilla.redis.resp.Reply.integer;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;

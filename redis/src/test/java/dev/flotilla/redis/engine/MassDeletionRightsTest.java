@@ -3,7 +3,7 @@ package dev.flotilla.redis.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;

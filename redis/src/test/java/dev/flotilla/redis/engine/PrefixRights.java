@@ -1,7 +1,7 @@
 package dev.flotilla.redis.engine;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.redis.view.KeyPermissions;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,7 +1,6 @@
 package dev.flotilla.redis.engine;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.client.coordinator.Coordinator;
 import dev.flotilla.client.history.DirectFeeds;
 import dev.flotilla.client.history.KeyWatches;
@@ -13,11 +12,12 @@ import dev.flotilla.client.routing.cache.CacheEvents;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.client.routing.call.RouterEvents;
+import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.operation.ValueLimits;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool;
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.proto.operation.ValueLimits;
-import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;

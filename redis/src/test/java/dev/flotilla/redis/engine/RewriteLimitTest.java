@@ -2,7 +2,7 @@ package dev.flotilla.redis.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.redis.resp.Reply;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -5,8 +5,8 @@ import static dev.flotilla.redis.resp.Reply.integer;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.admission.Presence;
-import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.common.admission.Presence;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Balancer;
 import dev.flotilla.redis.engine.RedisFixture.Client;

@@ -3,7 +3,7 @@ package dev.flotilla.redis.hash;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.expiry.FieldExpiry;
+import dev.flotilla.common.expiry.FieldExpiry;
 import dev.flotilla.redis.engine.MemoryGroups;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.engine.ReplyText;

@@ -3,10 +3,10 @@ package dev.flotilla.redis.lua;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool;
-import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.engine.RedisFixture;

@@ -2,11 +2,11 @@ package dev.flotilla.redis.pubsub;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.redis.engine.MemoryGroups;
 import dev.flotilla.redis.engine.PrefixRights;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.engine.ReplyText;
-import dev.flotilla.slot.Slots;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,10 +2,11 @@ package dev.flotilla.server.backup;
 
 import static dev.flotilla.server.backup.GrpcResponses.respond;
 
+import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.admin.v1.BackupAction;
 import dev.flotilla.proto.admin.v1.NodeEvent;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.source.v1.BackupSourceGrpc;
 import dev.flotilla.proto.source.v1.CheckpointId;
 import dev.flotilla.proto.source.v1.Cut;
@@ -20,7 +21,6 @@ import dev.flotilla.proto.source.v1.ReadRecordRequest;
 import dev.flotilla.proto.source.v1.RecordReply;
 import dev.flotilla.proto.source.v1.TakeCutRequest;
 import dev.flotilla.proto.source.v1.UpdateRecordRequest;
-import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.NodeHandler;
 import dev.flotilla.raft.backup.PinnedCheckpoints;
 import dev.flotilla.raft.env.Clock;

@@ -1,8 +1,8 @@
 package dev.flotilla.server.backup;
 
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeChannels;
 import dev.flotilla.control.backup.CutCalls;
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeChannels;
 import dev.flotilla.proto.source.v1.CutsGrpc;
 import dev.flotilla.proto.source.v1.HoldReply;
 import dev.flotilla.proto.source.v1.HoldRequest;

@@ -3,6 +3,8 @@ package dev.flotilla.server.backup;
 import static dev.flotilla.server.backup.GrpcResponses.respond;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.common.task.PeriodicTask;
+import dev.flotilla.common.task.Tasks;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
@@ -22,8 +24,6 @@ import dev.flotilla.proto.recovery.v1.ReadCopyRequest;
 import dev.flotilla.proto.recovery.v1.ReadSlotsRequest;
 import dev.flotilla.proto.recovery.v1.RecoveryGrpc;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
-import dev.flotilla.proto.task.PeriodicTask;
-import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.assembly.RaftNode;
 import dev.flotilla.raft.env.Disk;

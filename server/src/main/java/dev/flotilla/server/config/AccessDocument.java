@@ -2,13 +2,13 @@ package dev.flotilla.server.config;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.text.DidYouMean;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
 import dev.flotilla.proto.access.v1.Level;
 import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.access.v1.User;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.text.DidYouMean;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;

@@ -2,9 +2,9 @@ package dev.flotilla.server.config;
 
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.AccessSource;
-import dev.flotilla.proto.task.PeriodicTask;
-import dev.flotilla.proto.task.Tasks;
-import dev.flotilla.text.TextFile;
+import dev.flotilla.common.task.PeriodicTask;
+import dev.flotilla.common.task.Tasks;
+import dev.flotilla.common.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package dev.flotilla.server.config;
 
 import dev.flotilla.balancer.access.AccessRules;
+import dev.flotilla.common.text.Comments;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.Role;
-import dev.flotilla.text.Comments;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -2,12 +2,12 @@ package dev.flotilla.server.config;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.flotilla.client.routing.GroupKind;
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.text.Booleans;
-import dev.flotilla.text.Durations;
-import dev.flotilla.text.Sizes;
-import dev.flotilla.text.TextFile;
-import dev.flotilla.text.Urls;
+import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.text.Booleans;
+import dev.flotilla.common.text.Durations;
+import dev.flotilla.common.text.Sizes;
+import dev.flotilla.common.text.TextFile;
+import dev.flotilla.common.text.Urls;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.NoSuchFileException;

@@ -1,12 +1,12 @@
 package dev.flotilla.server.config;
 
+import dev.flotilla.common.text.Booleans;
+import dev.flotilla.common.text.DidYouMean;
+import dev.flotilla.common.text.Durations;
+import dev.flotilla.common.text.InvalidValueException;
+import dev.flotilla.common.text.Sizes;
+import dev.flotilla.common.text.Urls;
 import dev.flotilla.server.config.ClusterConfig.Endpoint;
-import dev.flotilla.text.Booleans;
-import dev.flotilla.text.DidYouMean;
-import dev.flotilla.text.Durations;
-import dev.flotilla.text.InvalidValueException;
-import dev.flotilla.text.Sizes;
-import dev.flotilla.text.Urls;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.net.URI;

@@ -1,11 +1,11 @@
 package dev.flotilla.server.config;
 
+import dev.flotilla.common.text.DidYouMean;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.ServerException.Reason;
 import dev.flotilla.server.config.ClusterConfig.Balancer;
 import dev.flotilla.server.config.ClusterConfig.Endpoint;
 import dev.flotilla.server.config.ClusterConfig.NamedBalancer;
-import dev.flotilla.text.DidYouMean;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

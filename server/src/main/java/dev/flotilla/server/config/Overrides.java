@@ -1,6 +1,6 @@
 package dev.flotilla.server.config;
 
-import dev.flotilla.text.DidYouMean;
+import dev.flotilla.common.text.DidYouMean;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;

@@ -1,13 +1,13 @@
 package dev.flotilla.server.config;
 
+import dev.flotilla.common.net.ClusterSecret;
+import dev.flotilla.common.text.Failures;
+import dev.flotilla.common.text.ShellWords;
+import dev.flotilla.common.tls.Credentials;
+import dev.flotilla.common.tls.Pem;
 import dev.flotilla.control.cluster.Installation;
-import dev.flotilla.net.ClusterSecret;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.ServerException.Reason;
-import dev.flotilla.text.Failures;
-import dev.flotilla.text.ShellWords;
-import dev.flotilla.tls.Credentials;
-import dev.flotilla.tls.Pem;
 import java.io.IOException;
 import java.nio.file.Files;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package dev.flotilla.server.config;
 
 import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.mvcc.MvccSettings;
-import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.log.WalOptions;

@@ -1,6 +1,6 @@
 package dev.flotilla.server.config;
 
-import dev.flotilla.text.ParserMessages;
+import dev.flotilla.common.text.ParserMessages;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Locale;

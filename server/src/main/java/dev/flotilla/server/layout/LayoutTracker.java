@@ -1,11 +1,11 @@
 package dev.flotilla.server.layout;
 
 import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.common.task.PeriodicTask;
+import dev.flotilla.common.task.Tasks;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
-import dev.flotilla.proto.task.PeriodicTask;
-import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.server.config.ClusterConfig;
 import java.util.Optional;

@@ -2,12 +2,12 @@ package dev.flotilla.server.layout;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.client.meta.MetaTransaction;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.admin.v1.NodeStatus;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.RaiseRevision;

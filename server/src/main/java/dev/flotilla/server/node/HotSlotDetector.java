@@ -1,10 +1,10 @@
 package dev.flotilla.server.node;
 
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.task.PeriodicTask;
 import dev.flotilla.control.cluster.HotSlot;
 import dev.flotilla.kv.SlotSampler;
 import dev.flotilla.proto.health.v1.HotSlotReport;
-import dev.flotilla.proto.task.PeriodicTask;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package dev.flotilla.server.node;
 
-import dev.flotilla.proto.task.Tasks;
+import dev.flotilla.common.task.Tasks;
 import io.netty.channel.epoll.Epoll;
 import io.netty.handler.ssl.OpenSsl;
 import java.io.IOException;

@@ -1,13 +1,13 @@
 package dev.flotilla.server.node;
 
-import dev.flotilla.net.ClusterSecret;
-import dev.flotilla.net.LocalCaller;
+import dev.flotilla.common.net.ClusterSecret;
+import dev.flotilla.common.net.LocalCaller;
+import dev.flotilla.common.tls.CertificateIdentity;
+import dev.flotilla.common.tls.CertificateIdentity.Role;
+import dev.flotilla.common.tls.Credentials;
+import dev.flotilla.common.tls.TlsDetector;
 import dev.flotilla.raft.transport.SecretCheck;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.tls.CertificateIdentity;
-import dev.flotilla.tls.CertificateIdentity.Role;
-import dev.flotilla.tls.Credentials;
-import dev.flotilla.tls.TlsDetector;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import java.util.List;

@@ -1,8 +1,9 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeAddress;
+import dev.flotilla.common.tls.Credentials;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.admin.v1.EventKind;
 import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.proto.control.v1.NodeSpec;
@@ -35,7 +36,6 @@ import dev.flotilla.server.layout.LayoutFile;
 import dev.flotilla.server.layout.LayoutTracker;
 import dev.flotilla.server.layout.MetaRules;
 import dev.flotilla.server.upgrade.NodeDirectory;
-import dev.flotilla.tls.Credentials;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,15 +1,15 @@
 package dev.flotilla.server.node;
 
 import dev.flotilla.balancer.TaskMetrics;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.task.BackgroundKind;
+import dev.flotilla.common.task.NodeBudget;
+import dev.flotilla.common.task.Tasks;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.mvcc.MvccStateMachine;
-import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.MemoryAccount;
-import dev.flotilla.proto.task.BackgroundKind;
-import dev.flotilla.proto.task.NodeBudget;
-import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.GroupMetrics;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.transport.NodeServer;

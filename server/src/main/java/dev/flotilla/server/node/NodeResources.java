@@ -1,5 +1,7 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.task.Tasks;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.LargeValues;
 import dev.flotilla.kv.engine.LockMemory;
@@ -7,8 +9,6 @@ import dev.flotilla.kv.engine.ReadPool;
 import dev.flotilla.kv.engine.RocksDbLibrary;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.kv.engine.TableWriteRate;
-import dev.flotilla.net.Network;
-import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.env.NodeMemory;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;

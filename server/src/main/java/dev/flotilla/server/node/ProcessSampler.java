@@ -1,8 +1,8 @@
 package dev.flotilla.server.node;
 
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.task.PeriodicTask;
 import dev.flotilla.proto.health.v1.ProcessUsage;
-import dev.flotilla.proto.task.PeriodicTask;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;

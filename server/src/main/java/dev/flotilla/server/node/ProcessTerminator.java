@@ -1,8 +1,8 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.common.text.Failures;
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.raft.FatalHandler;
-import dev.flotilla.text.Failures;
-import dev.flotilla.text.OneLine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -1,6 +1,7 @@
 package dev.flotilla.server.node;
 
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.task.PeriodicTask;
 import dev.flotilla.control.NodeCalls;
 import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.control.operations.RefusedChange;
@@ -8,7 +9,6 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
-import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.server.ServerException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

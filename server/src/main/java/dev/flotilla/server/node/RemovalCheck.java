@@ -1,8 +1,8 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.common.net.Network;
 import dev.flotilla.control.cluster.LayoutRefresh;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.net.Network;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;

@@ -1,13 +1,13 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.net.ClusterSecret;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.text.Failures;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.net.ClusterSecret;
-import dev.flotilla.net.Network;
 import dev.flotilla.proto.client.v1.ClusterLayout;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.transport.SecretCheck;
 import dev.flotilla.raft.transport.SecretCheck.Mode;
-import dev.flotilla.text.Failures;
 import java.io.IOException;
 import java.util.Optional;
 import org.slf4j.Logger;

@@ -1,7 +1,7 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.common.tls.Credentials;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.tls.Credentials;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;

@@ -1,6 +1,6 @@
 package dev.flotilla.server.node;
 
-import dev.flotilla.proto.task.Tasks;
+import dev.flotilla.common.task.Tasks;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

@@ -1,10 +1,11 @@
 package dev.flotilla.server.upgrade;
 
+import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.text.Failures;
 import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.kv.engine.RocksDbEngine;
 import dev.flotilla.kv.engine.RocksDbResources;
-import dev.flotilla.net.Network;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.env.NioDisk;
@@ -20,7 +21,6 @@ import dev.flotilla.server.ServerException;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.LayoutFile;
 import dev.flotilla.server.upgrade.format1.Format1Migration;
-import dev.flotilla.text.Failures;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -1,11 +1,11 @@
 package dev.flotilla.server.upgrade;
 
+import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.net.Network;
 import dev.flotilla.control.cluster.GrpcClusterAdmin;
 import dev.flotilla.control.cluster.NodeAnswer;
-import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.StatusRequest;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;

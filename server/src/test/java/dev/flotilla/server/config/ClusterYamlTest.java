@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.client.routing.GroupKind;
-import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.log.WalOptions;

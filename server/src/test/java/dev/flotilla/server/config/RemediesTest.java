@@ -2,11 +2,11 @@ package dev.flotilla.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.net.ConnectFailure;
 import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Finding;
 import dev.flotilla.control.cluster.NodeAnswer;
-import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.proto.admin.v1.MembershipStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.Role;

@@ -2,7 +2,7 @@ package dev.flotilla.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.net.ClusterSecret;
+import dev.flotilla.common.net.ClusterSecret;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

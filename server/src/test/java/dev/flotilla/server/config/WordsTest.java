@@ -2,7 +2,7 @@ package dev.flotilla.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.text.DidYouMean;
+import dev.flotilla.common.text.DidYouMean;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

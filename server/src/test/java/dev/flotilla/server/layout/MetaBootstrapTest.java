@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateChange;
@@ -14,7 +15,6 @@ import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.client.v1.ClusterLevel;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;

@@ -3,6 +3,7 @@ package dev.flotilla.server.layout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.proto.admin.v1.AddMember;
@@ -10,7 +11,6 @@ import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.ReplaceMember;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.control.v1.ReplicaMove;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;

@@ -2,9 +2,9 @@ package dev.flotilla.server.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.admission.AdmissionQueue;
-import dev.flotilla.admission.Demand;
-import dev.flotilla.admission.Ticket;
+import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.admission.Demand;
+import dev.flotilla.common.admission.Ticket;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -3,7 +3,7 @@ package dev.flotilla.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;

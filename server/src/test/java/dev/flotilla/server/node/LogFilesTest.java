@@ -3,8 +3,8 @@ package dev.flotilla.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeAddress;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import io.grpc.ManagedChannel;

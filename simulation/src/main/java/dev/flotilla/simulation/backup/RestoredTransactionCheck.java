@@ -1,6 +1,7 @@
 package dev.flotilla.simulation.backup;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Get;
@@ -15,7 +16,6 @@ import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.Violation;
-import dev.flotilla.slot.Slots;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.IntFunction;

@@ -1,10 +1,10 @@
 package dev.flotilla.simulation.check;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Unfinished;
-import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.NoSpaceException;

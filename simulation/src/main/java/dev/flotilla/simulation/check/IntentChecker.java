@@ -1,6 +1,8 @@
 package dev.flotilla.simulation.check;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Commit;
@@ -11,12 +13,10 @@ import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Snapshot;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.Violation;
-import dev.flotilla.slot.Slots;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

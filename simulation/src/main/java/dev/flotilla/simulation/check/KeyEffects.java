@@ -1,13 +1,13 @@
 package dev.flotilla.simulation.check;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Part;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.slot.Slots;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package dev.flotilla.simulation.check;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.RangeOrder;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.Event;
-import dev.flotilla.range.RangeOrder;
 import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -4,6 +4,8 @@ import static dev.flotilla.simulation.world.Protobufs.oneLine;
 import static dev.flotilla.simulation.world.Protobufs.parse;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.quota.QuotaSteps;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -18,14 +20,12 @@ import dev.flotilla.proto.kv.v1.QuotaCommand;
 import dev.flotilla.proto.kv.v1.QuotaResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.Event;
-import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.simulation.check.KeyHistory.CommandId;
 import dev.flotilla.simulation.check.KeyHistory.Effect;
 import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.Violation;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,10 +1,10 @@
 package dev.flotilla.simulation.check;
 
+import dev.flotilla.common.text.Durations;
 import dev.flotilla.control.health.HealthSettings;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.simulation.world.Topology;
-import dev.flotilla.text.Durations;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.stream.Collectors;

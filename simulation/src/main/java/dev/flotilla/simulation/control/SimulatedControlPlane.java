@@ -1,6 +1,7 @@
 package dev.flotilla.simulation.control;
 
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.move.MoveSettings;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.InitialClusterState;
@@ -22,7 +23,6 @@ import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package dev.flotilla.simulation.redis;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.expiry.FieldExpiry;
+import dev.flotilla.common.expiry.FieldExpiry;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;

@@ -2,6 +2,7 @@ package dev.flotilla.simulation.redis;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.redis.view.RedisKeys;
@@ -14,7 +15,6 @@ import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

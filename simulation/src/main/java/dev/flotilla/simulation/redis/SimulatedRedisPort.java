@@ -1,8 +1,6 @@
 package dev.flotilla.simulation.redis;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.admission.AdmissionQueue;
-import dev.flotilla.admission.Presence;
 import dev.flotilla.client.history.DirectFeeds;
 import dev.flotilla.client.history.KeyWatches;
 import dev.flotilla.client.history.TaskLoop;
@@ -10,6 +8,8 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.admission.Presence;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.kv.v1.Command;

@@ -1,9 +1,9 @@
 package dev.flotilla.simulation.workload;
 
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.history.Bank;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.List;

@@ -1,12 +1,12 @@
 package dev.flotilla.simulation.workload;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.simulation.check.KeyHistory;
 import dev.flotilla.simulation.check.SlotOwnership;
 import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.World;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

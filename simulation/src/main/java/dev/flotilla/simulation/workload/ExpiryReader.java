@@ -6,7 +6,7 @@ import dev.flotilla.client.routing.cache.CachedRecord;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.Writes;
-import dev.flotilla.proto.operation.Conditions;
+import dev.flotilla.common.operation.Conditions;
 import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Violation;

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.workload;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.kv.v1.AbortAttempt;
 import dev.flotilla.proto.kv.v1.Attempt;
@@ -12,7 +13,6 @@ import dev.flotilla.simulation.check.TxnChecker;
 import dev.flotilla.simulation.world.Balancer;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.World;
-import dev.flotilla.slot.Slots;
 import java.util.List;
 import java.util.SplittableRandom;
 

@@ -2,6 +2,7 @@ package dev.flotilla.simulation.workload;
 
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.operation.Conditions;
 import dev.flotilla.history.RecordedTransaction.Access;
 import dev.flotilla.history.RecordedTransaction.Append;
 import dev.flotilla.history.RecordedTransaction.Read;
@@ -10,7 +11,6 @@ import dev.flotilla.history.SerializabilityChecker;
 import dev.flotilla.history.TransactionRecorder;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
-import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package dev.flotilla.simulation.workload;
 
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.Writes;
+import dev.flotilla.common.operation.Conditions;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.operation.Conditions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;

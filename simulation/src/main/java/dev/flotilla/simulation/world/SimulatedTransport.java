@@ -2,7 +2,7 @@ package dev.flotilla.simulation.world;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import dev.flotilla.proto.link.RoundTrip;
+import dev.flotilla.common.link.RoundTrip;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.raft.env.Transport;

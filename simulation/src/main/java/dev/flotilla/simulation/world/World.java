@@ -1,6 +1,6 @@
 package dev.flotilla.simulation.world;
 
-import dev.flotilla.proto.level.Levels;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.Role;
 import dev.flotilla.raft.env.Transport;

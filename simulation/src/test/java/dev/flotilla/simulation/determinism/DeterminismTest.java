@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.backup.write.Pruner;
 import dev.flotilla.client.routing.call.Router;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.proto.client.v1.ClusterLayout;
@@ -12,7 +13,6 @@ import dev.flotilla.raft.core.RaftCore;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.simulation.Simulation;
-import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.lang.classfile.ClassModel;
 import java.security.SecureRandom;
@@ -53,9 +53,9 @@ final class DeterminismTest {
           "dev/flotilla/control/",
           "dev/flotilla/backup/",
           "dev/flotilla/redis/",
-          "dev/flotilla/slot/",
-          "dev/flotilla/proto/expiry/",
-          "dev/flotilla/proto/operation/",
+          "dev/flotilla/common/slot/",
+          "dev/flotilla/common/expiry/",
+          "dev/flotilla/common/operation/",
           "dev/flotilla/simulation/",
           "dev/flotilla/history/");
 

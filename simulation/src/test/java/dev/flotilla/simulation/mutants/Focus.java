@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import static dev.flotilla.simulation.mutants.Sketch.Recurrence.every;
 
-import dev.flotilla.net.ReconnectStormRun;
+import dev.flotilla.common.net.ReconnectStormRun;
 import dev.flotilla.simulation.AdminWorkRuns;
 import dev.flotilla.simulation.AdmissionRuns;
 import dev.flotilla.simulation.BackpressureRuns;

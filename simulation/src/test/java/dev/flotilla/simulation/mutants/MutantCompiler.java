@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /** Patches the sources of a mutant and compiles just those against everything else. */
 final class MutantCompiler {
   private static final List<String> MODULES =
-      List.of("raft-node", "kv-fsm", "client", "control", "backup", "redis", "proto");
+      List.of("raft-node", "kv-fsm", "client", "control", "backup", "redis", "common");
 
   private final List<Path> classPath;
   private final JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();

@@ -2,6 +2,7 @@ package dev.flotilla.simulation.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.kv.KvStateMachine;
@@ -12,7 +13,6 @@ import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Reply;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.raft.NodeOptions;

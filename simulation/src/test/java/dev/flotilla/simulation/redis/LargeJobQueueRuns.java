@@ -1,6 +1,6 @@
 package dev.flotilla.simulation.redis;
 
-import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.simulation.world.Violation;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -2,7 +2,7 @@ package dev.flotilla.simulation.redis;
 
 import static dev.flotilla.simulation.BystanderCluster.MILLI;
 
-import dev.flotilla.admission.Presence;
+import dev.flotilla.common.admission.Presence;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.simulation.BystanderCluster;

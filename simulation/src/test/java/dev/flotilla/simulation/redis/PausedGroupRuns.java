@@ -1,8 +1,8 @@
 package dev.flotilla.simulation.redis;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.simulation.world.Violation;
-import dev.flotilla.slot.Slots;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;

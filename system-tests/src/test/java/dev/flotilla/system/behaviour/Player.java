@@ -2,7 +2,7 @@ package dev.flotilla.system.behaviour;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.ClusterNetwork;

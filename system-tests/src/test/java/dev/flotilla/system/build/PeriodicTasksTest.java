@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
  */
 final class PeriodicTasksTest {
   private static final Pattern GENERATED = Pattern.compile(".*/proto/\\w+/v1/.*");
-  private static final String MECHANISM = "dev.flotilla.proto.task.PeriodicTask";
+  private static final String MECHANISM = "dev.flotilla.common.task.PeriodicTask";
 
   private static final Pattern PERIOD =
       Pattern.compile(".*\\.schedule(AtFixedRate|WithFixedDelay)|java\\.util\\.Timer\\..*");
@@ -87,20 +87,17 @@ final class PeriodicTasksTest {
                 .withImportOption(file -> !file.matches(GENERATED))
                 .importPackages(
                     Stream.of(
-                            "admission",
                             "backup",
                             "balancer",
                             "client",
+                            "common",
                             "control",
                             "kv",
                             "launcher",
                             "mvcc",
-                            "net",
-                            "proto",
                             "raft",
                             "server",
-                            "spring",
-                            "tls")
+                            "spring")
                         .map(name -> "dev.flotilla." + name)
                         .toList())
                 .stream();

@@ -16,7 +16,7 @@ import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.client.routing.request.MvccService;
-import dev.flotilla.net.Network;
+import dev.flotilla.common.net.Network;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.PutRequest;

@@ -3,11 +3,11 @@ package dev.flotilla.system.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.etcd.v3.WatchCreateRequest;
 import dev.flotilla.proto.etcd.v3.WatchGrpc;
 import dev.flotilla.proto.etcd.v3.WatchRequest;
 import dev.flotilla.proto.etcd.v3.WatchResponse;
-import dev.flotilla.range.KeyInterval;
 import dev.flotilla.system.cluster.SuiteSecurity;
 import dev.flotilla.system.cluster.SuiteSecurity.Party;
 import io.grpc.ManagedChannel;

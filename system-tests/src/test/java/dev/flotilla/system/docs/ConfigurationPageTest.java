@@ -2,13 +2,13 @@ package dev.flotilla.system.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.text.Durations;
+import dev.flotilla.common.text.Sizes;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterDocument;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.Tuning;
 import dev.flotilla.testing.Checkout;
-import dev.flotilla.text.Durations;
-import dev.flotilla.text.Sizes;
 import java.io.IOException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;

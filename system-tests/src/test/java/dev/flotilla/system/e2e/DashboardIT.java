@@ -2,10 +2,10 @@ package dev.flotilla.system.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.connect.HttpApi;
-import dev.flotilla.slot.Slots;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.SuiteSecurity;
 import dev.flotilla.system.cluster.TestCluster;

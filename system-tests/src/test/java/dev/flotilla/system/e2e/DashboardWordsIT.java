@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.slot.Slots;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.system.cluster.SuiteSecurity;

@@ -38,6 +38,7 @@ class DistributionIT {
           "failureaccess",
           "flotilla-backup-0",
           "flotilla-client-core",
+          "flotilla-common",
           "flotilla-control",
           "flotilla-kv-fsm",
           "flotilla-launcher",

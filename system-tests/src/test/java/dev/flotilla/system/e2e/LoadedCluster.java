@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.connection.NodeClient;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.connect.Readiness;
 import dev.flotilla.proto.client.v1.Outcome;
@@ -18,7 +19,6 @@ import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.node.BalancerInstance;
 import dev.flotilla.server.node.NodeInstance;
 import dev.flotilla.server.node.NodeResources;
-import dev.flotilla.slot.Slots;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.RespSocket;

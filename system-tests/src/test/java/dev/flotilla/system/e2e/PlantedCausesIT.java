@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.load.SlowReport;
 import dev.flotilla.control.load.TopReport;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.slot.Slots;
 import dev.flotilla.system.cluster.SuiteSecurity;
 import dev.flotilla.system.e2e.LoadedCluster.Round;
 import dev.flotilla.system.e2e.LoadedCluster.Sender;

@@ -2,16 +2,16 @@ package dev.flotilla.system.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.task.PeriodicTask;
+import dev.flotilla.common.task.Tasks;
 import dev.flotilla.control.source.GrpcClusterSource;
 import dev.flotilla.control.source.WriterLease;
 import dev.flotilla.launcher.cluster.FailureRelay;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.connect.HttpApi;
-import dev.flotilla.net.Network;
 import dev.flotilla.proto.health.v1.FailingTask;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
-import dev.flotilla.proto.task.PeriodicTask;
-import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.system.cluster.SuiteSecurity;

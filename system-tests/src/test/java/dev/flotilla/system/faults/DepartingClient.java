@@ -1,7 +1,7 @@
 package dev.flotilla.system.faults;
 
 import dev.flotilla.client.connection.NodeClient;
-import dev.flotilla.net.Network;
+import dev.flotilla.common.net.Network;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

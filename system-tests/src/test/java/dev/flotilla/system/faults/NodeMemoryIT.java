@@ -11,7 +11,7 @@ import dev.flotilla.client.Lease;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.ShardedWatch;
 import dev.flotilla.client.history.HistoryReader;
-import dev.flotilla.net.Network;
+import dev.flotilla.common.net.Network;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.Query;

@@ -4,9 +4,9 @@ import static dev.flotilla.system.machines.ThreeMachines.MACHINES;
 import static dev.flotilla.system.machines.ThreeMachines.STEPS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.tls.CertificateIdentity;
 import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.system.cluster.HostTools;
-import dev.flotilla.tls.CertificateIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.etcd.v3.WatchCreateRequest;
 import dev.flotilla.proto.etcd.v3.WatchRequest;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
-import dev.flotilla.range.KeyInterval;
 import dev.flotilla.testing.RespSocket;
 import io.grpc.Status;
 import io.netty.buffer.Unpooled;

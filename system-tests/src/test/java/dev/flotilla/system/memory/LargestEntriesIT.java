@@ -2,7 +2,7 @@ package dev.flotilla.system.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.proto.level.Levels;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.cluster.SuiteSecurity;

@@ -2,10 +2,10 @@ package dev.flotilla.system.observability;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.net.Network;
 import dev.flotilla.control.source.GrpcClusterSource;
 import dev.flotilla.control.source.WriterLease;
 import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.net.Network;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.server.config.ClusterConfig;
 import java.io.IOException;

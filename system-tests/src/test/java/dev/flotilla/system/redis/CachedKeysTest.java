@@ -4,10 +4,10 @@ import static dev.flotilla.testing.RespSocket.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.slot.Slots;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.testing.FreePorts;

@@ -3,8 +3,8 @@ package dev.flotilla.system.redis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.flotilla.common.text.Durations;
 import dev.flotilla.testing.Checkout;
-import dev.flotilla.text.Durations;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

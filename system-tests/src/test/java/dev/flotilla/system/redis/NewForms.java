@@ -4,7 +4,7 @@ import static dev.flotilla.system.redis.RedisCallers.call;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
 import java.net.Socket;

@@ -9,8 +9,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Request;
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.testing.RespSocket;

@@ -2,17 +2,17 @@ package dev.flotilla.system.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.net.Network;
+import dev.flotilla.common.net.NodeAddress;
+import dev.flotilla.common.tls.Credentials;
 import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.client.v1.ReplyBatch;
 import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;
-import dev.flotilla.tls.Credentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;

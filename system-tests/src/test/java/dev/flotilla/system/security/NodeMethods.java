@@ -2,6 +2,7 @@ package dev.flotilla.system.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.tls.CertificateIdentity.Role;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.control.v1.ControlGrpc;
@@ -11,7 +12,6 @@ import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.proto.raft.v1.PeerGrpc;
 import dev.flotilla.proto.source.v1.BackupSourceGrpc;
 import dev.flotilla.proto.source.v1.CutsGrpc;
-import dev.flotilla.tls.CertificateIdentity.Role;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;

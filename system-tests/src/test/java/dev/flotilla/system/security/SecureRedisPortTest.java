@@ -2,6 +2,7 @@ package dev.flotilla.system.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.tls.Credentials;
 import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.certs.RootToken;
@@ -10,7 +11,6 @@ import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.testing.RespSocket;
-import dev.flotilla.tls.Credentials;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;

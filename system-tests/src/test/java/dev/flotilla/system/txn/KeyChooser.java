@@ -3,7 +3,7 @@ package dev.flotilla.system.txn;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.flotilla.client.routing.Layout;
-import dev.flotilla.slot.Slots;
+import dev.flotilla.common.slot.Slots;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

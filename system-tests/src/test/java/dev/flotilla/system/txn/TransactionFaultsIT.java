@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Request;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
-import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.system.cluster.Namespaces;
 import dev.flotilla.system.cluster.ProcessCluster;
 import dev.flotilla.system.cluster.ServerProcess;

@@ -2,9 +2,9 @@ package dev.flotilla.system.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.ProcessCluster;

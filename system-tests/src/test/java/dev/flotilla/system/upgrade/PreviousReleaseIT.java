@@ -2,8 +2,8 @@ package dev.flotilla.system.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.launcher.cluster.DataDirectory;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;

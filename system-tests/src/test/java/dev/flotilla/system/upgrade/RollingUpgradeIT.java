@@ -2,9 +2,9 @@ package dev.flotilla.system.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.net.ClusterSecret;
 import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.net.ClusterSecret;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.ClusterBuilder;

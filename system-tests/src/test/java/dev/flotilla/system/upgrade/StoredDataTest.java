@@ -3,6 +3,7 @@ package dev.flotilla.system.upgrade;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.RocksDbEngine;
@@ -10,7 +11,6 @@ import dev.flotilla.kv.engine.RocksDbLibrary;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;

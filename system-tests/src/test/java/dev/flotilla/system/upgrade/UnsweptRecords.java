@@ -2,13 +2,13 @@ package dev.flotilla.system.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.KvStats;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordKind;
-import dev.flotilla.slot.Slots;
 import java.util.EnumSet;
 import java.util.Set;
 

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.Refusals;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.redis.dump.CollectionReader;
 import dev.flotilla.transfer.TransferException;
 import java.util.ArrayDeque;

@@ -5,7 +5,7 @@ import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.RawClient;
-import dev.flotilla.slot.Slots;
+import dev.flotilla.common.slot.Slots;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,6 +1,7 @@
 package dev.flotilla.transfer.etcd;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.etcd.v3.LeaseGrantRequest;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;
 import dev.flotilla.proto.etcd.v3.LeaseRevokeRequest;
@@ -10,7 +11,6 @@ import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.proto.mvcc.v1.RaiseRevision;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.ResponseHeader;
-import dev.flotilla.range.KeyInterval;
 import io.grpc.Status;
 import java.security.SecureRandom;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package dev.flotilla.transfer.file;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.text.TextFile;
 import dev.flotilla.redis.rdb.RdbFileReader;
-import dev.flotilla.text.TextFile;
 import dev.flotilla.transfer.TransferException;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;

@@ -1,7 +1,7 @@
 package dev.flotilla.transfer.file;
 
 import dev.flotilla.client.routing.request.Refusals;
-import dev.flotilla.text.TextFile;
+import dev.flotilla.common.text.TextFile;
 import dev.flotilla.transfer.SourceKey;
 import dev.flotilla.transfer.TransferException;
 import java.io.IOException;

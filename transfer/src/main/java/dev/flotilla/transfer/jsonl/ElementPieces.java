@@ -1,7 +1,7 @@
 package dev.flotilla.transfer.jsonl;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.transfer.HeapLimit;
 import java.util.ArrayList;

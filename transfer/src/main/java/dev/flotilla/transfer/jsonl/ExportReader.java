@@ -1,7 +1,7 @@
 package dev.flotilla.transfer.jsonl;
 
-import dev.flotilla.text.OneLine;
-import dev.flotilla.text.TextLines;
+import dev.flotilla.common.text.OneLine;
+import dev.flotilla.common.text.TextLines;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PushbackReader;

@@ -1,10 +1,10 @@
 package dev.flotilla.transfer.jsonl;
 
 import com.google.protobuf.UnsafeByteOperations;
-import dev.flotilla.text.DidYouMean;
-import dev.flotilla.text.Durations;
-import dev.flotilla.text.InvalidValueException;
-import dev.flotilla.text.OneLine;
+import dev.flotilla.common.text.DidYouMean;
+import dev.flotilla.common.text.Durations;
+import dev.flotilla.common.text.InvalidValueException;
+import dev.flotilla.common.text.OneLine;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;

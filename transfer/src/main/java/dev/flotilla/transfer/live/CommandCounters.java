@@ -1,6 +1,6 @@
 package dev.flotilla.transfer.live;
 
-import dev.flotilla.text.OneLine;
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.transfer.resp.RedisEndpoint;
 import dev.flotilla.transfer.resp.RedisReplies;
 import java.util.Locale;

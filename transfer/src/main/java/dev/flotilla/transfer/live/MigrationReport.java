@@ -1,6 +1,6 @@
 package dev.flotilla.transfer.live;
 
-import dev.flotilla.text.OneLine;
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.transfer.CopyReport;
 import java.util.ArrayList;
 import java.util.HashSet;

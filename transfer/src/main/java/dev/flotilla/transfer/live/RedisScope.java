@@ -1,7 +1,7 @@
 package dev.flotilla.transfer.live;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.slot.Slots;
+import dev.flotilla.common.slot.Slots;
 import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;

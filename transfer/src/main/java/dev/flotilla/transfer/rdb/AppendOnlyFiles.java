@@ -1,6 +1,6 @@
 package dev.flotilla.transfer.rdb;
 
-import dev.flotilla.text.ForeignFormats;
+import dev.flotilla.common.text.ForeignFormats;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

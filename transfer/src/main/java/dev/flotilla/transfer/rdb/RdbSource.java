@@ -1,7 +1,8 @@
 package dev.flotilla.transfer.rdb;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.common.operation.ValueLimits;
+import dev.flotilla.common.text.ForeignFormats;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.rdb.RdbException;
 import dev.flotilla.redis.rdb.RdbFileReader;
@@ -10,7 +11,6 @@ import dev.flotilla.redis.rdb.RdbValue;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.RedisKeys;
-import dev.flotilla.text.ForeignFormats;
 import dev.flotilla.transfer.AbandonedValueException;
 import dev.flotilla.transfer.CopyProgress;
 import dev.flotilla.transfer.CopyReport;

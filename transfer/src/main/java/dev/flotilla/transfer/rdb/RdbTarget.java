@@ -1,13 +1,13 @@
 package dev.flotilla.transfer.rdb;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.redis.rdb.RdbDialect;
 import dev.flotilla.redis.rdb.RdbFileWriter;
 import dev.flotilla.redis.rdb.RdbValueWriter;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
-import dev.flotilla.text.OneLine;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;

@@ -3,9 +3,9 @@ package dev.flotilla.transfer.resp;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.net.ConnectFailure;
+import dev.flotilla.common.net.ConnectFailure;
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.text.OneLine;
 import dev.flotilla.transfer.HeapLimit;
 import dev.flotilla.transfer.resp.RedisServerException.Cause;
 import java.io.EOFException;

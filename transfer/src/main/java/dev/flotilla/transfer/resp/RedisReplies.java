@@ -1,9 +1,9 @@
 package dev.flotilla.transfer.resp;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.text.OneLine;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.TreeStream;
-import dev.flotilla.text.OneLine;
 import dev.flotilla.transfer.resp.RedisServerException.Cause;
 import java.util.ArrayList;
 import java.util.HashMap;

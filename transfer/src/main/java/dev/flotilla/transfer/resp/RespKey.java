@@ -6,7 +6,7 @@ import static dev.flotilla.transfer.resp.RedisReplies.integer;
 import static dev.flotilla.transfer.resp.RedisReplies.text;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.KeyType;

@@ -1,5 +1,7 @@
 package dev.flotilla.bench.micro;
 
+import dev.flotilla.common.slot.SlotRange;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.engine.InMemoryEngine;
@@ -9,8 +11,6 @@ import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.kv.engine.WriteBackEngine;
 import dev.flotilla.raft.env.FileTree;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.slot.SlotRange;
-import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

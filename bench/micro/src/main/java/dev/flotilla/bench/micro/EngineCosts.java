@@ -1,6 +1,8 @@
 package dev.flotilla.bench.micro;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.SlotRange;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.engine.RocksDbEngine;
@@ -10,8 +12,6 @@ import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.raft.env.FileTree;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.slot.SlotRange;
-import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

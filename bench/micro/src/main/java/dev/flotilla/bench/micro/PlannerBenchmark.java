@@ -2,6 +2,8 @@ package dev.flotilla.bench.micro;
 
 import com.google.protobuf.MessageLite;
 import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.health.HealthView;
 import dev.flotilla.control.health.NodeHealth;
@@ -20,8 +22,6 @@ import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

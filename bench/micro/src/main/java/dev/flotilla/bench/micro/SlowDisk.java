@@ -1,6 +1,8 @@
 package dev.flotilla.bench.micro;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.SlotRange;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.engine.InMemoryEngine;
@@ -22,8 +24,6 @@ import dev.flotilla.raft.env.SystemStreams;
 import dev.flotilla.raft.env.Transport;
 import dev.flotilla.raft.log.WalOptions;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
-import dev.flotilla.slot.SlotRange;
-import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;

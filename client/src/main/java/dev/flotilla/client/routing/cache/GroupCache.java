@@ -1,13 +1,13 @@
 package dev.flotilla.client.routing.cache;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.KeyHash;
 import dev.flotilla.proto.client.v1.Leadership;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.kv.v1.JournalPage;
 import dev.flotilla.proto.kv.v1.JournalRecord;
 import dev.flotilla.proto.kv.v1.ReadJournal;
 import dev.flotilla.proto.kv.v1.ValueType;
-import dev.flotilla.slot.KeyHash;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package dev.flotilla.client.routing.cache;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.ReadJournal;
-import dev.flotilla.slot.Slots;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 

@@ -1,10 +1,10 @@
 package dev.flotilla.client.routing.cache;
 
 import dev.flotilla.client.routing.NodeConnections;
+import dev.flotilla.common.link.RoundTrip;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Voter;
-import dev.flotilla.proto.link.RoundTrip;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,7 @@ package dev.flotilla.client.routing.call;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.client.routing.request.RetryReason;
-import dev.flotilla.net.Backoff;
+import dev.flotilla.common.net.Backoff;
 import io.github.resilience4j.retry.Retry;
 import io.github.resilience4j.retry.RetryConfig;
 import java.util.random.RandomGenerator;

@@ -9,7 +9,7 @@ import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.leader.GroupMembership;
 import dev.flotilla.client.routing.request.GroupRequest;
-import dev.flotilla.proto.level.Levels;
+import dev.flotilla.common.level.Levels;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

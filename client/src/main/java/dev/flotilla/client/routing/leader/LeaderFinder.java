@@ -5,7 +5,7 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.GroupView.Leader;
 import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.RouterEnvironment;
-import dev.flotilla.net.Backoff;
+import dev.flotilla.common.net.Backoff;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;

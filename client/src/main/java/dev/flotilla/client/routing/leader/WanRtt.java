@@ -2,7 +2,7 @@ package dev.flotilla.client.routing.leader;
 
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.NodeConnections;
-import dev.flotilla.proto.link.RoundTrip;
+import dev.flotilla.common.link.RoundTrip;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;

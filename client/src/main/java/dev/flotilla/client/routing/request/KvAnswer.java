@@ -1,6 +1,7 @@
 package dev.flotilla.client.routing.request;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.ValueTypes;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.DueKeyPage;
@@ -8,7 +9,6 @@ import dev.flotilla.proto.kv.v1.KeyspaceCount;
 import dev.flotilla.proto.kv.v1.SizeSums;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.ValueType;
-import dev.flotilla.proto.operation.ValueTypes;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;

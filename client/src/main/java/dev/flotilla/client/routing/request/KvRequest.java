@@ -2,6 +2,13 @@ package dev.flotilla.client.routing.request;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.operation.KeyRangeAccess;
+import dev.flotilla.common.operation.Operation;
+import dev.flotilla.common.operation.QueryOperation;
+import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CountKeyspace;
@@ -10,13 +17,6 @@ import dev.flotilla.proto.kv.v1.ListDueKeys;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.SizeStep;
 import dev.flotilla.proto.kv.v1.SlotRun;
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.proto.operation.KeyRangeAccess;
-import dev.flotilla.proto.operation.Operation;
-import dev.flotilla.proto.operation.QueryOperation;
-import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.slot.Slots;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package dev.flotilla.client.routing.request;
 
 import dev.flotilla.client.routing.Layout;
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.operation.CommandOperation;
 
 /**
  * Checks that the cluster has reached the feature level that a request needs. A replica of an older

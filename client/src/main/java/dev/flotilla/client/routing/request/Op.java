@@ -1,7 +1,7 @@
 package dev.flotilla.client.routing.request;
 
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.proto.operation.QueryOperation;
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.operation.QueryOperation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;

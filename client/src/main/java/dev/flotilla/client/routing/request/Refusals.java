@@ -1,8 +1,8 @@
 package dev.flotilla.client.routing.request;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.operation.CommandOperation;
 
 /** Formats the messages that explain why a request had no effect, for all protocols and clients. */
 public final class Refusals {

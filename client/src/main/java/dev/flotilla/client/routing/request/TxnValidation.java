@@ -3,9 +3,9 @@ package dev.flotilla.client.routing.request;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OpFailed;
 import dev.flotilla.client.routing.request.KvRequest.Txn.Mode;
+import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.proto.operation.TxnLimits;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,10 +1,10 @@
 package dev.flotilla.client.routing.request;
 
-import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.Found;
+import dev.flotilla.common.admission.AdmissionQueue;
 import java.util.concurrent.CompletableFuture;
 
 /**

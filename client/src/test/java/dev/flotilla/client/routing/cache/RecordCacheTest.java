@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.cache.RecordCache.State;
+import dev.flotilla.common.slot.KeyHash;
 import dev.flotilla.proto.kv.v1.ValueType;
-import dev.flotilla.slot.KeyHash;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.etcd.server;
 
 import dev.flotilla.balancer.access.AccessControl;
-import dev.flotilla.net.Network;
+import dev.flotilla.common.net.Network;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.etcd.server;
 
 import dev.flotilla.balancer.http.HttpConnections;
-import dev.flotilla.tls.TlsDetector;
+import dev.flotilla.common.tls.TlsDetector;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;

@@ -1,5 +1,0 @@
-/** The audit records of mass deletions, which balancers, nodes and clients share. */
-@NullMarked
-package dev.flotilla.proto.audit;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Per-field expiry (TTL) of Redis hashes: the definitions that nodes and balancers share. */
-@NullMarked
-package dev.flotilla.proto.expiry;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,0 @@
-package dev.flotilla.proto.operation;
-
-import dev.flotilla.range.KeyInterval;
-
-/** A range of keys that an operation accesses, and the permissions that it needs for them. */
-public record KeyRangeAccess(KeyInterval keys, boolean reads, boolean writes) {}

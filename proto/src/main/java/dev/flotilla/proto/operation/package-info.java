@@ -1,9 +1,0 @@
-/**
- * The command table: each operation of kv.proto with its name, keys, required permissions, size and
- * feature level. Request routing, admission control and the state machine all consult this table,
- * and pass the message itself on unchanged.
- */
-@NullMarked
-package dev.flotilla.proto.operation;
-
-import org.jspecify.annotations.NullMarked;

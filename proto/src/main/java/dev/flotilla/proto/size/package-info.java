@@ -1,5 +1,0 @@
-/** Size accounting: the single definition of a key's size, which quotas and usage reports share. */
-@NullMarked
-package dev.flotilla.proto.size;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Background tasks: throttling, periodic scheduling, and the tracking of failures. */
-@NullMarked
-package dev.flotilla.proto.task;
-
-import org.jspecify.annotations.NullMarked;

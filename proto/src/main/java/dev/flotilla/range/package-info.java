@@ -1,5 +1,0 @@
-/** Key ranges of an ordered store, shared by the state machine and its clients. */
-@NullMarked
-package dev.flotilla.range;
-
-import org.jspecify.annotations.NullMarked;
