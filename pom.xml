@@ -31,16 +31,16 @@
     <module>kv-fsm</module>
     <module>redis</module>
     <module>control</module>
-    <module>backup</module>
-    <module>backup-plugins</module>
-    <module>transfer</module>
+    <module>tools/backup</module>
+    <module>tools/backup-plugins</module>
+    <module>tools/transfer</module>
     <module>load-balancer</module>
     <module>server</module>
-    <module>simulation</module>
+    <module>verification/simulation</module>
     <module>bench</module>
     <module>bench/micro</module>
     <module>launcher</module>
-    <module>system-tests</module>
+    <module>verification/system-tests</module>
   </modules>
 
   <properties>
@@ -67,7 +67,7 @@
     <bundle.phase>install</bundle.phase>
 
     <!-- Compiled into every module's tests. -->
-    <test.support>${maven.multiModuleProjectDirectory}/testing/src/main</test.support>
+    <test.support>${maven.multiModuleProjectDirectory}/verification/testing/src/main</test.support>
     <!-- A further folder of sources for the tests of a module that sets this. -->
     <test.fixtures>${test.support}/java</test.fixtures>
 
@@ -621,7 +621,7 @@
               <includes>
                 <include>src/*/java/**/*.java</include>
                 <include>.mvn/**/*.java</include>
-                <include>testing/src/main/java/**/*.java</include>
+                <include>verification/testing/src/main/java/**/*.java</include>
                 <include>disk/src/main/java/**/*.java</include>
                 <include>history/src/main/java/**/*.java</include>
                 <include>model/src/main/java/**/*.java</include>

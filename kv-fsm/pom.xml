@@ -53,7 +53,7 @@
     <fast.test.args>${concurrent.test.args}</fast.test.args>
     <test.jit.level>4</test.jit.level>
     <!-- The simulated disk. -->
-    <test.fixtures>${project.basedir}/../simulation/disk/src/main/java</test.fixtures>
+    <test.fixtures>${maven.multiModuleProjectDirectory}/verification/simulation/disk/src/main/java</test.fixtures>
   </properties>
 
   <build>
@@ -70,7 +70,7 @@
             </goals>
             <configuration>
               <sources>
-                <source>${project.basedir}/../simulation/model/src/main/java</source>
+                <source>${maven.multiModuleProjectDirectory}/verification/simulation/model/src/main/java</source>
               </sources>
             </configuration>
           </execution>

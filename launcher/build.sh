@@ -7,18 +7,18 @@ use_checkout() {
   # bench and simulate have their own class paths, so that servers do not load their libraries.
   case "${1:-}" in
   bench) program=bench main_class=dev.flotilla.bench.BenchMain ;;
-  simulate) program=simulation main_class=dev.flotilla.simulation.SimulateCommand ;;
+  simulate) program=verification/simulation main_class=dev.flotilla.simulation.SimulateCommand ;;
   *) program=launcher ;;
   esac
   lib="$root/$program/target/flotilla/lib"
-  backup_plugins="$root/backup-plugins/target/flotilla/lib"
+  backup_plugins="$root/tools/backup-plugins/target/flotilla/lib"
 
   # A process that Flotilla starts is built already, and a rehearsal runs beside a cluster that uses the jars.
   [[ -z "${FLOTILLA_PREPARED:-}" && "$command_name" != rehearse ]] || return 0
   build_if_needed "$program" "$lib"
   # The plugins are built at their first use, so that the first start of a cluster does not wait for them.
   if needs_backup_plugins "$@"; then
-    build_if_needed backup-plugins "$backup_plugins"
+    build_if_needed tools/backup-plugins "$backup_plugins"
   fi
 }
 
@@ -46,10 +46,10 @@ build_if_needed() {
 # Whether the jars were built from other sources than the present ones.
 needs_build() {
   local program_jar
-  program_jar=$(compgen -G "$lib/flotilla-$program-[0-9]*.jar") || return 0
+  program_jar=$(compgen -G "$lib/flotilla-${program##*/}-[0-9]*.jar") || return 0
   [[ -f "$program_jar" ]] || return 0 # there are several: a run of Maven has added another version's jars
   # Most commands end here, without reading a file.
-  if [[ -f "$manifest" ]] && ! changed_since "$manifest" "$lib" .mvn pom.xml ./*/{pom.xml,src} ./*/*/{pom.xml,src}; then
+  if [[ -f "$manifest" ]] && ! changed_since "$manifest" "$lib" .mvn pom.xml ./*/{pom.xml,src} ./*/*/{pom.xml,src} ./verification/*/*/src; then
     return 1
   fi
   ! check_jars "$lib"
@@ -89,11 +89,11 @@ uncleaned_inputs() {
 edited_during_maven() {
   local module name jar
   for module in $modules; do
-    name="$lib/flotilla-${module//\//-}"
+    name=${module#tools/} name=${name#verification/} name="$lib/flotilla-${name//\//-}"
     if jar=$(compgen -G "$name-[0-9]*.jar" || compgen -G "$name-core-[0-9]*.jar"); then
       # shellcheck disable=SC2046  # a list of paths without spaces
       [[ -z "$(find $(inputs_of "$module") -newer "$jar" -print -quit 2>/dev/null)" ]] || return 0
-    elif [[ "$program" != backup-plugins ]]; then # the plugins use the launcher's jars
+    elif [[ "$program" != tools/backup-plugins ]]; then # the plugins use the launcher's jars
       return 0
     fi
   done

@@ -114,7 +114,7 @@
                 </goals>
                 <configuration>
                   <sources>
-                    <source>${project.basedir}/../system-tests/src/fixtures/java</source>
+                    <source>${maven.multiModuleProjectDirectory}/verification/system-tests/src/fixtures/java</source>
                   </sources>
                 </configuration>
               </execution>

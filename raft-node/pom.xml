@@ -66,6 +66,6 @@
     <fast.test.args>${concurrent.test.args}</fast.test.args>
     <test.jit.level>4</test.jit.level>
     <!-- The simulated disk. -->
-    <test.fixtures>${project.basedir}/../simulation/disk/src/main/java</test.fixtures>
+    <test.fixtures>${maven.multiModuleProjectDirectory}/verification/simulation/disk/src/main/java</test.fixtures>
   </properties>
 </project>

@@ -44,7 +44,7 @@
 
   <properties>
     <!-- The simulated disk. -->
-    <test.fixtures>${project.basedir}/../simulation/disk/src/main/java</test.fixtures>
+    <test.fixtures>${maven.multiModuleProjectDirectory}/verification/simulation/disk/src/main/java</test.fixtures>
   </properties>
 
   <profiles>

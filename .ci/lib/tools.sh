@@ -4,7 +4,7 @@
 readonly JDK=25
 readonly CACHE="${XDG_CACHE_HOME:-$HOME/.cache}/flotilla"
 readonly RELEASES="$CACHE/releases"
-readonly NODE_PACKAGES=system-tests/src/test/resources/redis/package.json
+readonly NODE_PACKAGES=verification/system-tests/src/test/resources/redis/package.json
 readonly ESLINT=(npx --yes eslint@9.39.1)
 # dockerd, haproxy, nft and tc are in sbin, and install_redis puts a link into the cache.
 export PATH="$PATH:/usr/sbin:/sbin:$CACHE/bin:$CACHE/nodejs/bin"
@@ -97,9 +97,9 @@ tool_seconds() {
   esac
 }
 
-readonly RECIPE_JARS=system-tests/src/test/resources/manual/recipes/redisson.xml
+readonly RECIPE_JARS=verification/system-tests/src/test/resources/manual/recipes/redisson.xml
 export REDIS_RECIPES=${REDIS_RECIPES:-$CACHE/redis-recipes}
-readonly CALLER_JARS=system-tests/src/test/resources/redis/faults/jars.xml
+readonly CALLER_JARS=verification/system-tests/src/test/resources/redis/faults/jars.xml
 export REDIS_CALLERS=${REDIS_CALLERS:-$CACHE/redis-callers}
 export REDIS_PY_7=${REDIS_PY_7:-$CACHE/redis-py-7}
 export CELERY_5_6=${CELERY_5_6:-$CACHE/celery}

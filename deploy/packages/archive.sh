@@ -20,7 +20,7 @@ fail() {
 
 (($# >= 1)) || fail "name the folder for the archive" 2
 output=$1 arch=${2:-$(uname -m)}
-lib="$root/launcher/target/flotilla/lib" plugins="$root/backup-plugins/target/flotilla/lib"
+lib="$root/launcher/target/flotilla/lib" plugins="$root/tools/backup-plugins/target/flotilla/lib"
 [[ -z "${3:-}" ]] || lib="$3/lib" plugins="$3/lib/backup"
 
 # How RocksDB and Netty name their libraries for Linux with glibc.

@@ -46,9 +46,9 @@ done
 if [[ -z "$built" ]]; then
   echo "Building Flotilla, without tests." >&2
   # From nothing, because jars and classes of an earlier build would be packed too.
-  (cd "$root" && mvn -Prelease -Dmaven.test.skip clean package -pl launcher,backup-plugins,client/spring-boot-starter -am) >&2
+  (cd "$root" && mvn -Prelease -Dmaven.test.skip clean package -pl launcher,tools/backup-plugins,client/spring-boot-starter -am) >&2
 fi
-for made in {launcher,backup-plugins}/target/flotilla/sbom.cdx.json target/repository; do
+for made in {launcher,tools/backup-plugins}/target/flotilla/sbom.cdx.json target/repository; do
   [[ -e "$root/$made" ]] || fail "there is no $made; run this without --built"
 done
 
@@ -68,7 +68,7 @@ fi
 [[ -n "$with_runtime" ]] || echo "warning: these packages have no Java runtime, so they need Java 25." >&2
 "$here/deb.sh" "${with_runtime:-$archive}" >/dev/null
 cp "$root/launcher/target/flotilla/sbom.cdx.json" "$work/$name.cdx.json"
-cp "$root/backup-plugins/target/flotilla/sbom.cdx.json" "$work/$name-backup-plugins.cdx.json"
+cp "$root/tools/backup-plugins/target/flotilla/sbom.cdx.json" "$work/$name-backup-plugins.cdx.json"
 
 time=${SOURCE_DATE_EPOCH:-$(git -C "$root" log -1 --format=%ct 2>/dev/null || date +%s)}
 pack() {

@@ -29,7 +29,7 @@ final class DefinedOnceTest {
           "common/src/main",
           "kv-fsm/src/main",
           "control/src/main",
-          "backup/src/main",
+          "tools/backup/src/main",
           "server/src/main",
           "client/src/main/java/dev/flotilla/client/routing",
           "client/src/main/java/dev/flotilla/client/coordinator",
