@@ -3,6 +3,7 @@ package dev.flotilla.launcher.connect;
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.text.OneLine;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;
@@ -180,12 +181,14 @@ public final class CopyWarnings {
         // If the import skipped keys that already existed, its byte count overstates what was
         // stored, and is ignored.
         if (current.path("evictedKeys").asLong(0) > old.path("evictedKeys").asLong(0)
-            || Math.max(report.keptExisting() == 0 ? bytes : 0, current.path("usedBytes").asLong(0))
+            || Math.max(
+                    report.total(CopyOutcome.KEPT) == 0 ? bytes : 0,
+                    current.path("usedBytes").asLong(0))
                 > current.path("limitBytes").asLong(0)) {
-          report.fail(
-              "not all keys stay: "
-                  + quota
-                  + " is full, and evicts. Raise or remove it, and repeat the command.");
+          report.add(
+              CopyOutcome.UNKNOWN,
+              "not all keys stay",
+              quota + " is full, and evicts. Raise or remove it, and repeat the command.");
         } else {
           report.printNotice(evictionWarning(prefix));
         }

@@ -15,6 +15,7 @@ import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.redis.rdb.RdbDialect;
 import dev.flotilla.transfer.Copier;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.cluster.StoreSource;
 import dev.flotilla.transfer.file.ScratchFiles;
@@ -123,10 +124,10 @@ public final class ExportCommand implements Callable<Integer> {
     } else if (isRdb()) {
       warnings.omittedFunctionsWarning(prefix).ifPresent(terminal::printErr);
     }
-    printSummary(report.written());
-    if (report.failed() > 0) {
+    printSummary(report);
+    if (!report.isComplete()) {
       throw CommandFailure.failed(
-          "%,d keys are missing, or are not of one instant.".formatted(report.failed()),
+          "%,d keys are missing, or are not of one instant.".formatted(report.failures()),
           "The file can still be loaded. For an exact one, stop the writers and export again.");
     }
     return ExitCode.DONE;
@@ -136,9 +137,9 @@ public final class ExportCommand implements Callable<Integer> {
     return format == Format.RDB || format == Format.VALKEY;
   }
 
-  private void printSummary(long keys) {
-    terminal.printErr("%,d keys exported".formatted(keys));
-    if (keys == 0) {
+  private void printSummary(CopyReport report) {
+    terminal.printErr(report.summary("exported"));
+    if (report.total(CopyOutcome.COPIED) == 0) {
       // Point out likely mistakes: a wildcard, or a Redis key name without its database's prefix.
       PatternHint.print(prefix, terminal, options);
       if (isRdb() && DatabaseHint.lacksRedisPrefix(prefix)) {

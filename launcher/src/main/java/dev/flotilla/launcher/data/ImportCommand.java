@@ -17,6 +17,7 @@ import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.transfer.Copier;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeySource;
 import dev.flotilla.transfer.cluster.StoreConnection;
@@ -33,7 +34,6 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
@@ -135,6 +135,9 @@ public final class ImportCommand implements Callable<Integer> {
               line ->
                   terminal.printErr(
                       options.json() && !isRdb ? Json.text(Json.object("warning", line)) : line));
+      if (ifAbsent) {
+        report.accept(CopyOutcome.KEPT);
+      }
       // If the input can be read twice, check() rejects a damaged file before anything is written.
       KeySource source;
       if (isRdb) {
@@ -152,19 +155,8 @@ public final class ImportCommand implements Callable<Integer> {
           source,
           new CopyWarnings(options.client()).withQuotaCheck(target, report),
           options.progress(terminal, "imported"));
-      Map<String, @Nullable Object> counts =
-          Json.object(
-              "written",
-              report.written(),
-              "kept",
-              report.keptExisting(),
-              "expired",
-              report.expired());
-      if (isRdb || report.failed() > 0) {
-        counts.putAll(Json.object("libraries", report.libraries(), "notImported", report.failed()));
-      }
-      options.print(terminal, counts, report.summary());
-      return report.failed() == 0 ? ExitCode.DONE : ExitCode.FAILED;
+      options.print(terminal, report.document("notImported"), report.summary("written"));
+      return report.isComplete() ? ExitCode.DONE : ExitCode.FAILED;
     }
   }
 

@@ -14,6 +14,7 @@ import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.transfer.AbandonedValueException;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.HeapLimit;
 import dev.flotilla.transfer.KeySource;
@@ -110,7 +111,7 @@ public final class BackupKeySource implements KeySource {
     if (record.isCollection() && record.value().equals(StoredCollection.IMPORT_PLACEHOLDER)) {
       report.omit(SourceKey.describe(stored.name()), "it was being imported at that time");
     } else if (!record.isLive(nowMillis - shift)) {
-      report.countExpired();
+      report.count(CopyOutcome.EXPIRED);
     } else if (name.isEmpty()
         || name.size() > Math.max(stored.name().size(), RedisKeys.MAX_KEY_BYTES)) {
       report.omit(SourceKey.describe(stored.name()), "its new name would be empty or too long");

@@ -8,6 +8,7 @@ import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.ValueEncoder;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.ValueSizes;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;
@@ -73,7 +74,7 @@ final class BulkLoadTarget implements KeyTarget {
     KvBulkLoad.NewKey stored = load.begin(key.name());
     parts.forEachRemaining(part -> stored.addPart(part.getNumber(), part.getContent()));
     stored.finish(type.storedType(), value, key.expiresAtMillis());
-    report.countWritten();
+    report.count(CopyOutcome.COPIED);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.offline;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;
@@ -10,7 +11,7 @@ public record CountingTarget(CopyReport report) implements KeyTarget {
   @Override
   public void write(SourceKey key) {
     key.value().read(_ -> {});
-    report.countWritten();
+    report.count(CopyOutcome.COPIED);
   }
 
   @Override

@@ -8,6 +8,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.redis.dump.DumpException;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;
@@ -70,9 +71,9 @@ public final class DryRunTarget implements KeyTarget {
     }
     for (int i = 0; i < keys.size(); i++) {
       if (read.results().get(i).getStatus() == Status.STATUS_NOT_FOUND) {
-        report.countWritten();
+        report.count(CopyOutcome.COPIED);
       } else {
-        report.reportExisting(keys.get(i));
+        report.keep(keys.get(i).describe());
       }
     }
   }

@@ -186,9 +186,10 @@ public final class RdbRestoreSource implements RestoreSource {
   }
 
   private void requireComplete() throws RestoreRefusedException {
-    if (report.failed() > 0 && !partial) {
+    if (!report.isComplete() && !partial) {
       throw new RestoreRefusedException(
-          "%,d of the keys and libraries cannot be imported as they are".formatted(report.failed()),
+          "%,d of the keys and libraries cannot be imported as they are"
+              .formatted(report.failures()),
           "flotilla restore --dry-run names them too. To found the cluster anyway, add --partial.");
     }
   }

@@ -11,6 +11,7 @@ import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.access.v1.User;
 import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,12 +44,7 @@ record RestoreReport(RestoredCluster cluster, @Nullable CopyReport imported) {
                 group.layout().getName(), kind(group), group.keys(), Amounts.bytes(group.bytes())));
     List<String> lines = new ArrayList<>(List.of(table.text(terminal)));
     if (imported != null) {
-      lines.add(
-          "%,d keys read".formatted(imported.written())
-              + CopyReport.formatCount(imported.expired(), "expired")
-              + CopyReport.formatCount(
-                  imported.libraries(), imported.libraries() == 1 ? "library" : "libraries")
-              + CopyReport.formatCount(imported.failed(), "not imported"));
+      lines.add(imported.summary("read"));
       return lines;
     }
     if (cluster.expiredKeys() > 0) {
@@ -96,9 +92,9 @@ record RestoreReport(RestoredCluster cluster, @Nullable CopyReport imported) {
                     "bytes", group.bytes()))
             .toList(),
         "expiredKeys",
-        imported == null ? cluster.expiredKeys() : imported.expired(),
+        imported == null ? cluster.expiredKeys() : imported.total(CopyOutcome.EXPIRED),
         "notImported",
-        imported == null ? 0 : imported.failed(),
+        imported == null ? 0 : imported.failures(),
         "floor",
         cluster.origin().index(),
         "accessEnabled",

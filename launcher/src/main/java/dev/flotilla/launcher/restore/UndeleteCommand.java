@@ -29,6 +29,7 @@ import dev.flotilla.redis.rdb.RdbDialect;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.transfer.Copier;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeySource;
 import dev.flotilla.transfer.KeyTarget;
@@ -176,7 +177,7 @@ public final class UndeleteCommand implements Callable<Integer> {
     try {
       CopyReport report = file == null ? copyToCluster(goal) : copyToFile(goal, file);
       print(report);
-      return report.failed() == 0 ? ExitCode.DONE : ExitCode.FAILED;
+      return report.isComplete() ? ExitCode.DONE : ExitCode.FAILED;
     } catch (RestoreRefusedException e) {
       throw CommandFailure.failed(
           BackupFailures.toSentence(String.valueOf(e.getMessage())), e.advice(), e);
@@ -203,7 +204,7 @@ public final class UndeleteCommand implements Callable<Integer> {
           sources.apply(dryRunReport),
           new DryRunTarget(cluster, dryRunReport),
           options.progress(terminal, "checked"));
-      overwritten = overwrite ? dryRunReport.keptExisting() : 0;
+      overwritten = overwrite ? dryRunReport.total(CopyOutcome.KEPT) : 0;
       if (dryRun) {
         return dryRunReport;
       }
@@ -267,7 +268,9 @@ public final class UndeleteCommand implements Callable<Integer> {
   }
 
   private CopyReport newReport() {
-    return new CopyReport("not copied", terminal::printErr);
+    CopyReport report = new CopyReport("not copied", terminal::printErr);
+    report.accept(CopyOutcome.KEPT);
+    return report;
   }
 
   /**
@@ -319,8 +322,8 @@ public final class UndeleteCommand implements Callable<Integer> {
 
   private void print(CopyReport report) {
     // A dry run counts every existing key as kept, even those that --overwrite would replace.
-    long kept = overwrite ? 0 : report.keptExisting();
-    long written = report.written() + report.keptExisting() - kept;
+    long kept = overwrite ? 0 : report.total(CopyOutcome.KEPT);
+    long written = report.total(CopyOutcome.COPIED) + report.total(CopyOutcome.KEPT) - kept;
     jsonOutput.putAll(
         Json.object(
             "dryRun",
@@ -332,25 +335,25 @@ public final class UndeleteCommand implements Callable<Integer> {
             "kept",
             kept,
             "expired",
-            report.expired(),
+            report.total(CopyOutcome.EXPIRED),
             "libraries",
             report.libraries(),
             "notCopied",
-            report.failed()));
+            report.failures()));
     List<String> lines = new ArrayList<>();
     lines.add(
         "%,d keys %s".formatted(written, dryRun ? "would be written" : "written")
             + CopyReport.formatCount(overwritten, "of them over existing keys")
             + CopyReport.formatCount(kept, "kept as they were")
-            + CopyReport.formatCount(report.expired(), "expired since")
+            + CopyReport.formatCount(report.total(CopyOutcome.EXPIRED), "expired since")
             + CopyReport.formatCount(
                 report.libraries(), report.libraries() == 1 ? "library" : "libraries")
-            + CopyReport.formatCount(report.failed(), "not copied"));
+            + CopyReport.formatCount(report.failures(), "not copied"));
     if (kept > 0) {
       lines.add(
           "For the old values of the kept keys, use --into-database, --into-prefix or --overwrite.");
     }
-    if (report.expired() > 0) {
+    if (report.total(CopyOutcome.EXPIRED) > 0) {
       lines.add("With --shift-ttl, the expired keys come back with the time that they had left.");
     }
     options.print(terminal, jsonOutput, lines.toArray(String[]::new));

@@ -365,7 +365,7 @@ final class RedisRoundTripTest {
               cluster, KeyInterval.ofPrefix(stored), StoreSource.Mode.FOR_REDIS, () -> 0, report),
           new RdbTarget(new PrintStream(out), RdbDialect.REDIS, new ScratchFiles(temp), report),
           CopyProgress.silent());
-      assertThat(report.failed()).isEqualTo(problems.size());
+      assertThat(report.failures()).isEqualTo(problems.size());
     }
     return problems;
   }
@@ -388,7 +388,7 @@ final class RedisRoundTripTest {
 
     ByteArrayOutputStream always = new ByteArrayOutputStream();
     assertThat(exportWhile("busy", () -> here.call("HINCRBY busy field7 1"), always))
-        .containsExactly("not of one instant: redis/0/busy: it changed during each read");
+        .containsExactly("changed on the way: redis/0/busy: it changed during each read");
     assertThat(loaded(always.toByteArray()).call("HLEN busy")).isEqualTo(":1200");
   }
 

@@ -15,6 +15,7 @@ import dev.flotilla.raft.env.NioDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeySource;
 import dev.flotilla.transfer.SourceKey;
@@ -89,7 +90,7 @@ final class BackupKeySourceTest {
   @Test
   void keysKeepTheirDeadlines() throws IOException {
     assertThat(deadlines("b/", false)).containsOnly(entry("b/", 0L), entry("b/later", 10_000L));
-    assertThat(report.expired()).isEqualTo(1);
+    assertThat(report.total(CopyOutcome.EXPIRED)).isEqualTo(1);
   }
 
   @Test

@@ -12,6 +12,7 @@ import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.transfer.AbandonedValueException;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.HeapLimit;
 import dev.flotilla.transfer.KeySource;
@@ -222,15 +223,16 @@ public final class StoreSource implements KeySource {
             !reader.type().isString()
                 ? "elements may be missing or repeated"
                 : reader.wasReplaced() ? "it is left out" : "its parts are of different instants";
-        report.fail(
-            "warning: the %s %s changed while it was read, so %s"
-                .formatted(reader.type().redisName(), name, consequence));
+        report.add(
+            CopyOutcome.CHANGED,
+            "the %s %s".formatted(reader.type().redisName(), name),
+            "it changed while it was read, so " + consequence);
       }
     } else if (reader.wasReplaced()) {
       report.omit(name, "it was replaced during each read");
       throw new AbandonedValueException();
     } else {
-      report.fail("not of one instant: " + name + ": it changed during each read");
+      report.add(CopyOutcome.CHANGED, name, "it changed during each read");
     }
   }
 

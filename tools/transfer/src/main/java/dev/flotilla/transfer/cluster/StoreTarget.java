@@ -14,6 +14,7 @@ import dev.flotilla.redis.dump.ValueEncoder;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.view.ValueSizes;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;
@@ -94,9 +95,9 @@ public final class StoreTarget implements KeyTarget {
     } else {
       flush();
       if (CollectionWriter.write(cluster::call, put.build(), value.parts())) {
-        report.countWritten();
+        report.count(CopyOutcome.COPIED);
       } else {
-        report.reportExisting(key);
+        report.keep(key.describe());
       }
     }
   }
@@ -104,12 +105,12 @@ public final class StoreTarget implements KeyTarget {
   private void onResponse(SourceKey key, KvAnswer answer) {
     KvAnswer cause = DumpException.cause(answer);
     switch (answer.outcome()) {
-      case APPLIED -> report.countWritten();
+      case APPLIED -> report.count(CopyOutcome.COPIED);
       case UNKNOWN ->
           throw abortException(key, "may or may not have been written: " + Refusals.reason(cause));
       case NOT_APPLIED -> {
         if (cause instanceof KvAnswer.ConditionFailed) {
-          report.reportExisting(key);
+          report.keep(key.describe());
         } else {
           onFailure(key, Refusals.reason(cause), DumpException.isTooLarge(answer));
         }
@@ -133,7 +134,7 @@ public final class StoreTarget implements KeyTarget {
     String written =
         hasLine
             ? "All lines before %d are written.".formatted(key.line())
-            : "At least %,d keys were written.".formatted(report.written());
+            : "At least %,d keys were written.".formatted(report.total(CopyOutcome.COPIED));
     return TransferException.failed(
         "The key %s %s.".formatted(hasLine ? "of line " + key.line() : key.describe(), outcome),
         written + " The same command may run again.");

@@ -1,5 +1,6 @@
 package dev.flotilla.transfer.file;
 
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.TransferException;
 import java.io.OutputStream;
@@ -25,7 +26,9 @@ public final class ExportOutput extends OutputStream {
     out.write(bytes, from, count);
     if (out.checkError()) {
       throw TransferException.failed(
-          "The output cannot be written, after %,d keys.".formatted(report.written()), "");
+          "The output cannot be written, after %,d keys."
+              .formatted(report.total(CopyOutcome.COPIED)),
+          "");
     }
   }
 }

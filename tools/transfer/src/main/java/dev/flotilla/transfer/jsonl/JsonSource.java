@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyProgress;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.DamagedInputException;
@@ -103,7 +104,7 @@ public final class JsonSource implements KeySource {
       if (key.expiresAtMillis() == 0 || key.expiresAtMillis() > now) {
         return key;
       }
-      report.countExpired();
+      report.count(CopyOutcome.EXPIRED);
     }
   }
 
@@ -207,7 +208,9 @@ public final class JsonSource implements KeySource {
     if (problem.isPresent() && !allowPartial) {
       throw new DamagedInputException(
           incompleteMessage(problem.get()),
-          () -> "Its %,d keys are written.".formatted(report.written()) + PARTIAL_ADVICE,
+          () ->
+              "Its %,d keys are written.".formatted(report.total(CopyOutcome.COPIED))
+                  + PARTIAL_ADVICE,
           null);
     }
     return null;
@@ -226,7 +229,7 @@ public final class JsonSource implements KeySource {
     return new DamagedInputException(
         problem + ".",
         () ->
-            (report.written() + report.keptExisting() == 0
+            (report.total(CopyOutcome.COPIED) + report.total(CopyOutcome.KEPT) == 0
                     ? "Nothing was written."
                     : "All whole keys before are written.")
                 + " Fix the input and run the command again.",

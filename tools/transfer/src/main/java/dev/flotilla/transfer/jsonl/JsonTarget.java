@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;
@@ -47,7 +48,7 @@ public final class JsonTarget implements KeyTarget {
     offset = 0;
     CollectionHeader header = key.value().read(element -> add(key, element));
     printLine(key, /* more= */ false, /* continued= */ false, header);
-    report.countWritten();
+    report.count(CopyOutcome.COPIED);
   }
 
   private void add(SourceKey key, Element element) {

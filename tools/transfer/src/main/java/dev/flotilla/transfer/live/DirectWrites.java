@@ -2,6 +2,7 @@ package dev.flotilla.transfer.live;
 
 import dev.flotilla.transfer.AbandonedValueException;
 import dev.flotilla.transfer.Copier;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyProgress;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeySource;
@@ -40,7 +41,7 @@ public final class DirectWrites {
     if (keys.stream().allMatch(key -> key.type() == null) || !breaker.allowsAttempt()) {
       return keys;
     }
-    CopyReport report = new CopyReport("", _ -> {});
+    CopyReport report = CopyReport.silent();
     RespSource source = new RespSource(database, keys);
     KeySource sizeChecked =
         () -> {
@@ -63,7 +64,7 @@ public final class DirectWrites {
       return keys;
     }
     List<RespKey> absent = keys.stream().filter(key -> key.type() == null).toList();
-    return report.written() + absent.size() == keys.size() ? absent : keys;
+    return report.total(CopyOutcome.COPIED) + absent.size() == keys.size() ? absent : keys;
   }
 
   private static void copy(KeySource source, KeyTarget target) throws InterruptedException {

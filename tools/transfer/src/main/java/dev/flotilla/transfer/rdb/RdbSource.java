@@ -12,6 +12,7 @@ import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.transfer.AbandonedValueException;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyProgress;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.DamagedInputException;
@@ -68,7 +69,7 @@ public final class RdbSource implements KeySource {
       return;
     }
     RdbSource source =
-        new RdbSource(input, /* allowPartial= */ false, () -> 0, new CopyReport("", _ -> {}));
+        new RdbSource(input, /* allowPartial= */ false, () -> 0, CopyReport.silent());
     try {
       for (long keys = 1; source.next() != null; keys++) {
         progress.update(keys, input.fractionRead());
@@ -139,7 +140,7 @@ public final class RdbSource implements KeySource {
   private boolean accepts(RdbFileReader.Key key) {
     if (key.expiresAtMillis().isPresent()
         && key.expiresAtMillis().getAsLong() <= clockMillis.getAsLong()) {
-      report.countExpired();
+      report.count(CopyOutcome.EXPIRED);
       return false;
     }
     if (key.database() >= CommandContext.DATABASES) {
@@ -175,7 +176,7 @@ public final class RdbSource implements KeySource {
       throw new AbandonedValueException();
     }
     if (value.isEmpty()) {
-      report.countExpired(); // all fields of a hash have expired
+      report.count(CopyOutcome.EXPIRED); // all fields of a hash have expired
       throw new AbandonedValueException();
     }
     return value.header();
@@ -218,7 +219,9 @@ public final class RdbSource implements KeySource {
     return new DamagedInputException(
         "The RDB file cannot be imported: %s%s."
             .formatted(e.getMessage(), isAof ? key + ". " + ForeignFormats.AOF_ADVICE : key),
-        () -> "%,d keys were written. No checksum has confirmed them.".formatted(report.written()),
+        () ->
+            "%,d keys were written. No checksum has confirmed them."
+                .formatted(report.total(CopyOutcome.COPIED)),
         e);
   }
 

@@ -8,6 +8,7 @@ import dev.flotilla.redis.rdb.RdbValueWriter;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;
@@ -59,7 +60,7 @@ public final class RdbTarget implements KeyTarget {
           key.expiresAtMillis(),
           value,
           header);
-      report.countWritten();
+      report.count(CopyOutcome.COPIED);
       hashesWithExpiringFields += value.hasExpiringFields() ? 1 : 0;
       // For a few entry sizes, Redis versions disagree on the size of a listpack's backlen.
       if (value.hasAmbiguousBacklen()) {

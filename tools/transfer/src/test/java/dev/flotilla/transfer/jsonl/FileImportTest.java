@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.transfer.Copier;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyProgress;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeySource;
@@ -90,7 +91,7 @@ class FileImportTest {
         source,
         new StoreTarget(cluster, true, new Random(1), ScratchFiles.ofSystem(), report),
         CopyProgress.silent());
-    return report.written();
+    return report.total(CopyOutcome.COPIED);
   }
 
   private long written(String input) throws Exception {

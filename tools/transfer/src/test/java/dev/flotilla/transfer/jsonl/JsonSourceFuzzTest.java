@@ -29,7 +29,7 @@ final class JsonSourceFuzzTest {
           InputFile file = InputFile.open(null, () -> new ByteArrayInputStream(input), false);
           JsonSource source =
               new JsonSource(
-                  file, true, () -> 1_700_000_000_000L, new CopyReport("", _ -> {}), (_, _) -> {});
+                  file, true, () -> 1_700_000_000_000L, CopyReport.silent(), (_, _) -> {});
           assertThat(source.next() != null && isPast).isFalse();
         });
   }
