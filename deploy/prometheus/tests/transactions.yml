@@ -23,13 +23,13 @@ tests:
   - name: a lock stays in g1, one ends after an election in g2, and those of g3 are abandoned and resolved
     interval: 1m
     input_series:
-      - series: flotilla_txn_oldest_lock_seconds{job="flotilla-node", instance="n1:8081", node="n1", group="g1"}
+      - series: flotilla_txn_oldest_ordinary_lock_seconds{job="flotilla-node", instance="n1:8081", node="n1", group="g1"}
         values: 0 10 70 130 0
-      - series: flotilla_txn_oldest_lock_seconds{job="flotilla-node", instance="n2:8081", node="n2", group="g1"}
+      - series: flotilla_txn_oldest_ordinary_lock_seconds{job="flotilla-node", instance="n2:8081", node="n2", group="g1"}
         values: 0+0x4
-      - series: flotilla_txn_oldest_lock_seconds{job="flotilla-node", instance="n1:8081", node="n1", group="g2"}
+      - series: flotilla_txn_oldest_ordinary_lock_seconds{job="flotilla-node", instance="n1:8081", node="n1", group="g2"}
         values: 0 12 0 0 0
-      - series: flotilla_txn_oldest_lock_seconds{job="flotilla-node", instance="n1:8081", node="n1", group="g3"}
+      - series: flotilla_txn_oldest_ordinary_lock_seconds{job="flotilla-node", instance="n1:8081", node="n1", group="g3"}
         values: 4+0x4
     alert_rule_test:
       - eval_time: 1m

@@ -304,36 +304,21 @@ groups:
           runbook_url: docs/operate/runbook.md#flotillahistorylong
 
       # Nodes report this, so it also fires when no backup service runs. Only replicas of meta count, because they know its time.
-      # The age is +Inf until the first backup is complete. The second half is for nodes of release 0.3.
+      # The age is +Inf until the first backup is complete.
       - alert: FlotillaBackupOld
         expr: |
-          (
-            min by (job, target) (
-              flotilla_backup_target_restorable_age_seconds
-              and on (instance) (flotilla_raft_has_leader{group="meta"} == 1)
-            ) > 300 > max by (job, target) (flotilla_backup_target_age_limit_seconds)
-          )
-          or
-          (
-            min by (job) (
-              flotilla_backup_restorable_age_seconds
-              and on (instance) (flotilla_raft_has_leader{group="meta"} == 1)
-            ) > 300
-            and on (job) (
-              max by (job) (flotilla_backup_continuous) == 1
-              or
-              min by (job) (flotilla_backup_restorable_age_seconds) > 2 * 86400 < +Inf
-            )
-            unless on (job) flotilla_backup_target_age_limit_seconds
-          )
+          min by (job, target) (
+            flotilla_backup_target_restorable_age_seconds
+            and on (instance) (flotilla_raft_has_leader{group="meta"} == 1)
+          ) > 300 > max by (job, target) (flotilla_backup_target_age_limit_seconds)
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: The backups of {{ $labels.job }}{{ with $labels.target }} in {{ . }}{{ end }} are out of date.
+          summary: The backups of {{ $labels.job }} in {{ $labels.target }} are out of date.
           description: >-
-            The newest restorable point of {{ or $labels.target $labels.job }} is {{ $value | humanizeDuration }} old.
-            {{ if $labels.target }}A restore from there{{ else }}A loss of the cluster{{ end }} would lose all later writes.
+            The newest restorable point of {{ $labels.target }} is {{ $value | humanizeDuration }} old.
+            A restore from there would lose all later writes.
           runbook_url: docs/operate/runbook.md#flotillabackupold
 
   - name: flotilla-traffic
@@ -435,12 +420,11 @@ groups:
 
       # The locks of an abandoned transaction are released within five seconds. Only a leader reports the age, and the minute
       # allows for an election in the primary key's group.
-      # A large Redis command may hold its locks for minutes. Nodes before 0.7 do not tell its locks from the others.
+      # A large Redis command may hold its locks for minutes.
       - alert: FlotillaLockStuck
         expr: >-
           max by (group) (
-            flotilla_txn_oldest_lock_seconds >= 600
-            or (flotilla_txn_oldest_lock_seconds >= 10 unless flotilla_txn_oldest_ordinary_lock_seconds < 10)
+            flotilla_txn_oldest_lock_seconds >= 600 or flotilla_txn_oldest_ordinary_lock_seconds >= 10
           )
         for: 1m
         labels:

@@ -95,7 +95,6 @@ spec:
             - name: FLOTILLA_JAVA_OPTS
               value: {{ printf "-Dsun.net.inetaddr.ttl=2 %s" .Values.balancer.javaOptions | trim | quote }}
             {{- if $sentinel.enabled }}
-            # These settings are not in the cluster file, which nodes of an earlier release may still have to read.
             - name: FLOTILLA_BALANCER_REDIS_ADVERTISE
               value: "{{ include "flotilla.sentinelHost" . }}:{{ int .Values.balancer.redis.service.port }}"
             - name: FLOTILLA_BALANCER_REDIS_SENTINEL_LISTEN

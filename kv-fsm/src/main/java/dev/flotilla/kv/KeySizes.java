@@ -72,8 +72,7 @@ final class KeySizes {
     }
     engine.scanSeries(this::readSlots);
     prefixSums.forEach((name, sum) -> sums.addFolders(sum.setName(name)));
-    // A balancer of 0.6 throttles the scan by the count of client requests.
-    return result.setSizes(sums.addAllLargest(largest).setRequests(state.requestCount())).build();
+    return result.setSizes(sums.addAllLargest(largest)).build();
   }
 
   private boolean isValid() {

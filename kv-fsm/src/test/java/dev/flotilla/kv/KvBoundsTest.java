@@ -125,7 +125,7 @@ final class KvBoundsTest {
         new KvStateMachine(new MeasuredEngine(1 << 20), options, memory, shared)) {
       assertThat(other.screensCommands()).isFalse();
 
-      // It opens the replica's engine, which has the lock.
+      // The restarted machine opens the replica's engine, which has the lock.
       KvStateMachine restarted = new KvStateMachine(engine, options, memory, shared);
 
       assertThat(other.screensCommands()).isTrue();

@@ -24,15 +24,7 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
 
   @Override
   public CompletableFuture<ClusterLayout> fetch(Duration timeout) {
-    URI prefixedUrl = BalancerUrls.of(balancer, PATH);
-    URI rootUrl = balancer.resolve(PATH);
-    return get(prefixedUrl, timeout)
-        // Retry without the base URL's path. Releases before 0.3 ignored that path, so existing
-        // programs may pass a wrong one and must keep working.
-        .thenCompose(response ->
-            response.statusCode() / 100 == 4 && !prefixedUrl.equals(rootUrl)
-                ? get(rootUrl, timeout)
-                : CompletableFuture.completedFuture(response))
+    return get(BalancerUrls.of(balancer, PATH), timeout)
         .handle((response, failure) -> {
           if (failure != null) {
             throw new CompletionException(explain(failure));

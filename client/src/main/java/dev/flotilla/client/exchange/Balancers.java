@@ -206,7 +206,7 @@ public final class Balancers implements AutoCloseable {
       default -> {
         String reason =
             switch (status) {
-              case 404, 405 -> "this is not a Flotilla balancer of version 0.3 or later";
+              case 404, 405 -> "this is not a Flotilla balancer";
               case 502, 503, 504 -> "it is not ready, or a proxy cannot reach it";
               default -> detail;
             };

@@ -35,7 +35,7 @@ class BalancerSourceTest {
   }
 
   @Test
-  void aProxyPathPrefixIsUsedAndAnUnservedPathFallsBackToTheRoot() throws IOException {
+  void aProxysPathPrefixIsUsed() throws IOException {
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     for (String prefix : List.of("", "/shop")) {
@@ -52,10 +52,10 @@ class BalancerSourceTest {
     server.start();
     try (HttpClient http = HttpClient.newHttpClient()) {
       String url = "http://127.0.0.1:" + server.getAddress().getPort();
-      assertThat(List.of("/shop", "/shop/", "/", "/index.html"))
+      assertThat(List.of("/shop", "/shop/", "/"))
           .map(path -> new BalancerSource(URI.create(url + path), http))
           .map(source -> source.fetch(Duration.ofSeconds(30)).join().getClusterId())
-          .containsExactly("at /shop", "at /shop", "at ", "at ");
+          .containsExactly("at /shop", "at /shop", "at ");
     } finally {
       server.stop(0);
     }

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The secret never travels. On each connection, the node first proves that it has the secret, by
  * an HMAC of the caller's nonce and its own address. Then the caller sends an HMAC of the node's
- * nonce with each call. So whoever listens at a wrong address learns nothing, and cannot pass the
+ * nonce with each call. So a listener at a wrong address learns nothing, and cannot pass the
  * challenge on to a real node. Nothing is encrypted.
  */
 public final class ClusterSecret {
@@ -254,7 +254,7 @@ public final class ClusterSecret {
 
   /**
    * Sets whether this process calls only nodes that prove that they have the secret. Returns
-   * whether a call that has begun would now be refused.
+   * whether a running call would now be refused.
    */
   boolean setRequired(boolean isRequired) {
     required = isRequired;

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The caller's side of the proofs of the {@link ClusterSecret}, for one channel. The first call on
- * a connection waits for the node's proof. A node without the same secret gets no proof, and is
- * called all the same unless the secret is required.
+ * a connection waits for the node's proof. A node without the same secret gets no proof, but is
+ * still called unless the secret is required.
  */
 final class SecretCredentials implements ClientInterceptor {
   private record Proof(Attributes connection, ClusterSecret.Key key, ByteString value) {}

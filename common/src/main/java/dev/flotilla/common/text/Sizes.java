@@ -21,7 +21,7 @@ public final class Sizes {
           "(?=\\.?\\d)(\\d{0,18})(?:\\.(\\d{1,6}))?\\s*(?:([kmgt])i?b?|b|bytes?)?",
           Pattern.CASE_INSENSITIVE);
 
-  /** The units used for formatting, in powers of 1024. Release 0.3 cannot parse larger units. */
+  /** The units used for formatting, in powers of 1024. */
   private static final List<String> WRITTEN_UNITS = List.of("B", "KiB", "MiB", "GiB");
 
   private Sizes() {}

@@ -4,7 +4,10 @@ import java.util.regex.Pattern;
 
 /** Keeps the passwords in URLs out of messages. */
 public final class Urls {
-  /** It reaches to the word's last {@code @}, because people do not encode a password's signs. */
+  /**
+   * The pattern reaches to the word's last {@code @}, because people do not encode a password's
+   * signs.
+   */
   private static final Pattern USER_INFO = Pattern.compile("(?<=://)[^\\s/]*:\\S*@");
 
   private Urls() {}

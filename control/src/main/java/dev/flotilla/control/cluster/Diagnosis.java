@@ -208,11 +208,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               Phrase.plain("a transaction has kept keys locked for 10 s or more"),
               down.isEmpty()
                   ? Phrase.of(
-                          "check that {its leader reaches|their leaders reach} the leaders of all other groups")
-                      .then(
-                          locks.oldestOrdinaryMillis(view).isPresent()
-                              ? ""
-                              : ", unless a large Redis command is still running, which can take minutes")
+                      "check that {its leader reaches|their leaders reach} the leaders of all other groups")
                   : Phrase.plain(
                       "bring back " + formatList(down, "and") + ", which may have to decide it"),
               List.of(),

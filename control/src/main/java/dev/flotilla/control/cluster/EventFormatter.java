@@ -73,9 +73,7 @@ final class EventFormatter {
     }
     if (action != BackupAction.BACKUP_ACTION_NONE && result.equals("done")) {
       String verb =
-          action == BackupAction.BACKUP_ACTION_TAKE_LEASE
-              ? "has begun to write"
-              : "no longer writes";
+          action == BackupAction.BACKUP_ACTION_TAKE_LEASE ? "started to write" : "no longer writes";
       return "%s %s to the backup target %s".formatted(caller, verb, event.getSubject());
     }
     String sentence = caller + " asked " + node + " to " + replaceIdsWithNames(event.getText());

@@ -6,7 +6,6 @@ import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
@@ -50,19 +49,16 @@ public record GroupLocks(String group, long locks, long decisions, long oldestLo
    * @param anyGroupDown whether a group that may have to decide a transaction is unavailable
    */
   boolean isStuck(ClusterView view, boolean anyGroupDown) {
-    long ordinaryMillis =
-        anyGroupDown ? oldestLockMillis : oldestOrdinaryMillis(view).orElse(oldestLockMillis);
+    long ordinaryMillis = anyGroupDown ? oldestLockMillis : oldestOrdinaryMillis(view);
     return ordinaryMillis >= STUCK_MILLIS || oldestLockMillis >= LARGE_STUCK_MILLIS;
   }
 
-  /** Returns the age without large transactions, which releases before 0.7 do not report. */
-  OptionalLong oldestOrdinaryMillis(ClusterView view) {
+  private long oldestOrdinaryMillis(ClusterView view) {
     return view.groups().stream()
         .filter(each -> each.name().equals(group))
         .flatMap(each -> Stream.ofNullable(each.leader()))
-        .map(Member::replica)
-        .filter(ReplicaStatus::hasOldestOrdinaryLockMillis)
-        .mapToLong(ReplicaStatus::getOldestOrdinaryLockMillis)
-        .findFirst();
+        .mapToLong(leader -> leader.replica().getOldestOrdinaryLockMillis())
+        .findFirst()
+        .orElse(0);
   }
 }

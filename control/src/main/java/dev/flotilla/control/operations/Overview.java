@@ -17,7 +17,6 @@ import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.Resharding;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,12 +35,6 @@ public record Overview(
     Progress progress,
     List<Site> sites,
     List<SiteRoundTrip> roundTrips) {
-
-  /** Defaults the site lists to empty, because balancers of earlier releases omit them. */
-  public Overview {
-    sites = Objects.requireNonNullElse(sites, List.of());
-    roundTrips = Objects.requireNonNullElse(roundTrips, List.of());
-  }
 
   /**
    * A Raft group.

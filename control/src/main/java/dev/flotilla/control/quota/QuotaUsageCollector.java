@@ -40,10 +40,7 @@ public final class QuotaUsageCollector {
   private static final ByteString QUERY =
       QuotaQuery.newBuilder().setUse(GetQuotaUse.getDefaultInstance()).build().toByteString();
 
-  /**
-   * One group's usage report, by quota prefix. The slots that it covers are empty if it comes from
-   * a node of release 0.5.
-   */
+  /** One group's usage report, by quota prefix, and the slots that it covers. */
   record Answer(long epoch, Map<ByteString, QuotaUse> usages, BitSet slots, long requestedNanos) {
     QuotaUse usage(ByteString prefix) {
       return usages.getOrDefault(prefix, QuotaUse.getDefaultInstance());

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * Begins and ends the nodes' requirement of the secret. The methods block, are safe to repeat, and
  * throw a {@code CompletionException} if the metadata group is unavailable.
  *
- * @param servers null with TLS. The requirement is then recorded all the same, so that the nodes
- *     stay closed if they are ever started without their certificates
+ * @param servers null with TLS. The requirement is then still recorded, so that the nodes stay
+ *     closed if they are ever started without their certificates
  */
 public record SecretRequirement(MetaStore meta, @Nullable SecretServers servers) {
 

@@ -505,15 +505,16 @@ final class DiagnosisTest {
     firstReplica(N1).setLocks(2).setOldestLockMillis(STUCK_LOCK_MILLIS - 1);
     assertThat(texts()).isEmpty();
 
-    firstReplica(N1).setOldestLockMillis(STUCK_LOCK_MILLIS);
+    firstReplica(N1)
+        .setOldestLockMillis(STUCK_LOCK_MILLIS)
+        .setOldestOrdinaryLockMillis(STUCK_LOCK_MILLIS);
     assertThat(diagnosis().findings())
         .singleElement()
         .satisfies(finding -> {
           assertThat(finding.runbook()).isEqualTo(Finding.Runbook.LOCK_STUCK);
           assertThat(finding.sinceMillis()).isEqualTo(atMillis - STUCK_LOCK_MILLIS);
           assertThat(finding.remedy())
-              .startsWith("check that its leader reaches")
-              .contains("a large Redis command");
+              .isEqualTo("check that its leader reaches the leaders of all other groups");
         });
 
     answer(N1, N2, N3);

@@ -23,7 +23,7 @@ final class EventFormatterTest {
       textBlock =
           """
           /127.0.0.1:45296 | take a checkpoint of group 1002 | taken at index 5 | BACKUP_STEP | n1 took a checkpoint of etcd for a backup by 127.0.0.1
-          /[::1]:45296 | take the lease for backups to /mnt/group 1 | done | CONFIGURATION | [::1] has begun to write to the backup target /mnt/group 1
+          /[::1]:45296 | take the lease for backups to /mnt/group 1 | done | CONFIGURATION | [::1] started to write to the backup target /mnt/group 1
           /10.0.0.1:1 | take the lease for backups to /b | it is taken | CONFIGURATION | 10.0.0.1 asked n1 to take the lease for backups to /b (it is taken)
           /10.0.0.1:1 | transfer group 1 to node 2 | group 1: done, led by node 2 | CONFIGURATION | 10.0.0.1 asked n1 to transfer g1 to n2 (g1: done, led by n2)
           ann | copy its replica of group 7 | done | CONFIGURATION | ann asked n1 to copy its replica of group 7

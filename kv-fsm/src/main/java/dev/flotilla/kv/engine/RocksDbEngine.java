@@ -318,7 +318,9 @@ public final class RocksDbEngine implements KvEngine {
     }
   }
 
-  /** For a failure that has changed nothing, so that the caller can try again on a full disk. */
+  /**
+   * Reports a failure that has changed nothing, so that the caller can try again on a full disk.
+   */
   private RuntimeException noSpaceOr(EngineException failure) {
     if (failure.error() != StorageError.DISK_FULL) {
       return failure;
@@ -363,7 +365,7 @@ public final class RocksDbEngine implements KvEngine {
     }
   }
 
-  /** For tests. */
+  /** Returns the database, for tests. */
   RocksDatabase database() {
     return database;
   }

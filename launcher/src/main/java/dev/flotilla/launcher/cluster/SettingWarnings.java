@@ -16,7 +16,7 @@ import java.util.Optional;
 
 /**
  * Finds settings that are valid but have no effect, such as a zone that the planner does not use.
- * They cause warnings rather than errors, because earlier releases accepted them.
+ * They cause warnings rather than errors, because the cluster works as well without them.
  */
 public final class SettingWarnings {
   private SettingWarnings() {}

@@ -65,7 +65,8 @@ public final class ClusterOption {
   private Optional<String> explicitValue() {
     String variable = environment.get(CLUSTER_VARIABLE);
     if (config == null && cluster == null && variable != null && variable.isEmpty()) {
-      // It was probably set from an unset variable, and the default may be the production cluster.
+      // The option was probably set from an unset variable, and the default may be the production
+      // cluster.
       throw CommandFailure.usage(
           CLUSTER_VARIABLE + " is empty.", "Name the cluster in it, or unset it.");
     }

@@ -38,7 +38,7 @@ final class InvalidAccessFileTest {
   private Path file;
   private AccessFile access;
 
-  /** Those who logged in while the file was valid, as open connections have. */
+  /** The callers that logged in while the file was valid, as open connections did. */
   private List<Principal> connected;
 
   private static String hash(String token) {

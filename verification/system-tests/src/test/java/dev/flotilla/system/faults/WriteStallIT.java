@@ -49,7 +49,7 @@ final class WriteStallIT {
   private static final int PIPELINES_PER_ERROR = 64;
   private static final Executor THREADS = task -> Thread.ofPlatform().daemon().start(task);
   private static final int CONNECTIONS = 4;
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   @TempDir private Path temp;
 
@@ -135,8 +135,8 @@ final class WriteStallIT {
 
       Files.delete(slow);
       watch(cluster, verify(port, MEBIBYTES));
-      await().atMost(PATIENCE).ignoreExceptions().untilAsserted(cluster::awaitEqualHashes);
-      await().atMost(PATIENCE).until(() -> !status(cluster).contains("writes stall"));
+      await().atMost(TIMEOUT).ignoreExceptions().untilAsserted(cluster::awaitEqualHashes);
+      await().atMost(TIMEOUT).until(() -> !status(cluster).contains("writes stall"));
       assertAlive(cluster);
     }
   }
@@ -199,7 +199,7 @@ final class WriteStallIT {
 
   private static double metric(ProcessCluster cluster, int node, String name) {
     return await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(
             () -> cluster.admin().page(cluster.httpAddress(node), "/metrics").orElse(""),
             page -> !page.isEmpty())
@@ -235,11 +235,11 @@ final class WriteStallIT {
     Runnable client =
         () -> {
           try (RespSocket redis = new RespSocket(new Socket(), port)) {
-            redis.socket().setSoTimeout((int) PATIENCE.toMillis());
+            redis.socket().setSoTimeout((int) TIMEOUT.toMillis());
             for (int i = next.getAndIncrement(); i < to; i = next.getAndIncrement()) {
               List<Integer> keys =
                   IntStream.range(i * PIPELINE, (i + 1) * PIPELINE).boxed().toList();
-              long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+              long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
               while (!keys.isEmpty()) {
                 assertThat(deadlineNanos - System.nanoTime()).as("time for retries").isPositive();
                 keys = send(redis, keys, command, reply);

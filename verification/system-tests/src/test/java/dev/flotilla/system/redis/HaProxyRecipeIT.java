@@ -31,21 +31,21 @@ final class HaProxyRecipeIT {
   @TempDir private Path directory;
 
   @Test
-  void aBalancerThatIsCutOffLosesItsClientsToOneThatLacksTheProbe() throws IOException {
+  void aBalancerThatIsCutOffLosesItsClientsToAnother() throws IOException {
     try (StandIn cutOff = new StandIn('c', 200);
-        StandIn old = new StandIn('o', 404);
+        StandIn other = new StandIn('o', 200);
         HaProxy proxy =
             new HaProxy(
                 directory,
-                List.of(cutOff.redis.getLocalPort(), old.redis.getLocalPort()),
-                List.of(cutOff.probe(), old.probe()));
+                List.of(cutOff.redis.getLocalPort(), other.redis.getLocalPort()),
+                List.of(cutOff.probe(), other.probe()));
         Socket ofCutOff = connectTo(proxy, 'c');
-        Socket ofOld = connectTo(proxy, 'o')) {
+        Socket ofOther = connectTo(proxy, 'o')) {
       cutOff.reach = 503;
 
       assertThat(ofCutOff.getInputStream().read()).isEqualTo(CLOSED);
-      Awaitility.await().atMost(RedisCluster.PATIENCE).until(() -> old.probes.get() > 3);
-      assertThat(ask(ofOld)).isEqualTo('o');
+      Awaitility.await().atMost(RedisCluster.PATIENCE).until(() -> other.probes.get() > 3);
+      assertThat(ask(ofOther)).isEqualTo('o');
       for (int i = 0; i < 4; i++) {
         try (Socket next = connect(proxy)) {
           assertThat(ask(next)).isEqualTo('o');
