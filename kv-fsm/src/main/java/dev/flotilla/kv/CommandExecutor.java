@@ -68,6 +68,7 @@ final class CommandExecutor {
   private final PrimarySteps primarySteps;
   private final IntentSteps intentSteps;
   private final FlushSteps flushes;
+  private final RangeSteps ranges;
   private final RecordStore records;
 
   private final MoveExecutor slotMoves;
@@ -98,6 +99,7 @@ final class CommandExecutor {
     participantSteps = new ParticipantSteps(keyValues, records);
     primarySteps = new PrimarySteps(keyValues, records);
     intentSteps = new IntentSteps(keyValues, records);
+    ranges = new RangeSteps(state, records);
     this.records = records;
   }
 
@@ -145,6 +147,7 @@ final class CommandExecutor {
               command.getCommit(), hasSession(command) ? new PrimarySession(command) : null);
       case LARGE_STEP -> intentSteps.execute(command.getLargeStep());
       case PREPARE_FLUSH -> flushes.prepare(command.getPrepareFlush());
+      case RANGE_STEP -> ranges.execute(command.getRangeStep());
       case RESOLVE -> resolve(command.getResolve());
       case FORGET -> primarySteps.forget(command.getForget());
       case ABORT -> primarySteps.abort(command.getAbort().getAttempt());
@@ -183,6 +186,7 @@ final class CommandExecutor {
       return lockResult;
     }
     flushes.resolve(resolve);
+    ranges.resolve(resolve);
     int before = records.intents().count();
     int done = IntentResolution.run(keyValues, records, resolve);
     long keys = (long) before - records.intents().count();
@@ -292,7 +296,11 @@ final class CommandExecutor {
       return new Refused(refusal);
     }
     KeyLock lock = state.locks().findLock(slot, key);
-    return lock == null ? new Accepted(slot, key) : new Locked(lock);
+    if (lock == null) {
+      return new Accepted(slot, key);
+    }
+    records.ranges().recordRefusal(lock);
+    return new Locked(lock);
   }
 
   /**

@@ -2,6 +2,7 @@ package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.range.KeyPatterns;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.Databases;
@@ -9,13 +10,15 @@ import dev.flotilla.kv.record.FlushLock;
 import dev.flotilla.kv.record.FlushTable;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
-import dev.flotilla.kv.record.LockTable;
 import dev.flotilla.kv.record.PendingTombstones;
+import dev.flotilla.kv.record.RangeLockQueue;
+import dev.flotilla.kv.record.RangeLockTable;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.record.Tombstone;
 import dev.flotilla.kv.txn.StepChecks;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.KeyPattern;
 import dev.flotilla.proto.kv.v1.PrepareFlush;
 import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.proto.kv.v1.SlotLock;
@@ -23,6 +26,7 @@ import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.raft.fsm.Wake;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -126,6 +130,9 @@ final class FlushSteps {
     FlushLock lock = table.lock(key);
     KeyLock blocker = findKeyLock(lock == null ? databases : lock.databases());
     if (lock == null) {
+      if (findRangeLock(databases) instanceof KeyLock range) {
+        return result.setStatus(Status.STATUS_SLOT_MOVING).setLocked(range.toProto()).build();
+      }
       if (blocker != null && isOld(blocker)) {
         return result.setStatus(Status.STATUS_SLOT_MOVING).setLocked(blocker.toProto()).build();
       }
@@ -154,30 +161,27 @@ final class FlushSteps {
         Integer.bitCount(databases) == 1
             ? KeyInterval.ofPrefix(Databases.prefix(Integer.numberOfTrailingZeros(databases)))
             : new KeyInterval(Databases.START, Databases.END);
-    for (KeyLock lock : state.locks().locksFrom(range.start())) {
-      if (!range.contains(lock.key())) {
-        break;
-      }
-      if (state.owns(lock.lock().getSlot())) {
-        return lock;
-      }
-    }
-    for (LockTable.Locks held : state.locks().locks().values()) {
-      int slot = held.lock().getSlot();
-      if (held.isIntentHeader()
-          && state.owns(slot)
-          && records.intents().findAnyLock(slot, range) instanceof KeyLock intent) {
-        return intent;
-      }
-    }
-    return null;
+    return state.locks().findAnyLock(range, _ -> true, state::owns);
   }
 
   private boolean isOld(KeyLock lock) {
-    int slot = lock.lock().getSlot();
-    LockTable.Locks held = state.locks().find(KeyCodec.locks(slot, lock.attempt()));
-    held = held != null ? held : state.locks().find(KeyCodec.intentHeader(slot, lock.attempt()));
-    return held != null && state.clockMillis() - held.preparedAtMillis() >= OLD_LOCK_MILLIS;
+    long now = state.clockMillis();
+    return now - state.locks().takenAtMillis(lock).orElse(now) >= OLD_LOCK_MILLIS;
+  }
+
+  /** Returns a range lock in the databases, or null. The flush then has the next turn. */
+  private @Nullable KeyLock findRangeLock(int databases) {
+    List<KeyPattern> patterns =
+        Arrays.stream(Databases.inMask(databases))
+            .mapToObj(database -> KeyPatterns.of(Databases.prefix(database), ByteString.EMPTY))
+            .toList();
+    RangeLockTable.Held held = records.ranges().overlapping(patterns);
+    if (held == null) {
+      records.ranges().queue().remove(RangeLockQueue.Exclusive.FLUSH);
+      return null;
+    }
+    records.ranges().queue().add(RangeLockQueue.Exclusive.FLUSH, patterns, state.clockMillis());
+    return held.on(patterns.getFirst().getPrefix(), held.slot(), 0);
   }
 
   /** Ends the attempt's flush lock, if it has one in the slots, which the group must serve. */

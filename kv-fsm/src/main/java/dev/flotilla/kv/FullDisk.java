@@ -28,6 +28,7 @@ final class FullDisk {
             || command.hasForget()
             || command.hasAbort()
             || command.hasPrepareFlush()
+            || command.hasRangeStep()
             || isTransactionStepWithOnly(command, FullDisk::storesNothing)
             // The commands that migrate slots, and those that manage storage quotas and evict keys,
             // are other message types, which parse as a Command without an operation.

@@ -254,7 +254,7 @@ final class KeyListing {
         && !expired.contains(UnsafeByteOperations.unsafeWrap(recordKey))
         && !state.deferredExpiry().has(slot)
         && !records.flushes().mayBeFlushed(recordKey)
-        && state.locks().findLock(slot, name) == null;
+        && state.locks().findLockExceptRanges(slot, name) == null;
   }
 
   private java.util.List<byte[]> keysToPrefetch(int count) {
@@ -315,7 +315,8 @@ final class KeyListing {
     if (records.flushes().isFlushed(recordKey, record)) {
       return true;
     }
-    if (!record.isLive(nowMillis) && !records.intents().suspendsExpiry(slot, name)) {
+    if (!record.isLive(records.ranges().timeOf(name, nowMillis))
+        && !records.intents().suspendsExpiry(slot, name)) {
       return true;
     }
     boolean withValue = showsValue(list, record);

@@ -106,6 +106,7 @@ public record KvRestore(
     KvState state = new KvState(engine, 0);
     RecordStore records = state.openRecords(new ExpiryIndex(state));
     ParticipantSteps steps = new ParticipantSteps(new KeyValues(state, records), records);
+    new RangeSteps(state, records).endAll();
     endFlushes(state, records, cut);
     int lockedKeys = state.locks().lockedKeys();
     int applied = 0;

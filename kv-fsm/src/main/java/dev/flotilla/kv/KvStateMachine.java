@@ -12,6 +12,7 @@ import dev.flotilla.kv.move.MoveQueries;
 import dev.flotilla.kv.quota.QuotaAudit;
 import dev.flotilla.kv.quota.QuotaSteps;
 import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.RangeLockRecord;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.kv.state.ExpiryIndex;
@@ -83,6 +84,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private final RecordStore records;
   private final CommandExecutor commands;
   private final FlushSteps flushes;
+  private final RangeSteps ranges;
   private final QueryExecutor queries;
   private final MoveQueries moveQueries;
   private final InvalidationLogQueries rollCalls;
@@ -139,6 +141,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
             keyValues::evict,
             names -> prefetchRecords(() -> names.stream().map(KeyCodec::dataKey).toList()));
     flushes = new FlushSteps(state(), records);
+    ranges = new RangeSteps(state(), records);
     commands =
         new CommandExecutor(
             state(),
@@ -205,6 +208,12 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     // Deferred records return to the expiry index once their slots have stopped migrating.
     state().deferredExpiry().reinsert(expiry());
     records.parts().beginSweep(sweepMode(), entry.fromClients());
+    ranges.endLeases();
+  }
+
+  @Override
+  protected long maxSweptMillis() {
+    return records.ranges().oldestGrantMillis();
   }
 
   /** A Resolve takes about as much memory as its Prepare. */
@@ -378,7 +387,14 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     if (quotaScanStep != null) {
       return Optional.of(new Wake(0, mayPace() ? ENABLE_PACED_SWEEP : quotaScanStep));
     }
-    Optional<Wake> expiryTick = wakeForSweep();
+    long leaseEnd = records.ranges().firstLeaseEndMillis();
+    Optional<Wake> expiryTick =
+        wakeForSweep()
+            .filter(sweep -> sweep.atMillis() < leaseEnd)
+            .or(() ->
+                leaseEnd == RangeLockRecord.NEVER
+                    ? Optional.empty()
+                    : Optional.of(new Wake(leaseEnd, TICK)));
     // A step of the flush's sweep is a tick too, so it wins a tie.
     return flushes
         .wake()

@@ -107,6 +107,10 @@ final class QueryExecutor {
       case SIZES -> new KeySizes(engine, state, query.getSizes(), nowMillis).run();
       case COUNT ->
           counts.answer(query.getCount(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
+      case PROBE_RANGE ->
+          result(state, Status.STATUS_OK, nowMillis)
+              .setEvaluated(new RangeSteps(state, records).probe(query.getProbeRange(), nowMillis))
+              .build();
       case DUE_KEYS -> dueKeys(query.getDueKeys(), nowMillis);
       // Storage quota queries have a separate message type, so the bytes are parsed again.
       case OP_NOT_SET -> {

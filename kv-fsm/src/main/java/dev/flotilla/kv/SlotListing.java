@@ -141,7 +141,8 @@ final class SlotListing {
     readRecords++;
     readBytes += recordKey.length + value.length;
     DataRecord record = DataRecord.parse(value);
-    if (record.isLive(nowMillis) && !records.flushes().isFlushed(recordKey, record)) {
+    if (record.isLive(records.ranges().timeOf(name, nowMillis))
+        && !records.flushes().isFlushed(recordKey, record)) {
       boolean withValue = KeyListing.showsValue(query.getList(), record);
       pageBytes += name.size() + (withValue ? record.valueBytes() : 0);
       result.addKeys(KeyListing.describe(name, record, withValue));

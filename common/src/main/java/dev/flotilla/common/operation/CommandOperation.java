@@ -182,6 +182,14 @@ public enum CommandOperation implements Operation<Command> {
   /** Locks whole Redis databases for a flush. */
   PREPARE_FLUSH("prepare_flush", /* singleKey= */ false),
 
+  /** Takes, renews or releases a lock on the keys that match some patterns. */
+  RANGE_STEP("range_step", /* singleKey= */ false) {
+    @Override
+    public int level(Command command) {
+      return Levels.V0_8;
+    }
+  },
+
   /** Releases a transaction's locks, and applies or discards its writes. */
   RESOLVE("resolve", /* singleKey= */ false),
 
@@ -228,6 +236,7 @@ public enum CommandOperation implements Operation<Command> {
       case COMMIT -> COMMIT;
       case LARGE_STEP -> LARGE_STEP;
       case PREPARE_FLUSH -> PREPARE_FLUSH;
+      case RANGE_STEP -> RANGE_STEP;
       case RESOLVE -> RESOLVE;
       case FORGET -> FORGET;
       case ABORT -> ABORT;

@@ -80,6 +80,9 @@ public enum QueryOperation implements Operation<Query> {
   /** Lists the Redis hashes that have expired fields to remove. */
   DUE_KEYS("due_keys", /* singleKey= */ false),
 
+  /** Asks whether it is a good time to take a range lock. */
+  PROBE_RANGE("probe_range", /* singleKey= */ false),
+
   /** A missing operation, or an operation of a later version. */
   UNKNOWN("unknown", /* singleKey= */ false);
 
@@ -102,6 +105,7 @@ public enum QueryOperation implements Operation<Query> {
       case SIZES -> SIZES;
       case COUNT -> COUNT;
       case DUE_KEYS -> DUE_KEYS;
+      case PROBE_RANGE -> PROBE_RANGE;
       case OP_NOT_SET -> UNKNOWN;
     };
   }

@@ -242,7 +242,10 @@ final class CopyPhase {
         MoveCommand.newBuilder().setImportPage(step).setBackground(isBackground()));
   }
 
-  /** Repeats a step while the group's clock is behind the seal, or a flush has locked the group. */
+  /**
+   * Repeats a step while the group's clock is behind the seal, or a flush or a listing has locked
+   * the group.
+   */
   private CompletableFuture<MoveResult> sendWhenDue(int group, MoveCommand.Builder step) {
     return calls
         .command(group, move.getId(), step)

@@ -45,10 +45,14 @@ public final class CountQueries {
           .setMessage("there is no such database")
           .build();
     }
+    long countedMillis =
+        query.hasDatabase()
+            ? records.ranges().timeOf(Databases.prefix(query.getDatabase()), nowMillis)
+            : nowMillis;
     return result
         // The frozen flag tells the balancer that the groups' sum would miss slots in handover.
         .setFrozen(state.slotMigrations().hasSlotsInHandover())
-        .setCount(count(query, nowMillis))
+        .setCount(count(query, countedMillis))
         .build();
   }
 

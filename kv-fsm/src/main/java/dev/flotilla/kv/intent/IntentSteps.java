@@ -14,7 +14,9 @@ import dev.flotilla.kv.record.IntentTable;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
 import dev.flotilla.kv.record.LockRecord;
+import dev.flotilla.kv.record.RangeLockTable;
 import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.kv.record.WaitDie;
 import dev.flotilla.kv.txn.StepChecks;
 import dev.flotilla.kv.txn.SubTransaction;
 import dev.flotilla.kv.txn.TxnGroup;
@@ -150,6 +152,13 @@ public final class IntentSteps {
         result.addWaitingOps(i);
         continue;
       }
+      RangeLockTable.Held range = ownIntent == null ? records.ranges().covering(key) : null;
+      if (range != null && !range.attempt().equals(attempt)) {
+        records.ranges().recordRefusal(range.on(key, slot, 0));
+        boolean dies = range.priority().isOlderThan(priorityOf(step));
+        result.addWaitingOps(i).setMustAbort(result.getMustAbort() || dies);
+        continue;
+      }
       addedBySlot.merge(slot, ownIntent == null ? 1 : 0, Integer::sum);
       // The intent queues behind an ordinary lock, and is granted by a later Lock step.
       if (records.locks().hasOrdinaryLock(key)) {
@@ -173,17 +182,19 @@ public final class IntentSteps {
   }
 
   /**
-   * Returns whether the lock holder is older, so that the requester must abort under wait-die. The
-   * attempts' random ids break ties. A holder whose outcome is decided never counts as older: it
-   * needs no more locks, so waiting for it cannot deadlock.
+   * Returns whether the lock holder is older, so that the requester must abort under wait-die. A
+   * holder whose outcome is decided never counts as older: it needs no more locks, so waiting for
+   * it cannot deadlock.
    */
   private boolean isOlder(KeyLock holder, LargeStep step) {
     IntentHeader header =
         Objects.requireNonNull(intents.header(holder.lock().getSlot(), holder.attempt()));
     return header.isUndecided()
-        && (header.startMillis() != step.getStartMillis()
-            ? header.startMillis() < step.getStartMillis()
-            : holder.attempt().getRandom() < step.getAttempt().getRandom());
+        && new WaitDie(header.startMillis(), holder.attempt()).isOlderThan(priorityOf(step));
+  }
+
+  private static WaitDie priorityOf(LargeStep step) {
+    return new WaitDie(step.getStartMillis(), step.getAttempt());
   }
 
   /**
@@ -192,7 +203,8 @@ public final class IntentSteps {
    */
   private @Nullable DataRecord readAndPurgeExpired(int slot, ByteString key) {
     byte[] recordKey = KeyCodec.dataKey(slot, key);
-    KeyState state = new KeyState(records.data(recordKey), 0, group.clockMillis());
+    long nowMillis = records.ranges().timeOf(key, group.clockMillis());
+    KeyState state = new KeyState(records.data(recordKey), 0, nowMillis);
     if (state.stored() != null && state.live() == null) {
       // Delete the record without a new revision or a delete event.
       group.store(recordKey, state, new KeyWrite(null, 0, /* notifiesWatchers= */ false));

@@ -7,8 +7,10 @@ import static dev.flotilla.kv.move.MoveAnswers.outdatedStep;
 import static dev.flotilla.kv.move.MoveAnswers.refused;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyPatterns;
 import dev.flotilla.kv.move.MoveState.Phase;
 import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.RangeLockQueue;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.record.SlotRecord;
@@ -113,8 +115,8 @@ public final class MoveExecutor {
     if (!state.ownsAll(slots)) {
       return refused("it does not own the slots");
     }
-    if (store.flushes().isLocked()) {
-      return lockedByFlush();
+    if (hasGroupWideLock()) {
+      return locked();
     }
     // The sessions' changes are buffered until the end of the apply batch. Write them now, or a
     // Trim later in this batch could delete the sessions, and the buffer would recreate them.
@@ -199,8 +201,8 @@ public final class MoveExecutor {
       // earlier clock, that key would reappear.
       return MoveAnswers.of(MoveStatus.MOVE_STATUS_EARLY).setMessage("its clock is behind");
     }
-    if (page.hasSeal() && store.flushes().isLocked()) {
-      return lockedByFlush();
+    if (page.hasSeal() && hasGroupWideLock()) {
+      return locked();
     }
     List<SlotRecord> records = SlotRecord.decode(page.getRecords());
     if (!records.stream().allMatch(record -> incoming.slots().get(KeyCodec.slotOf(record.key())))) {
@@ -229,9 +231,21 @@ public final class MoveExecutor {
     return result;
   }
 
-  /** Holds off a handover, because a flush's lock covers exactly the slots that the group owns. */
-  private static MoveResult.Builder lockedByFlush() {
-    return MoveAnswers.of(MoveStatus.MOVE_STATUS_EARLY).setMessage("a flush has locked it");
+  /** A flush's lock and a range lock cover the group's present slots, so a handover must wait. */
+  private boolean hasGroupWideLock() {
+    if (store.ranges().all().isEmpty()) {
+      return store.flushes().isLocked();
+    }
+    store
+        .ranges()
+        .queue()
+        .add(RangeLockQueue.Exclusive.HANDOVER, List.of(KeyPatterns.ALL), state.clockMillis());
+    return true;
+  }
+
+  private static MoveResult.Builder locked() {
+    return MoveAnswers.of(MoveStatus.MOVE_STATUS_EARLY)
+        .setMessage("a flush or a listing has locked it");
   }
 
   private static MoveResult.Builder verifyDigest(long digest, Page last) {

@@ -113,6 +113,10 @@ public final class KeyCodec {
     return attemptKey(slot, RecordKind.FLUSH_LOCK, attempt);
   }
 
+  public static byte[] rangeLock(int slot, Attempt attempt) {
+    return attemptKey(slot, RecordKind.RANGE_LOCK, attempt);
+  }
+
   public static byte[] tombstone(int slot) {
     return allocateKey(slot, RecordKind.TOMBSTONE, PREFIX_BYTES);
   }

@@ -1,6 +1,7 @@
 package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.common.range.RangeOrder;
 import dev.flotilla.kv.engine.HashedKey;
 import dev.flotilla.kv.state.RecordKeys;
@@ -19,10 +20,12 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +43,8 @@ public final class LockTable {
   private static final Comparator<Locks> BY_AGE = Comparator.comparingLong(Locks::preparedAtMillis);
 
   /**
-   * The in-memory metadata of one {@link LockRecord}, {@link IntentHeader} or {@link FlushLock}.
+   * The in-memory metadata of one {@link LockRecord}, {@link IntentHeader}, {@link FlushLock} or
+   * prepared {@link RangeLockRecord}.
    *
    * @param lock the slot and the lock number, which is the slot's revision when the locks were
    *     taken
@@ -85,10 +89,12 @@ public final class LockTable {
   private final ReplicatedState state;
   private final IntentTable intents;
   private final FlushTable flushes;
+  private final RangeLockTable ranges;
   private long keyBytes;
 
   public LockTable(ReplicatedState state, IntPredicate ownedSlots) {
     this.flushes = new FlushTable(state, ownedSlots);
+    this.ranges = new RangeLockTable(ownedSlots);
     this.state = state;
     this.intents = new IntentTable(state);
   }
@@ -101,10 +107,15 @@ public final class LockTable {
     return flushes;
   }
 
+  public RangeLockTable ranges() {
+    return ranges;
+  }
+
   /** Rebuilds the table from the stored index of locks and decisions. */
   public void load() {
     intents.clear();
     flushes.load();
+    ranges.clear();
     lockedSlots.clear();
     keys.clear();
     ordered = null;
@@ -168,6 +179,15 @@ public final class LockTable {
     var _ = unlist(recordKey);
     if (after != null) {
       var _ = list(recordKey, after.number(), after.preparedAtMillis());
+    }
+  }
+
+  /** Lists only a prepared lock for the resolver, because the group itself ends a lease. */
+  void replaceRangeLock(byte[] recordKey, @Nullable RangeLockRecord after) {
+    ranges.replace(recordKey, after);
+    var _ = unlist(recordKey);
+    if (after != null && after.isPrepared()) {
+      var _ = list(recordKey, after.number(), after.createdAtMillis());
     }
   }
 
@@ -237,6 +257,11 @@ public final class LockTable {
 
   /** Returns the key's lock, or null. In a slot without locks, this costs only a bit test. */
   public @Nullable KeyLock findLock(int slot, ByteString key) {
+    KeyLock lock = findLockExceptRanges(slot, key);
+    return lock != null ? lock : ranges.findLock(slot, key);
+  }
+
+  public @Nullable KeyLock findLockExceptRanges(int slot, ByteString key) {
     if (!lockedSlots.get(slot)) {
       return flushes.findLock(key);
     }
@@ -244,6 +269,41 @@ public final class LockTable {
     KeyLock own = held == null ? intents.findLock(slot, key) : held.getFirst();
     // A flush cannot commit while the key has a lock of its own.
     return own != null ? own : flushes.findLock(key);
+  }
+
+  /**
+   * Returns any lock or intent on a key of the range in the given slots, or null.
+   *
+   * @param filter the keys whose ordinary locks count. All intents count, as they are too many to
+   *     search
+   */
+  public @Nullable KeyLock findAnyLock(
+      KeyInterval range, Predicate<ByteString> filter, IntPredicate slots) {
+    for (KeyLock lock : locksFrom(range.start())) {
+      if (!range.contains(lock.key())) {
+        break;
+      }
+      if (slots.test(lock.lock().getSlot()) && filter.test(lock.key())) {
+        return lock;
+      }
+    }
+    for (Locks held : locks().values()) {
+      int slot = held.lock().getSlot();
+      if (held.isIntentHeader()
+          && slots.test(slot)
+          && intents.findAnyLock(slot, range) instanceof KeyLock intent) {
+        return intent;
+      }
+    }
+    return null;
+  }
+
+  /** Returns when the attempt of a lock or an intent locked that slot, or empty if it has left. */
+  public OptionalLong takenAtMillis(KeyLock lock) {
+    int slot = lock.lock().getSlot();
+    Locks held = find(KeyCodec.locks(slot, lock.attempt()));
+    held = held != null ? held : find(KeyCodec.intentHeader(slot, lock.attempt()));
+    return held == null ? OptionalLong.empty() : OptionalLong.of(held.preparedAtMillis());
   }
 
   public boolean hasOrdinaryLock(ByteString key) {
@@ -296,7 +356,7 @@ public final class LockTable {
   }
 
   public int lockedKeys() {
-    return lockedKeys + intents.count() + flushes.lockCount();
+    return lockedKeys + intents.count() + flushes.lockCount() + ranges.preparedCount();
   }
 
   /** Returns the number of keys locked by ordinary transactions. */

@@ -25,6 +25,8 @@ import dev.flotilla.kv.state.StateDigest;
  * slot(2) 0x32 attempt                           intent header   number createdAt start leaseUntil writtenAt
  *                                                                databases outcome(1) intents cursor…
  * slot(2) 0x33 attempt                           flush lock      number preparedAt databases
+ * slot(2) 0x34 attempt                           range lock      number createdAt start lockedAt leaseUntil
+ *                                                                { length prefix  length infix }*
  * slot(2) 0x40 attempt                           decision        decidedAt { slot number }*
  * slot(2) 0x41                                   fence           ballot restoreRevision
  * slot(2) 0x50 partsId number(8)                 part            content…
@@ -95,7 +97,8 @@ import dev.flotilla.kv.state.StateDigest;
  * <p><b>Feature levels.</b> A record is written only once the cluster-wide feature level allows it.
  * Locks, decisions, fences, collections, parts and garbage records require level 5, and quotas
  * level 6. Level 7 adds all quota flags but the first, intents and their headers, quota scans, the
- * usage under 0x10 and 0x11, and due keys. Level 8 adds flush locks and tombstones.
+ * usage under 0x10 and 0x11, and due keys. Level 8 adds flush locks and tombstones, and level 9
+ * range locks.
  *
  * <p><b>A slot is a range.</b> All records of a slot are in {@code [slot, slot + 1)}, so that a
  * slot can be migrated or dropped as one range. The slot table is not part of a slot. The expiry

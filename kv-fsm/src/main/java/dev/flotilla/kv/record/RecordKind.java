@@ -228,6 +228,25 @@ public enum RecordKind {
     }
   },
 
+  /** A lock on the keys that match some patterns. */
+  RANGE_LOCK(0x34) {
+    @Override
+    public RecordValue parse(byte[] bytes) {
+      return RangeLockRecord.parse(bytes);
+    }
+
+    @Override
+    byte[] indexKey(byte[] key, RecordValue value) {
+      return KeyCodec.txnIndex(key);
+    }
+
+    @Override
+    void updateLockTable(
+        byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {
+      table.replaceRangeLock(key, (RangeLockRecord) after);
+    }
+  },
+
   /** The commit record of a two-phase commit. */
   DECISION(0x40) {
     @Override

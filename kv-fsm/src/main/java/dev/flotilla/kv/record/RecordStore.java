@@ -73,6 +73,7 @@ public final class RecordStore {
     this.onExpired = onExpired;
     this.onFlushed = onFlushed;
     parts = new PartStore(state, this);
+    locks.ranges().readRecordsFrom(this::data);
   }
 
   /**
@@ -231,6 +232,10 @@ public final class RecordStore {
 
   public FlushTable flushes() {
     return locks.flushes();
+  }
+
+  public RangeLockTable ranges() {
+    return locks.ranges();
   }
 
   public IntentTable intents() {

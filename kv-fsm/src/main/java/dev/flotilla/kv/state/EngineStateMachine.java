@@ -95,6 +95,11 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     return SweepMode.IN_EVERY_ENTRY;
   }
 
+  /** Returns the latest expiry that the sweep may handle, which only replicated state may set. */
+  protected long maxSweptMillis() {
+    return Long.MAX_VALUE;
+  }
+
   /** Handles a record whose entry in the expiry index is due. */
   protected abstract void sweep(ExpiryIndex.DueEntry due);
 
@@ -219,7 +224,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
 
   private void sweepUpTo(int records) {
     if (records > 0) {
-      expiry.forEachDue(state.clockMillis(), records, this::sweepAll);
+      expiry.forEachDue(Math.min(state.clockMillis(), maxSweptMillis()), records, this::sweepAll);
     }
   }
 
@@ -333,7 +338,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
    */
   protected final Optional<Wake> wakeForExpiry(LongFunction<byte[]> tick) {
     OptionalLong earliestMillis = expiry.earliestMillis();
-    if (earliestMillis.isEmpty()) {
+    if (earliestMillis.isEmpty() || earliestMillis.getAsLong() > maxSweptMillis()) {
       return Optional.empty();
     }
     long atMillis = earliestMillis.getAsLong();

@@ -229,12 +229,14 @@ public final class SubTransaction {
         oldest = lock;
       }
     }
-    return oldest == null
-        ? null
-        : CommandResult.newBuilder()
-            .setStatus(Status.STATUS_SLOT_MOVING)
-            .setLocked(oldest.toProto())
-            .build();
+    if (oldest == null) {
+      return null;
+    }
+    records.ranges().recordRefusal(oldest);
+    return CommandResult.newBuilder()
+        .setStatus(Status.STATUS_SLOT_MOVING)
+        .setLocked(oldest.toProto())
+        .build();
   }
 
   /** Runs the operations in order. Returns their results, or the first failure. */

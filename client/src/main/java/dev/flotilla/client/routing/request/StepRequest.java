@@ -37,8 +37,13 @@ public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
   }
 
   public static StepRequest of(Snapshot.Builder snapshot, int slot, boolean largeAnswer) {
-    ByteString body = Query.newBuilder().setSnapshot(snapshot).build().toByteString();
-    return new StepRequest(Op.of(QueryOperation.SNAPSHOT), slot, body, largeAnswer);
+    return of(Query.newBuilder().setSnapshot(snapshot).build(), slot, largeAnswer);
+  }
+
+  /** The query's result must be in {@code evaluated}. */
+  public static StepRequest of(Query query, int slot, boolean largeAnswer) {
+    return new StepRequest(
+        Op.of(QueryOperation.of(query)), slot, query.toByteString(), largeAnswer);
   }
 
   @Override

@@ -16,6 +16,7 @@ import dev.flotilla.common.slot.Slots;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -89,16 +90,22 @@ public final class MergingScan implements PagedScan {
 
   /** Returns the groups that may hold keys of the range: only one if all keys share a hash tag. */
   private static List<Integer> groupsOf(KeyInterval range, SlotTable slots) {
+    OptionalInt slot = onlySlotOf(range);
+    return slot.isPresent() ? List.of(slots.groupOf(slot.getAsInt())) : slots.groups();
+  }
+
+  /** Returns the slot of a range whose keys all share a hash tag. */
+  public static OptionalInt onlySlotOf(KeyInterval range) {
     ByteString start = range.start();
     int open = indexOf(start, '{', 0);
     int close = open < 0 ? -1 : indexOf(start, '}', open + 1);
     if (close > open + 1 && range.end() != null) {
       ByteString tagged = start.substring(0, close + 1);
       if (RangeOrder.BYTES.compare(range.end(), KeyInterval.afterPrefix(tagged)) <= 0) {
-        return List.of(slots.groupOf(Slots.of(tagged.toByteArray())));
+        return OptionalInt.of(Slots.of(tagged.toByteArray()));
       }
     }
-    return slots.groups();
+    return OptionalInt.empty();
   }
 
   private static int indexOf(ByteString bytes, char wanted, int from) {
