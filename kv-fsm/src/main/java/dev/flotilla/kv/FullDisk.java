@@ -40,14 +40,21 @@ final class FullDisk {
    * Returns whether the command writes data but helps to free space. One case is an expiry change,
    * which rewrites the key's record. The other is a put that removes elements from a Redis
    * collection, which a group cannot tell from other puts, so the balancer flags it with {@code
-   * makes_room}.
+   * makes_room}. Marks count too: their number is bounded, and a WATCH may precede a delete.
    */
   static boolean leadsToSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);
     return command != null
         && (changesOnlyExpiry(command)
+            || onlyMarks(command)
             || isTransactionStepWithOnly(
                 command, op -> storesNothing(op) || changesOnlyExpiry(op) || op.getMakesRoom()));
+  }
+
+  private static boolean onlyMarks(Command command) {
+    return command.hasMarkAbsent()
+        || (command.getBatch().getCommandsCount() > 0
+            && command.getBatch().getCommandsList().stream().allMatch(Command::hasMarkAbsent));
   }
 
   private static boolean changesOnlyExpiry(Command command) {

@@ -316,7 +316,8 @@ final class KeyListing {
       return true;
     }
     if (!record.isLive(records.ranges().timeOf(name, nowMillis))
-        && !records.intents().suspendsExpiry(slot, name)) {
+        && !records.intents().suspendsExpiry(slot, name)
+        && !QueryExecutor.mayBeRenewed(state, query, slot, name)) {
       return true;
     }
     boolean withValue = showsValue(list, record);

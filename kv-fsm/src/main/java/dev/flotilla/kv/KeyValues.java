@@ -11,6 +11,7 @@ import dev.flotilla.kv.operation.KeyWrite;
 import dev.flotilla.kv.quota.QuotaLedger;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.MarkTable;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.txn.ReservationTable;
 import dev.flotilla.kv.txn.StepChecks;
@@ -37,11 +38,22 @@ final class KeyValues implements TxnGroup {
 
   /** Evaluates an operation and stores its write. A key that {@code isNew} needs no read. */
   KeyResult execute(KeyOperation operation, Command command, int slot, boolean isNew) {
-    byte[] key = KeyCodec.dataKey(slot, operation.metadata().key(command));
+    ByteString name = operation.metadata().key(command);
+    byte[] key = KeyCodec.dataKey(slot, name);
+    long revision = state.revision(slot) + 1;
     KeyState before =
         new KeyState(
-            isNew ? null : records.data(key), state.revision(slot) + 1, state.clockMillis());
+            isNew ? null : records.data(key),
+            revision,
+            state.clockMillis(),
+            records.marks().absentSince(slot, name, revision));
     Evaluation evaluation = operation.evaluate(command, before);
+    if (command.hasMarkAbsent()) {
+      if (before.live() == null) {
+        mark(slot, name, revision);
+      }
+      return evaluation.result();
+    }
     QuotaRule fullQuota = state.quotas().fullQuotaFor(command, key);
     if (fullQuota != null && addsBytes(key, before, evaluation.write())) {
       state.quotas().countRefusals(fullQuota.getPrefix(), 1);
@@ -53,6 +65,14 @@ final class KeyValues implements TxnGroup {
       withNote(key, command.getNote(), () -> store(slot, key, before, evaluation.write()));
     }
     return evaluation.result();
+  }
+
+  private void mark(int slot, ByteString name, long nextRevision) {
+    MarkTable marks = records.marks();
+    if (marks.contains(slot, name)
+        || marks.makeRoom(records, state.slotTable().ownedCount(), state::serves)) {
+      marks.put(records, slot, name, nextRevision, state.clockMillis());
+    }
   }
 
   private static boolean addsBytes(byte[] key, KeyState before, @Nullable KeyWrite write) {
@@ -85,6 +105,13 @@ final class KeyValues implements TxnGroup {
   public void store(byte[] key, KeyState before, KeyWrite write) {
     DataRecord stored = before.stored();
     DataRecord record = write.record();
+    if (record == null && before.live() == null && write.slotRevision() != 0) {
+      // The key was created and deleted in one step, which only its mark reveals.
+      records.marks().onCreated(records, key);
+    }
+    if (record == null && stored == null) {
+      return;
+    }
     if (stored != null && before.live() == null) {
       // The old record has expired, but the expiry sweep has not removed it yet.
       state.watchHistory().expire(key, stored);

@@ -30,8 +30,9 @@ import java.util.function.LongConsumer;
 
 /**
  * Builds the initial state of a restored group from the slots of the backed-up groups. Keys keep
- * their revisions, client sessions are preserved, and no move is in progress afterwards. The locks
- * and commit decisions of two-phase commits remain until {@link #endTransactions} is called.
+ * their revisions, client sessions are preserved, and no move is in progress afterwards. Marks are
+ * dropped, because the creation of a watched key may be among the lost writes. The locks and commit
+ * decisions of two-phase commits remain until {@link #endTransactions} is called.
  *
  * @param origin the log position of the new state. Its index also becomes the value of every slot's
  *     revision counter, so it must exceed every revision that the slots ever had
@@ -64,7 +65,8 @@ public record KvRestore(
   /** Converts the state of an old group in place. Requires {@link #canReuse}. */
   public void reuse(KvEngine engine) {
     KvState state = new KvState(engine, 0);
-    var _ = state.openRecords(new ExpiryIndex(state)); // for pending tombstones
+    RecordStore records = state.openRecords(new ExpiryIndex(state));
+    records.marks().removeAll(records);
     finish(state);
   }
 
@@ -177,6 +179,9 @@ public record KvRestore(
   private void copy(
       byte[] key, byte[] stored, long oldClockMillis, KvState state, BulkWriter writer) {
     RecordKind kind = RecordKind.of(key);
+    if (kind == RecordKind.MARK) {
+      return;
+    }
     RecordValue value = kind.restore(stored, oldClockMillis, ttlShiftMillis);
     updateCountersAndIndexes(key, value, state, writer::putIndexEntry);
     writer.put(key, value.bytes());

@@ -29,6 +29,7 @@ import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.raft.fsm.QueryTime;
 import dev.flotilla.raft.fsm.Wake;
 import java.util.List;
 import java.util.Optional;
@@ -293,18 +294,23 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   @Override
+  public ByteString withTimeAhead(ByteString command, long aheadMillis) {
+    return WallClockTimes.withTimeAhead(command, aheadMillis);
+  }
+
+  @Override
   protected byte[] execute(byte[] command, boolean fromClient) {
     return commands.execute(command, fromClient).toByteArray();
   }
 
   @Override
-  protected byte[] executeQuery(byte[] query, long groupMillis) {
-    state().reservations().releaseExpired(groupMillis);
+  protected byte[] executeQuery(byte[] query, QueryTime time) {
+    state().reservations().releaseExpired(time.nowMillis());
     byte[] shared = largeValues.page(pageOwner, applied().index(), query);
     if (shared != null) {
       return shared;
     }
-    MessageLite result = queries.execute(query, /* fromNode= */ false, groupMillis);
+    MessageLite result = queries.execute(query, /* fromNode= */ false, time);
     byte[] encoded = result.toByteArray();
     if (result instanceof QueryResult history && history.hasEvents()) {
       largeValues.offerPage(pageOwner, applied().index(), query, encoded);
@@ -325,7 +331,10 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     state().reservations().releaseExpired(groupMillis);
     MoveQuery move = Messages.parse(MoveQuery.parser(), query);
     return move == null || move.getOpCase() == MoveQuery.OpCase.OP_NOT_SET
-        ? queries.execute(query, /* fromNode= */ true, groupMillis).toByteArray()
+        ? queries
+            .execute(
+                query, /* fromNode= */ true, QueryTime.at(groupMillis).notBefore(clockMillis()))
+            .toByteArray()
         : moveQueries.execute(move, groupMillis).toByteArray();
   }
 

@@ -29,7 +29,10 @@ final class OperationChecks {
         return "the time to live is out of range";
       }
       long atMillis = write.expiresAtMillis(command);
-      if (atMillis < 0 || atMillis > TxnLimits.MAX_EXPIRES_AT_MILLIS) {
+      if (atMillis < 0
+          || atMillis > TxnLimits.MAX_EXPIRES_AT_MILLIS
+          || command.getAheadMillis() < 0
+          || command.getAheadMillis() > TxnLimits.MAX_EXPIRES_AT_MILLIS / 2) {
         return "the time of expiry is out of range";
       }
       if (atMillis != 0 && ttlMillis != 0) {

@@ -23,6 +23,7 @@ import dev.flotilla.proto.kv.v1.QuotaResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.StoreState;
+import dev.flotilla.raft.fsm.QueryTime;
 import java.util.function.Supplier;
 
 /**
@@ -71,12 +72,9 @@ final class QueryExecutor {
     this.counts = new CountQueries(state, records, state.databaseCounters());
   }
 
-  /**
-   * Executes a serialized query. {@code groupMillis} is the group's current time, which is ignored
-   * if it is behind the clock of the applied state.
-   */
-  MessageLite execute(byte[] bytes, boolean fromNode, long groupMillis) {
-    long nowMillis = Math.max(state.clockMillis(), groupMillis);
+  /** Executes a serialized query, at a time that is not behind the clock of the applied state. */
+  MessageLite execute(byte[] bytes, boolean fromNode, QueryTime time) {
+    long nowMillis = time.nowMillis();
     Query query;
     try {
       query = Query.parseFrom(bytes);
@@ -84,11 +82,10 @@ final class QueryExecutor {
       return invalid(nowMillis, "not a query");
     }
     return switch (query.getOpCase()) {
-      case GET -> get(query, nowMillis);
-      case LIST -> list(query, nowMillis);
+      case GET -> WallClockTimes.translate(get(query, time.expiryMillis()), time);
+      case LIST -> WallClockTimes.translate(list(query, time), time);
       case EVENTS ->
-          queryHistory(
-              query.getEvents().getFollowsMoves(), () -> events(query.getEvents(), nowMillis));
+          queryHistory(query.getEvents().getFollowsMoves(), () -> events(query.getEvents(), time));
       case STATE ->
           queryHistory(
               query.getState().getFollowsMoves(),
@@ -100,13 +97,14 @@ final class QueryExecutor {
                           StoreState.newBuilder().setReclaiming(engine.usage().reclaiming())));
       case SNAPSHOT ->
           transactions.snapshot(
-              query.getSnapshot(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
+              query.getSnapshot(), time, result(state, Status.STATUS_OK, nowMillis));
       case UNFINISHED ->
           transactions.listUnfinished(
               query.getUnfinished(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
-      case SIZES -> new KeySizes(engine, state, query.getSizes(), nowMillis).run();
+      case SIZES -> new KeySizes(engine, state, query.getSizes(), time.expiryMillis()).run();
       case COUNT ->
-          counts.answer(query.getCount(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
+          counts.answer(
+              query.getCount(), time.expiryMillis(), result(state, Status.STATUS_OK, nowMillis));
       case PROBE_RANGE ->
           result(state, Status.STATUS_OK, nowMillis)
               .setEvaluated(new RangeSteps(state, records).probe(query.getProbeRange(), nowMillis))
@@ -133,8 +131,9 @@ final class QueryExecutor {
   }
 
   /** Lists a page of keys: slot by slot if the query names slots, and otherwise in key order. */
-  private QueryResult list(Query query, long nowMillis) {
-    boolean isBusy = countListing(nowMillis);
+  private QueryResult list(Query query, QueryTime time) {
+    boolean isBusy = countListing(time.nowMillis());
+    long nowMillis = time.expiryMillis();
     ByteString end = query.getList().getTo();
     KeyLock flush =
         records
@@ -165,10 +164,10 @@ final class QueryExecutor {
     return nowMillis < busyUntilMillis;
   }
 
-  private dev.flotilla.proto.mvcc.v1.QueryResult.Builder events(ReadEvents query, long nowMillis) {
+  private dev.flotilla.proto.mvcc.v1.QueryResult.Builder events(ReadEvents query, QueryTime time) {
     var result = state.watchHistory().read(query);
-    state.watches().recordDeliveredEvents(query, result.getEvents(), nowMillis);
-    return result;
+    state.watches().recordDeliveredEvents(query, result.getEvents(), time.nowMillis());
+    return WallClockTimes.translate(result, time);
   }
 
   private MessageLite queryHistory(
@@ -203,7 +202,7 @@ final class QueryExecutor {
       return result.setStatus(Status.STATUS_SLOT_MOVING).setLocked(lock.toProto()).build();
     }
     DataRecord record = records.data(KeyCodec.dataKey(slot, key));
-    if (record == null || !record.isLive(nowMillis)) {
+    if (record == null || !(record.isLive(nowMillis) || mayBeRenewed(state, query, slot, key))) {
       return result.setStatus(Status.STATUS_NOT_FOUND).build();
     }
     state.quotas().recordRead(key, record);
@@ -233,6 +232,14 @@ final class QueryExecutor {
    */
   static boolean mustWaitFor(KeyLock lock, Query query, long nowMillis) {
     return !query.getIgnoresLocks() && lock.blocksRead(query.getMetLock(), nowMillis);
+  }
+
+  /**
+   * Returns whether a read that waits for no lock must show a key whose time has passed, because a
+   * transaction locked it before that.
+   */
+  static boolean mayBeRenewed(KvState state, Query query, int slot, ByteString key) {
+    return query.getIgnoresLocks() && state.locks().wasLockedBeforeExpiry(slot, key);
   }
 
   static QueryResult.Builder result(KvState state, Status status, long nowMillis) {

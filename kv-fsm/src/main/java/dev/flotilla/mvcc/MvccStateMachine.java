@@ -13,6 +13,7 @@ import dev.flotilla.proto.mvcc.v1.Configure;
 import dev.flotilla.proto.mvcc.v1.Settings;
 import dev.flotilla.proto.mvcc.v1.Tick;
 import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.raft.fsm.QueryTime;
 import dev.flotilla.raft.fsm.Wake;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -153,8 +154,9 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   }
 
   @Override
-  protected byte[] executeQuery(byte[] query, long groupMillis) {
-    return queries.execute(query, groupMillis).toByteArray();
+  protected byte[] executeQuery(byte[] query, QueryTime time) {
+    // Only entries end leases, so a query needs its time just for their remaining seconds.
+    return queries.execute(query, time.nowMillis()).toByteArray();
   }
 
   @Override

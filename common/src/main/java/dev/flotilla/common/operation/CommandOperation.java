@@ -115,6 +115,19 @@ public enum CommandOperation implements Operation<Command> {
     }
   },
 
+  /** Marks an absent key, so that a later condition can tell whether it has been created since. */
+  MARK_ABSENT("mark", true) {
+    @Override
+    public ByteString key(Command command) {
+      return command.getMarkAbsent().getKey();
+    }
+
+    @Override
+    boolean revealsState(Command command) {
+      return true;
+    }
+  },
+
   /** Tests a condition on a key within a transaction. */
   CHECK("check", false) {
     @Override
@@ -229,6 +242,7 @@ public enum CommandOperation implements Operation<Command> {
       case DELETE -> DELETE;
       case ADD -> ADD;
       case TOUCH -> TOUCH;
+      case MARK_ABSENT -> MARK_ABSENT;
       case CHECK -> CHECK;
       case READ -> READ;
       case BATCH -> BATCH;
@@ -264,7 +278,7 @@ public enum CommandOperation implements Operation<Command> {
 
   @Override
   public int level(Command command) {
-    int needed = Levels.MINIMUM;
+    int needed = usesMarks(command) ? Levels.V0_8 : Levels.MINIMUM;
     List<Command> nested = nestedCommands(command);
     for (int i = 0; i < nested.size(); i++) {
       CommandOperation operation = of(nested.get(i));
@@ -274,6 +288,13 @@ public enum CommandOperation implements Operation<Command> {
       }
     }
     return needed;
+  }
+
+  private boolean usesMarks(Command command) {
+    return this == MARK_ABSENT
+        || condition(command).getAbsentSince() != 0
+        || command.getDelete().getAfterCreation()
+        || command.getRead().getWithAbsentSince();
   }
 
   @Override

@@ -65,6 +65,9 @@ public final class CommandFingerprint {
     if (condition.hasChangeRevisionIs()) {
       hash.putLong(condition.getChangeRevisionIs());
     }
+    if (condition.getAbsentSince() != 0) {
+      hash.putLong(condition.getAbsentSince());
+    }
     return this;
   }
 }

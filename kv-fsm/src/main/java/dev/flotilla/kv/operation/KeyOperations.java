@@ -9,7 +9,11 @@ import org.jspecify.annotations.Nullable;
 /** Maps a command to the {@link KeyOperation} that implements it. */
 public final class KeyOperations {
   private static final Map<CommandOperation, KeyOperation> ALL =
-      byCommandKind(ValueOperation.values(), CounterOperation.values(), ExpiryOperation.values());
+      byCommandKind(
+          ValueOperation.values(),
+          CounterOperation.values(),
+          ExpiryOperation.values(),
+          MarkOperation.values());
 
   private KeyOperations() {}
 

@@ -14,8 +14,12 @@ public final class KeyReads {
   /**
    * Returns the result of a {@linkplain CommandOperation#isReadOnly read-only} operation, without
    * any pages of a collection that it requests.
+   *
+   * @param nowMillis the present time, which may be later than that by which the key expires
+   * @param aheadMillis how far the group's time is ahead of the nodes' wall clocks
    */
-  public static CommandResult evaluate(Command command, KeyState key) {
+  public static CommandResult evaluate(
+      Command command, KeyState key, long nowMillis, long aheadMillis) {
     CommandOperation operation = CommandOperation.of(command);
     if (!key.satisfies(operation.condition(command))) {
       return key.result(KeyResult.Code.CONDITION_FAILED, 0).toProto();
@@ -26,8 +30,11 @@ public final class KeyReads {
     Read read = command.getRead();
     DataRecord record = key.live();
     CommandResult.Builder result = CommandResult.newBuilder();
+    // The time that comes with a present key is before its expiry.
+    long clockMillis =
+        record == null || record.isLive(nowMillis) ? nowMillis : record.expiresAtMillis() - 1;
     if (read.getAnyType()) {
-      result.setClockMillis(key.clockMillis());
+      result.setClockMillis(clockMillis).setAheadMillis(aheadMillis);
     }
     if (record == null) {
       return result.setStatus(Status.STATUS_NOT_FOUND).build();
@@ -48,7 +55,7 @@ public final class KeyReads {
         .setExisted(true)
         .setRevision(record.revision())
         .setChangeRevision(record.changeRevision())
-        .setExpiresInMillis(expiresAtMillis == 0 ? 0 : expiresAtMillis - key.clockMillis())
+        .setExpiresInMillis(expiresAtMillis == 0 ? 0 : expiresAtMillis - clockMillis)
         .build();
   }
 

@@ -12,8 +12,15 @@ import org.jspecify.annotations.Nullable;
  * @param stored the key's record, which may have expired, or null if there is none
  * @param nextRevision the next revision of the key's slot
  * @param clockMillis the time on the group's replicated clock
+ * @param absentSince if the key is absent, no write at this or a later revision has created it
  */
-public record KeyState(@Nullable DataRecord stored, long nextRevision, long clockMillis) {
+public record KeyState(
+    @Nullable DataRecord stored, long nextRevision, long clockMillis, long absentSince) {
+  /** Creates the state of a key without regard to its mark. */
+  public KeyState(@Nullable DataRecord stored, long nextRevision, long clockMillis) {
+    this(stored, nextRevision, clockMillis, nextRevision);
+  }
+
   /** Returns the key's record, or null if the key is absent or has expired. */
   public @Nullable DataRecord live() {
     return stored != null && stored.isLive(clockMillis) ? stored : null;
@@ -21,6 +28,10 @@ public record KeyState(@Nullable DataRecord stored, long nextRevision, long cloc
 
   boolean satisfies(Condition condition) {
     DataRecord current = live();
+    if (condition.getAbsentSince() != 0
+        && (current != null || absentSince > condition.getAbsentSince())) {
+      return false;
+    }
     return switch (condition.getTestCase()) {
       case TEST_NOT_SET -> true;
       case REVISION_IS -> current != null && current.revision() == condition.getRevisionIs();

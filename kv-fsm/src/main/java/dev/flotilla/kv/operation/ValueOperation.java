@@ -1,5 +1,7 @@
 package dev.flotilla.kv.operation;
 
+import dev.flotilla.common.expiry.FieldExpiry;
+import dev.flotilla.common.expiry.TimeAhead;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.kv.operation.KeyResult.Code;
 import dev.flotilla.kv.record.DataRecord;
@@ -70,13 +72,18 @@ enum ValueOperation implements KeyOperation {
       if (put.getKeepParts() && current != null && current.type() != put.getType()) {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
       }
+      long aheadMillis = put.getUnixTime() ? command.getAheadMillis() : 0;
       long expiresAtMillis =
           put.getKeepTtl() && current != null
               ? current.keyExpiryMillis()
-              : key.expiresAt(put.getTtlMillis(), put.getExpiresAtMillis());
+              : key.expiresAt(
+                  put.getTtlMillis(), TimeAhead.toGroupTime(put.getExpiresAtMillis(), aheadMillis));
+      FieldExpiry fields = aheadMillis == 0 ? null : FieldExpiry.of(put.getType(), put.getValue());
       DataRecord record =
           key.withValue(
-              put.getValue(),
+              fields == null
+                  ? put.getValue()
+                  : fields.shiftedBy(aheadMillis).replaceIn(put.getValue()),
               put.getType(),
               put.getKeepParts(),
               expiresAtMillis,
@@ -96,12 +103,19 @@ enum ValueOperation implements KeyOperation {
     public void fingerprint(Command command, CommandFingerprint fingerprint) {
       Delete delete = command.getDelete();
       fingerprint.add(delete.getKey()).add(delete.getCondition()).add(delete.getReturnValue());
+      if (delete.getAfterCreation()) {
+        fingerprint.add(true);
+      }
     }
 
     @Override
     public Evaluation evaluate(Command command, KeyState key) {
       Delete delete = command.getDelete();
       long revision = key.nextRevision();
+      if (delete.getAfterCreation() && key.live() == null && key.satisfies(delete.getCondition())) {
+        return new Evaluation(
+            new KeyWrite(null, revision, /* notifiesWatchers= */ false), key.result(Code.OK, 0));
+      }
       return Evaluation.ifPresent(
           key,
           delete.getCondition(),

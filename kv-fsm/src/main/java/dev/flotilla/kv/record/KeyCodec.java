@@ -117,6 +117,16 @@ public final class KeyCodec {
     return attemptKey(slot, RecordKind.RANGE_LOCK, attempt);
   }
 
+  static byte[] mark(int slot, long id) {
+    byte[] key = allocateKey(slot, RecordKind.MARK, PREFIX_BYTES + Long.BYTES);
+    RecordKeys.putLong(key, PREFIX_BYTES, id);
+    return key;
+  }
+
+  static long markIdOf(byte[] key) {
+    return RecordKeys.getLong(key, PREFIX_BYTES);
+  }
+
   public static byte[] tombstone(int slot) {
     return allocateKey(slot, RecordKind.TOMBSTONE, PREFIX_BYTES);
   }

@@ -90,6 +90,7 @@ public final class LockTable {
   private final IntentTable intents;
   private final FlushTable flushes;
   private final RangeLockTable ranges;
+  private final MarkTable marks = new MarkTable();
   private long keyBytes;
 
   public LockTable(ReplicatedState state, IntPredicate ownedSlots) {
@@ -111,11 +112,16 @@ public final class LockTable {
     return ranges;
   }
 
+  public MarkTable marks() {
+    return marks;
+  }
+
   /** Rebuilds the table from the stored index of locks and decisions. */
   public void load() {
     intents.clear();
     flushes.load();
     ranges.clear();
+    marks.clear();
     lockedSlots.clear();
     keys.clear();
     ordered = null;
@@ -316,6 +322,16 @@ public final class LockTable {
     return lockedSlots.get(slot)
         && (hasOrdinaryLock(KeyCodec.userKey(dataKey))
             || intents.suspendsExpiry(slot, KeyCodec.userKey(dataKey)));
+  }
+
+  /** Returns whether the key is locked, and had not expired when the lock was taken. */
+  public boolean wasLockedBeforeExpiry(int slot, ByteString key) {
+    List<KeyLock> held = keys.get(key);
+    if (held == null) {
+      return lockedSlots.get(slot) && intents.suspendsExpiry(slot, key);
+    }
+    Locks locks = Objects.requireNonNull(find(KeyCodec.locks(slot, held.getFirst().attempt())));
+    return !held.getFirst().isPastExpiry(locks.preparedAtMillis());
   }
 
   /** Returns the ordinary locks on the given key and all greater keys, in key order. */

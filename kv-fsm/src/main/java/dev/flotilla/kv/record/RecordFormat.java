@@ -18,6 +18,7 @@ import dev.flotilla.kv.state.StateDigest;
  * slot(2) 0x20 key                               data            revision createRevision changes expiresAt value…
  *                                                collection (version 3): revision createRevision changes expiresAt
  *                                                                type&lt;&lt;1|hasParts (1) [revision ordinal] value…
+ * slot(2) 0x28 slot and hash of a key(8)         mark            absentSince expiresAt
  * slot(2) 0x30 attempt                           locks           number preparedAt
  *                                                                { length key  expiresAt  write }*
  * slot(2) 0x31 attempt key                       intent          keyExists&lt;&lt;1|granted (1) stagedRevision nextPage(8),
@@ -98,7 +99,7 @@ import dev.flotilla.kv.state.StateDigest;
  * Locks, decisions, fences, collections, parts and garbage records require level 5, and quotas
  * level 6. Level 7 adds all quota flags but the first, intents and their headers, quota scans, the
  * usage under 0x10 and 0x11, and due keys. Level 8 adds flush locks and tombstones, and level 9
- * range locks.
+ * range locks and {@linkplain MarkTable marks}.
  *
  * <p><b>A slot is a range.</b> All records of a slot are in {@code [slot, slot + 1)}, so that a
  * slot can be migrated or dropped as one range. The slot table is not part of a slot. The expiry

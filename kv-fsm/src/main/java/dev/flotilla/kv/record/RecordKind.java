@@ -120,6 +120,30 @@ public enum RecordKind {
     }
   },
 
+  /** The mark of an absent key that a client watches. */
+  MARK(0x28) {
+    @Override
+    public RecordValue parse(byte[] bytes) {
+      return MarkRecord.parse(bytes);
+    }
+
+    @Override
+    byte[] indexKey(byte[] key, RecordValue value) {
+      return KeyCodec.txnIndex(key);
+    }
+
+    @Override
+    void updateLockTable(
+        byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {
+      table.marks().replace(key, (MarkRecord) after);
+    }
+
+    @Override
+    void expire(ExpiryIndex.DueEntry due, RecordStore store) {
+      store.marks().expire(store, due.recordKey());
+    }
+  },
+
   /** The locks and pending writes of a prepared two-phase commit. */
   LOCKS(0x30) {
     @Override

@@ -152,6 +152,10 @@ public final class RecordStore {
     if (before == null) {
       var _ = removeIfFlushed(key);
     }
+    // Removing an expired or flushed record changes nothing that a client sees, so the mark stays.
+    if (after != null) {
+      marks().onCreated(this, key);
+    }
     replace(key, before, after);
     DataRecord.PartsId old = before == null ? null : before.parts();
     if (old != null && (after == null || !old.equals(after.parts()))) {
@@ -236,6 +240,10 @@ public final class RecordStore {
 
   public RangeLockTable ranges() {
     return locks.ranges();
+  }
+
+  public MarkTable marks() {
+    return locks.marks();
   }
 
   public IntentTable intents() {

@@ -5,6 +5,7 @@ import dev.flotilla.kv.engine.LargeCommandTurns;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.NoSpaceException;
+import dev.flotilla.raft.fsm.QueryTime;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.fsm.Wake;
 import java.util.ArrayList;
@@ -110,10 +111,10 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   protected abstract byte[] execute(byte[] command, boolean fromClient);
 
   /**
-   * Answers a query. {@code groupMillis} is the group's current time, which may be ahead of the
-   * replicated clock, because that advances only with entries.
+   * Answers a query. Its time may be later than the replicated clock, which advances only with
+   * entries, but is never earlier.
    */
-  protected abstract byte[] executeQuery(byte[] query, long groupMillis);
+  protected abstract byte[] executeQuery(byte[] query, QueryTime time);
 
   /** Requests that the engine reclaim disk space once the current apply batch is committed. */
   protected final void reclaimSpace() {
@@ -258,8 +259,13 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
 
   @Override
   public final byte[] query(byte[] query, long groupMillis) {
+    return query(query, QueryTime.at(groupMillis));
+  }
+
+  @Override
+  public final byte[] query(byte[] query, QueryTime time) {
     checkUsable();
-    return executeQuery(query, groupMillis);
+    return executeQuery(query, time.notBefore(state.clockMillis()));
   }
 
   @Override

@@ -187,7 +187,7 @@ public final class StepChecks {
   /** Checks the rules that apply to an operation only within a transaction. */
   static @Nullable String validate(Command command, Keep keep) {
     CommandOperation operation = CommandOperation.of(command);
-    if (!operation.isAllowedInTransaction()) {
+    if (!operation.isAllowedInTransaction() || command.hasMarkAbsent()) {
       return "a transaction cannot hold this operation";
     }
     // KEEP_NOTHING marks a read-only transaction.

@@ -25,6 +25,7 @@ import dev.flotilla.proto.kv.v1.Part;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.raft.fsm.QueryTime;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
@@ -68,6 +69,9 @@ public final class SubTransaction {
 
   private boolean inLargeTransaction;
 
+  /** The time that the reads of a query report, or null for a command. */
+  private @Nullable QueryTime queryTime;
+
   private final class Key {
     final ByteString name;
     final int slot;
@@ -105,7 +109,11 @@ public final class SubTransaction {
     /** Returns the key's state as the next operation sees it, including buffered writes. */
     KeyState state() {
       long revision = group.revision(slot) + 1;
-      return new KeyState(write.applyTo(stored(), revision), revision, clockMillis());
+      long absentSince =
+          write instanceof PendingWrite.None
+              ? records.marks().absentSince(slot, name, revision)
+              : revision + 1;
+      return new KeyState(write.applyTo(stored(), revision), revision, clockMillis(), absentSince);
     }
 
     /** Returns the time at which the key is evaluated. The holder of an intent sees no expiry. */
@@ -180,6 +188,11 @@ public final class SubTransaction {
     this.part = part;
     this.keep = keep;
     this.nowMillis = nowMillis;
+  }
+
+  SubTransaction reporting(QueryTime time) {
+    queryTime = time;
+    return this;
   }
 
   public SubTransaction setLargeTransaction(boolean isLarge) {
@@ -329,10 +342,19 @@ public final class SubTransaction {
     return new KeyState(key.stored(), 0, key.clockMillis()).live();
   }
 
-  private static CommandResult evaluate(Command command, Key key, KeyState state) {
+  private CommandResult evaluate(Command command, Key key, KeyState state) {
     KeyOperation operation = KeyOperations.of(command);
     if (operation == null) {
-      return KeyReads.evaluate(command, state);
+      CommandResult result =
+          queryTime == null
+              ? KeyReads.evaluate(command, state, nowMillis, command.getAheadMillis())
+              : KeyReads.evaluate(command, state, queryTime.nowMillis(), queryTime.aheadMillis());
+      return command.getRead().getWithAbsentSince() && result.getStatus() == Status.STATUS_NOT_FOUND
+          ? result.toBuilder()
+              .setAbsentSince(state.absentSince())
+              .setMarked(records.marks().isFresh(key.slot, key.name, nowMillis))
+              .build()
+          : result;
     }
     Evaluation evaluation = operation.evaluate(command, state);
     KeyWrite write = evaluation.write();
@@ -436,9 +458,7 @@ public final class SubTransaction {
     DataRecord after = write.applyTo(before.stored(), before.nextRevision());
     // A key that the transaction created and then deleted was never visible, and needs no event.
     boolean isEvent = after == null ? before.live() != null : write instanceof PendingWrite.Value;
-    if (after != null || before.stored() != null) {
-      group.store(recordKey, before, new KeyWrite(after, before.nextRevision(), isEvent));
-    }
+    group.store(recordKey, before, new KeyWrite(after, before.nextRevision(), isEvent));
     if (write instanceof PendingWrite.Value(DataRecord record, List<PartEdit> edits)
         && record.parts() != null) {
       records.parts().edit(KeyCodec.slotOf(recordKey), record.parts(), edits);

@@ -19,6 +19,7 @@ import dev.flotilla.proto.kv.v1.Snapshot;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Unfinished;
 import dev.flotilla.proto.kv.v1.UnfinishedPage;
+import dev.flotilla.raft.fsm.QueryTime;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +49,8 @@ public final class TxnQueries {
    * transaction's reservation has priority on a key. The "owner", if set, is the large transaction
    * that is reading, which its own locks do not block.
    */
-  public QueryResult snapshot(Snapshot snapshot, long nowMillis, QueryResult.Builder result) {
+  public QueryResult snapshot(Snapshot snapshot, QueryTime time, QueryResult.Builder result) {
+    long nowMillis = time.expiryMillis();
     if (snapshot.getEndsClaims()) {
       group.reservations().release(snapshot.getClaim());
       if (snapshot.getPart().getOpsCount() == 0) {
@@ -76,7 +78,7 @@ public final class TxnQueries {
     // lock them again before each retry, and the read would starve.
     if (snapshot.hasClaim() && !snapshot.getEndsClaims()) {
       boolean hasPriority =
-          group.reservations().reserve(snapshot.getClaim(), snapshot.getPart(), nowMillis);
+          group.reservations().reserve(snapshot.getClaim(), snapshot.getPart(), time.nowMillis());
       if (!hasPriority && snapshot.getAwaitsTurn()) {
         return result.setStatus(Status.STATUS_CLAIMED).build();
       }
@@ -91,7 +93,7 @@ public final class TxnQueries {
       return result.setStatus(conflict.getStatus()).setLocked(conflict.getLocked()).build();
     }
     if (!snapshot.getStampsOnly()) {
-      result.setEvaluated(subTxn.evaluate(snapshot.getLoose()));
+      result.setEvaluated(subTxn.reporting(time).evaluate(snapshot.getLoose()));
       subTxn.recordReads();
     }
     return snapshot.getLoose() ? result.build() : result.addAllStamps(subTxn.keyVersions()).build();

@@ -41,7 +41,10 @@ final class KeyOperationsTest {
         commands.add(command);
         for (FieldDescriptor field : operation.getMessageType().getFields()) {
           Message changed = empty.toBuilder().setField(field, someValue(field)).build();
-          commands.add(command.toBuilder().setField(operation, changed).build());
+          // Replicas of the previous release do not know unix_time, and must store the same hash.
+          if (!field.getName().equals("unix_time")) {
+            commands.add(command.toBuilder().setField(operation, changed).build());
+          }
         }
       }
     }

@@ -3,6 +3,7 @@ package dev.flotilla.raft.apply;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.raft.core.Entry;
 import dev.flotilla.raft.core.SnapshotMeta;
+import dev.flotilla.raft.fsm.QueryTime;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.request.ClientCall;
 import dev.flotilla.raft.request.PendingProposals;
@@ -28,7 +29,6 @@ public sealed interface ApplierWork {
    *
    * @param leaseEndNanos the end of the leader's read lease, before which the state must be read
    *     (hazard H5), or {@link Long#MAX_VALUE} if the queries do not rely on a lease
-   * @param groupMillis the group's clock, against which expiry times are checked
    */
   record Query(
       int group,
@@ -36,10 +36,10 @@ public sealed interface ApplierWork {
       long minIndex,
       long term,
       long leaseEndNanos,
-      long groupMillis)
+      QueryTime time)
       implements GroupWork {
     Query withCalls(List<ClientCall> others) {
-      return new Query(group, others, minIndex, term, leaseEndNanos, groupMillis);
+      return new Query(group, others, minIndex, term, leaseEndNanos, time);
     }
   }
 

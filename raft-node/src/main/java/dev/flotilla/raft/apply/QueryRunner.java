@@ -6,6 +6,7 @@ import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.raft.env.Clock;
+import dev.flotilla.raft.fsm.QueryTime;
 import dev.flotilla.raft.request.ClientCall;
 import dev.flotilla.raft.request.ReplyOutbox;
 import java.util.ArrayDeque;
@@ -80,7 +81,7 @@ final class QueryRunner {
           loading.add(call);
           continue;
         }
-        byte[] result = execute(handle, call, query.groupMillis());
+        byte[] result = execute(handle, call, query.time());
         if (query.leaseEndNanos() != Long.MAX_VALUE && clock.nanoTime() >= query.leaseEndNanos()) {
           // The leader's read lease ended during the read, so another leader may have committed
           // newer writes (hazard H5).
@@ -100,13 +101,13 @@ final class QueryRunner {
     }
   }
 
-  private byte[] execute(StateMachineHandle handle, ClientCall call, long groupMillis) {
+  private byte[] execute(StateMachineHandle handle, ClientCall call, QueryTime time) {
     BackgroundKind background = call.background();
     if (background == null) {
-      return call.runQuery(handle.machine, groupMillis);
+      return call.runQuery(handle.machine, time);
     }
     long startedNanos = clock.nanoTime();
-    byte[] result = call.runQuery(handle.machine, groupMillis);
+    byte[] result = call.runQuery(handle.machine, time);
     times.budget().recordStep(background, clock.nanoTime() - startedNanos);
     return result;
   }

@@ -62,6 +62,11 @@ public interface StateMachine extends AutoCloseable {
    */
   byte[] query(byte[] query, long groupMillis);
 
+  /** Answers a client's query. A state machine that reports times overrides this method. */
+  default byte[] query(byte[] query, QueryTime time) {
+    return query(query, time.expiryMillis());
+  }
+
   /** Answers a query that comes from a node instead of a client, and so may be privileged. */
   default byte[] queryOwn(byte[] query, long groupMillis) {
     return query(query, groupMillis);
@@ -271,6 +276,15 @@ public interface StateMachine extends AutoCloseable {
    */
   default Optional<byte[]> screen(byte[] command, long groupMillis) {
     return Optional.empty();
+  }
+
+  /**
+   * Returns what the leader proposes for a client's command while the group's time is ahead of the
+   * nodes' wall clocks. Replicas read no clock, so a command that has a time of the wall clock must
+   * carry the difference. Depends on nothing but the arguments.
+   */
+  default ByteString withTimeAhead(ByteString command, long aheadMillis) {
+    return command;
   }
 
   /** Returns the next command that this state machine wants the leader to propose, if any. */

@@ -56,7 +56,7 @@ final class ApplyQueue {
   private final StateMachineHandle stateMachine;
   private final ClientRequests requests;
 
-  /** Advanced to each entry's timestamp. A read's {@code groupMillis} is on this clock. */
+  /** Advanced to each entry's timestamp. A read's time is on this clock. */
   private final LeaderClock leaderClock;
 
   /**
@@ -138,7 +138,8 @@ final class ApplyQueue {
   }
 
   void addRead(PendingReads.Batch batch, Effect.ReadReady ready) {
-    readyReads.add(new ReadyRead(batch, ready.index(), ready.leaseEndNanos()));
+    long index = Math.max(ready.index(), submittedIndex);
+    readyReads.add(new ReadyRead(batch, index, ready.leaseEndNanos()));
   }
 
   /** Records the applier's progress; returns the number of newly applied entries. */
@@ -293,7 +294,7 @@ final class ApplyQueue {
                 read.index(),
                 term,
                 read.leaseEndNanos(),
-                read.batch().groupMillis()));
+                read.batch().time()));
       }
     }
     readyReads.clear();

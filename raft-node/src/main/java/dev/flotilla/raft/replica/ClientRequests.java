@@ -12,6 +12,7 @@ import dev.flotilla.raft.apply.StateMachineHandle;
 import dev.flotilla.raft.core.Effect;
 import dev.flotilla.raft.core.Effect.Refusal;
 import dev.flotilla.raft.core.Input;
+import dev.flotilla.raft.fsm.QueryTime;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.request.ClientCall;
 import dev.flotilla.raft.request.CommandFrame;
@@ -39,8 +40,9 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>Each entry and read gets a time from the {@link LeaderClock}. A quorum must have seen a read's
- * time, or a later leader could use an earlier time, and an expired key would reappear. A {@code
- * ROLL_CALL} never reaches this class.
+ * time, or a later leader could use an earlier time, and an expired key would reappear. For the
+ * same reason a read judges expiry no later than at the timestamp of any command that it does not
+ * see. A {@code ROLL_CALL} never reaches this class.
  */
 final class ClientRequests {
   private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -81,6 +83,7 @@ final class ClientRequests {
   /** Sent with stale reads, so that clients can avoid a replica that has lost its leader. */
   private Reply staleReadHint = Reply.getDefaultInstance();
 
+  /** No confirmed read, of this leader or an earlier one, has judged expiry by a later time. */
   private long lastReadMillis;
 
   /** Whether the disk has space to apply committed entries. */
@@ -109,6 +112,11 @@ final class ClientRequests {
     term = currentTerm;
     leader = hint;
     staleReadHint = Reply.newBuilder().setLeader(hint.toBuilder().clearAddress()).build();
+  }
+
+  /** Keeps lease reads from going back behind the reads of earlier leaders. */
+  void onElected() {
+    lastReadMillis = leaderClock.millis();
   }
 
   void diskSpaceChanged(boolean available) {
@@ -213,6 +221,7 @@ final class ClientRequests {
       case COMMAND -> (delayed == null ? commands : delayed).add(call);
       case QUERY -> queries.add(call);
       case LEASE_QUERY -> leaseQueries.add(call);
+      // This replica may lack a renewal, so only the entries that it has applied let keys expire.
       case STALE_QUERY ->
           context.applier.submit(
               new ApplierWork.Query(
@@ -221,7 +230,7 @@ final class ClientRequests {
                   call.minIndex(),
                   term,
                   Long.MAX_VALUE,
-                  leaderClock.millis()));
+                  now().expiringBy(0)));
       case ROLL_CALL -> throw new IllegalArgumentException("the loop takes no roll calls");
     }
   }
@@ -293,8 +302,17 @@ final class ClientRequests {
     long id = nextId();
     // Take the time before the ReadIndex round starts. The round's heartbeats then carry that time
     // or a later one, so a quorum has seen it when the read is answered.
-    reads.add(id, calls, lease ? leaseMillis() : leaderClock.millis());
+    reads.add(id, calls, lease ? now().expiringBy(leaseMillis()) : now());
     step.accept(new Input.Read(id, lease));
+  }
+
+  private QueryTime now() {
+    long millis = leaderClock.millis();
+    return new QueryTime(millis, millis, aheadMillis());
+  }
+
+  private long aheadMillis() {
+    return leaderClock.publishedAheadMillis(context.env.level().getAsInt());
   }
 
   /**
@@ -327,16 +345,19 @@ final class ClientRequests {
 
   private void propose(List<ClientCall> calls, Consumer<Input> step) {
     List<ByteString> bodies = new ArrayList<>(calls.size());
+    long stampMillis = leaderClock.millis();
+    long aheadMillis = calls.getFirst().isInternal() ? 0 : aheadMillis();
     for (int i = 0; i < calls.size(); i++) {
-      bodies.add(calls.get(i).takeBody());
+      ByteString body = calls.get(i).takeBody();
+      bodies.add(aheadMillis == 0 ? body : stateMachine.withTimeAhead(body, aheadMillis));
     }
     byte[] frame =
         calls.getFirst().isInternal()
             ? CommandFrame.encodeInternal(bodies.getFirst().toByteArray())
             : CommandFrame.encode(bodies);
     long id = nextId();
-    proposals.add(id, calls, context.nowNanos);
-    step.accept(new Input.Propose(id, leaderClock.millis(), frame));
+    proposals.add(id, calls, context.nowNanos, stampMillis);
+    step.accept(new Input.Propose(id, stampMillis, frame));
   }
 
   void onAccepted(long proposalId, long index, long entryTerm) {
@@ -347,10 +368,13 @@ final class ClientRequests {
     refuseAll(proposals.refuse(proposalId), reason);
   }
 
+  /** Returns confirmed reads, which must see the entries of all proposals that were taken. */
   PendingReads.Batch takeRead(Effect.ReadReady ready) {
     PendingReads.Batch batch = reads.take(ready.readId());
-    lastReadMillis = Math.max(lastReadMillis, batch.groupMillis());
-    return batch;
+    QueryTime time = batch.time().expiringBy(proposals.oldestStampMillis());
+    lastReadMillis = Math.max(lastReadMillis, time.expiryMillis());
+
+    return new PendingReads.Batch(batch.calls(), time);
   }
 
   void onReadRefused(long readId, Refusal reason) {

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.replica;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.raft.env.Clock;
 import java.util.function.LongSupplier;
 
@@ -37,6 +38,9 @@ final class LeaderClock {
 
   /** The group's time minus the monotonic time, as of the last reading. */
   private volatile long offsetNanos;
+
+  /** The result of {@link #aheadMillis} at the last comparison with the wall clocks. */
+  private volatile long publishedAheadMillis;
 
   /**
    * Creates the clock.
@@ -77,6 +81,7 @@ final class LeaderClock {
       long quorumTime = quorumMillis.getAsLong();
       behindNanos =
           quorumTime == WallClocks.UNKNOWN ? 0 : quorumTime * NANOS_PER_MILLI - groupNanos;
+      publishedAheadMillis = -behindNanos > JUMP_NANOS ? -behindNanos / NANOS_PER_MILLI : 0;
     }
     long step =
         behindNanos > JUMP_NANOS
@@ -97,6 +102,14 @@ final class LeaderClock {
     // nanoTime() could be earlier than a previous reading.
     long offset = offsetNanos;
     return (offset + clock.nanoTime()) / NANOS_PER_MILLI;
+  }
+
+  /**
+   * Returns the difference by which times of the wall clock are translated; callable from any
+   * thread. It is 0 below level 9, where replicas would disagree about a translated command.
+   */
+  long publishedAheadMillis(int level) {
+    return level >= Levels.V0_8 ? publishedAheadMillis : 0;
   }
 
   /**

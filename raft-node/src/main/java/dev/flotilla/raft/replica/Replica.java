@@ -260,12 +260,16 @@ public final class Replica implements Effects {
             append, groupLog.bytesAfter(applyQueue.applied().index()))) {
       return;
     }
+    boolean led = isLeader();
     step(new Input.Receive(message, incarnation));
     // Adopt the sender's time before replying. The leader reports a key as expired only once a
     // quorum has that time, so the key stays expired under the next leader. Ignore unknown nodes: a
     // forged time could expire every key with a TTL.
     if (leader == message.from() || core.knows(message.from(), incarnation)) {
       leaderClock.advanceTo(groupMillis);
+    }
+    if (!led && isLeader()) {
+      requests.onElected(); // again, now that the clock has the deciding vote's time
     }
   }
 
@@ -454,6 +458,7 @@ public final class Replica implements Effects {
     if (!stillLeads) {
       if (role == Role.LEADER) {
         leaderClock.onElected();
+        requests.onElected();
       }
       scheduled.schedule.forgetProposal();
       if (led) {

@@ -12,11 +12,13 @@ import dev.flotilla.raft.apply.StateMachineHandle;
 import dev.flotilla.raft.core.CoreView;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.RaftCore;
+import dev.flotilla.raft.fsm.QueryTime;
 import dev.flotilla.raft.request.ClientCall;
 import dev.flotilla.raft.request.ReplyOutbox;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +48,7 @@ public final class RollCallResponder {
   private final StateMachineHandle stateMachine;
   private final ApplyExecutor applier;
   private final RandomGenerator random;
+  private final IntSupplier level;
   private volatile PublishedState published = new PublishedState(0, null, 0);
 
   /**
@@ -74,6 +77,7 @@ public final class RollCallResponder {
     this.clock = clock;
     this.stateMachine = stateMachine;
     this.applier = context.applier;
+    this.level = context.env.level();
     // A group may be opened again in this process, and must then generate different leadership ids.
     this.random =
         context.env.random().stream("leadership/g" + stateMachine.group + "/" + context.nowNanos);
@@ -158,6 +162,7 @@ public final class RollCallResponder {
         stateMachine.machine.tryRollCall(call.body().toByteArray(), commitIndex);
     // Read the time afterwards, so that it is no earlier than the state in the result.
     reply.setGroupMillis(clock.publishedMillis());
+    reply.setAheadMillis(clock.publishedAheadMillis(level.getAsInt()));
     if (result.isPresent()) {
       stateMachine.metrics.reads.incrementAndGet();
       call.answer(reply.setResult(UnsafeByteOperations.unsafeWrap(result.get())));
@@ -173,7 +178,7 @@ public final class RollCallResponder {
             commitIndex,
             reply.getTerm(),
             Long.MAX_VALUE,
-            reply.getGroupMillis());
+            QueryTime.at(reply.getGroupMillis()));
     synchronized (this) {
       if (!stopped) {
         applier.submit(query);

@@ -6,6 +6,7 @@ import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.raft.ClientChannel;
+import dev.flotilla.raft.fsm.QueryTime;
 import dev.flotilla.raft.fsm.StateMachine;
 import java.util.List;
 import java.util.Objects;
@@ -216,7 +217,7 @@ public final class ClientCall {
   }
 
   /** Runs this query on the state machine, which consumes the body, and returns the result. */
-  public byte[] runQuery(StateMachine machine, long groupMillis) {
+  public byte[] runQuery(StateMachine machine, QueryTime time) {
     byte[] query = takeBody().toByteArray();
     if (kind == Kind.ROLL_CALL) {
       if (replyFields != null && replyFields.getGroupMillis() < machine.clockMillis()) {
@@ -225,7 +226,7 @@ public final class ClientCall {
       }
       return machine.rollCall(query);
     }
-    return internal ? machine.queryOwn(query, groupMillis) : machine.query(query, groupMillis);
+    return internal ? machine.queryOwn(query, time.nowMillis()) : machine.query(query, time);
   }
 
   public boolean isAnswered() {

@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
 public final class PendingProposals {
 
   /** The commands of one log entry, in the order of its payload. */
-  public record Proposal(long index, long term, List<ClientCall> calls, long proposedNanos) {}
+  public record Proposal(
+      long index, long term, List<ClientCall> calls, long proposedNanos, long stampMillis) {}
 
-  private record Submitted(List<ClientCall> calls, long submittedNanos) {}
+  private record Submitted(List<ClientCall> calls, long submittedNanos, long stampMillis) {}
 
   /** The proposals passed to the Raft core, which accepts or refuses each synchronously. */
   private final Map<Long, Submitted> submitted = new LinkedHashMap<>();
@@ -30,8 +31,8 @@ public final class PendingProposals {
   /** A lower bound on the deadlines of the pending commands. */
   private long nextDeadlineNanos = Long.MAX_VALUE;
 
-  public void add(long proposalId, List<ClientCall> calls, long nowNanos) {
-    submitted.put(proposalId, new Submitted(calls, nowNanos));
+  public void add(long proposalId, List<ClientCall> calls, long nowNanos, long stampMillis) {
+    submitted.put(proposalId, new Submitted(calls, nowNanos, stampMillis));
   }
 
   public void accept(long proposalId, long index, long term) {
@@ -39,7 +40,9 @@ public final class PendingProposals {
     if (proposal == null) {
       return;
     }
-    accepted.add(new Proposal(index, term, proposal.calls(), proposal.submittedNanos()));
+    accepted.add(
+        new Proposal(
+            index, term, proposal.calls(), proposal.submittedNanos(), proposal.stampMillis()));
     for (ClientCall call : proposal.calls()) {
       nextDeadlineNanos = Math.min(nextDeadlineNanos, call.deadlineNanos());
     }
@@ -73,6 +76,11 @@ public final class PendingProposals {
     submitted.values().forEach(proposal -> taken.addAll(proposal.calls()));
     submitted.clear();
     return taken;
+  }
+
+  /** Returns the timestamp of the oldest proposal, or {@link Long#MAX_VALUE} if there is none. */
+  public long oldestStampMillis() {
+    return accepted.isEmpty() ? Long.MAX_VALUE : accepted.getFirst().stampMillis();
   }
 
   public long nextDeadlineNanos() {

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.request;
 
+import dev.flotilla.raft.fsm.QueryTime;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -8,18 +9,18 @@ import java.util.function.Consumer;
 
 /** The queries that are waiting for a quorum to confirm the leader (ReadIndex), by read id. */
 public final class PendingReads {
-  private static final Batch NONE = new Batch(List.of(), 0);
+  private static final Batch NONE = new Batch(List.of(), QueryTime.at(0));
 
   /** Queries that are answered together, at one time of the group's clock. */
-  public record Batch(List<ClientCall> calls, long groupMillis) {}
+  public record Batch(List<ClientCall> calls, QueryTime time) {}
 
   private final Map<Long, Batch> waiting = new LinkedHashMap<>();
 
   /** A lower bound on the deadlines of the waiting queries. */
   private long nextDeadlineNanos = Long.MAX_VALUE;
 
-  public void add(long readId, List<ClientCall> calls, long groupMillis) {
-    waiting.put(readId, new Batch(calls, groupMillis));
+  public void add(long readId, List<ClientCall> calls, QueryTime time) {
+    waiting.put(readId, new Batch(calls, time));
     for (ClientCall call : calls) {
       nextDeadlineNanos = Math.min(nextDeadlineNanos, call.deadlineNanos());
     }

@@ -10,6 +10,7 @@ import dev.flotilla.raft.core.Entry;
 import dev.flotilla.raft.core.EntryKind;
 import dev.flotilla.raft.env.ManualClock;
 import dev.flotilla.raft.env.SimulatedDisk;
+import dev.flotilla.raft.fsm.QueryTime;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.node.EventQueue;
 import dev.flotilla.raft.node.RecordingClient;
@@ -71,7 +72,8 @@ final class ForcedFlushTest {
     long deadline = clock.nanoTime() + 1;
     var call =
         new ClientCall(client, client.nextId(), GROUP, ClientCall.Kind.QUERY, body, deadline, 0);
-    applier.submit(new ApplierWork.Query(GROUP, List.of(call), 1, 1, Long.MAX_VALUE, 0));
+    applier.submit(
+        new ApplierWork.Query(GROUP, List.of(call), 1, 1, Long.MAX_VALUE, QueryTime.at(0)));
 
     applier.submit(new ApplierWork.Flush(GROUP, /* forced= */ true, /* urgent= */ false));
     applier.pass();

@@ -12,6 +12,7 @@ import dev.flotilla.raft.core.Entry;
 import dev.flotilla.raft.core.EntryKind;
 import dev.flotilla.raft.env.ManualClock;
 import dev.flotilla.raft.env.SimulatedDisk;
+import dev.flotilla.raft.fsm.QueryTime;
 import dev.flotilla.raft.node.EventQueue;
 import dev.flotilla.raft.node.RecordingClient;
 import dev.flotilla.raft.node.RegisterMachine;
@@ -63,7 +64,8 @@ final class WaitingReadsTest {
     ByteString body = ByteString.copyFromUtf8("get k");
     long deadline = clock.nanoTime() + afterNanos;
     ClientCall call = new ClientCall(client, id, 1, ClientCall.Kind.QUERY, body, deadline, 0);
-    applier.submit(new ApplierWork.Query(1, List.of(call), minIndex, 1, Long.MAX_VALUE, 0));
+    applier.submit(
+        new ApplierWork.Query(1, List.of(call), minIndex, 1, Long.MAX_VALUE, QueryTime.at(0)));
     return id;
   }
 

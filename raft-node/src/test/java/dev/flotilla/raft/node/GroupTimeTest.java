@@ -2,8 +2,14 @@ package dev.flotilla.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.proto.client.v1.Outcome;
+import dev.flotilla.proto.client.v1.ReadConsistency;
+import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.raft.v1.RaftMessage;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** What a time to live means while nodes stop, start, and disagree about the time (H57). */
 final class GroupTimeTest {
@@ -66,6 +72,74 @@ final class GroupTimeTest {
 
       assertThat(cluster.read("get k")).isEmpty();
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      names = {"READ_CONSISTENCY_LINEARIZABLE", "READ_CONSISTENCY_LEASE", "READ_CONSISTENCY_STALE"})
+  void aKeyDoesNotExpireWhileAnEarlierRenewalIsUncommitted(ReadConsistency consistency)
+      throws IOException {
+    try (RuntimeCluster cluster = withLeases()) {
+      cluster.write("ttl k v 100");
+      int leader = cluster.awaitLeader(RuntimeCluster.GROUP);
+      cluster.network.loses = RaftMessage::hasAppendEntries;
+      long renewal = cluster.command(leader, "persist k");
+      cluster.run(1_500);
+
+      assertThat(read(cluster, leader, consistency)).isEqualTo("v");
+
+      cluster.network.loses = _ -> false;
+      assertThat(cluster.awaitReply(renewal).getResult().toStringUtf8()).isEqualTo("v");
+    }
+  }
+
+  @Test
+  void aFollowerThatLacksARenewalDoesNotLetTheKeyExpire() throws IOException {
+    try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
+      cluster.write("ttl k v 200");
+      cluster.awaitEqualStates(RuntimeCluster.GROUP);
+      int follower = cluster.followerOf(cluster.awaitLeader(RuntimeCluster.GROUP));
+      cluster.network.isolate(follower);
+      cluster.write("persist k");
+      cluster.run(300);
+
+      assertThat(read(cluster, follower, ReadConsistency.READ_CONSISTENCY_STALE)).isEqualTo("v");
+    }
+  }
+
+  @Test
+  void anExpiredKeyStaysAbsentForTheNextLeadersLeaseReads() throws IOException {
+    try (RuntimeCluster cluster = withLeases()) {
+      // No tick removes the key, as when it waits behind many others that have expired.
+      cluster.nodes.values().forEach(node -> node.machines.get(RuntimeCluster.GROUP).ticks = false);
+      cluster.write("ttl k v 100");
+      int leader = cluster.awaitLeader(RuntimeCluster.GROUP);
+      cluster.await("the key's end", () -> cluster.read("get k").isEmpty());
+      cluster.kill(leader);
+      int next = cluster.awaitLeaderOtherThan(leader);
+      cluster.run(20);
+
+      assertThat(read(cluster, next, ReadConsistency.READ_CONSISTENCY_LEASE)).isEmpty();
+    }
+  }
+
+  private static RuntimeCluster withLeases() throws IOException {
+    RuntimeCluster cluster = new RuntimeCluster(1, 3, 1);
+    cluster.raft = RuntimeCluster.WITH_LEASES;
+    return cluster.startAll();
+  }
+
+  private static String read(RuntimeCluster cluster, int node, ReadConsistency consistency) {
+    Reply reply =
+        cluster.awaitReply(
+            cluster.client.query(
+                cluster.nodes.get(node).assembly()::submit,
+                RuntimeCluster.GROUP,
+                "get k",
+                consistency,
+                0));
+    assertThat(reply.getOutcome()).isEqualTo(Outcome.OUTCOME_APPLIED);
+    return reply.getResult().toStringUtf8();
   }
 
   private static void livesTwoSeconds(RuntimeCluster cluster, String key) {

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +51,9 @@ public final class MemoryNetwork {
 
   /** Called with the sender's id and each message, inside the sender's event-loop iteration. */
   BiConsumer<Integer, RaftMessage> beforeSending = (_, _) -> {};
+
+  /** Selects the messages that are lost. */
+  Predicate<RaftMessage> loses = _ -> false;
 
   public MemoryNetwork(Clock clock, RandomGenerator random) {
     this.clock = clock;
@@ -199,7 +203,9 @@ public final class MemoryNetwork {
     @Override
     public void send(int toNode, MessageBatch batch) {
       batch.getMessagesList().forEach(message -> beforeSending.accept(node, message));
-      MemoryNetwork.this.send(node, toNode, WideLink.Stream.MESSAGES, batch.toByteArray());
+      MessageBatch.Builder kept = batch.toBuilder().clearMessages();
+      batch.getMessagesList().stream().filter(loses.negate()).forEach(kept::addMessages);
+      MemoryNetwork.this.send(node, toNode, WideLink.Stream.MESSAGES, kept.build().toByteArray());
     }
 
     @Override

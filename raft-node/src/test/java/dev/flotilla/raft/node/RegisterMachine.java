@@ -24,8 +24,9 @@ import java.util.zip.CRC32C;
 
 /**
  * A small state machine in text. Commands: {@code set k v}, {@code delete k}, {@code append k v}
- * (answers the new value), {@code ttl k v millis}, {@code genesis}, {@code tick}, {@code boom}
- * (throws). Queries: {@code get k}. State lives in memory and, after a flush, in one file.
+ * (answers the new value), {@code ttl k v millis}, {@code persist k}, {@code genesis}, {@code
+ * tick}, {@code boom} (throws). Queries: {@code get k}. State lives in memory and, after a flush,
+ * in one file.
  */
 public final class RegisterMachine implements StateMachine {
   private static final String FILE = "state";
@@ -51,6 +52,9 @@ public final class RegisterMachine implements StateMachine {
 
   /** Whether the leader rejects {@code set screened 1} without appending it to the log. */
   boolean screens;
+
+  /** Whether the leader proposes ticks that remove expired keys. */
+  boolean ticks = true;
 
   boolean closed;
   int flushes;
@@ -149,6 +153,7 @@ public final class RegisterMachine implements StateMachine {
         values.put(words[1], words[2]);
         expiries.put(words[1], clockMillis + Long.parseLong(words[3]));
       }
+      case "persist" -> expiries.remove(words[1]);
       case "genesis" -> genesisCount++;
       case "tick" -> {}
       case "boom" -> throw new IllegalStateException("boom");
@@ -217,7 +222,10 @@ public final class RegisterMachine implements StateMachine {
     if (wantsGenesis && genesisCount == 0) {
       return Optional.of(new Wake(0, bytes("genesis")));
     }
-    return expiries.values().stream().min(Long::compare).map(at -> new Wake(at, bytes("tick")));
+    return expiries.values().stream()
+        .min(Long::compare)
+        .filter(_ -> ticks)
+        .map(at -> new Wake(at, bytes("tick")));
   }
 
   @Override

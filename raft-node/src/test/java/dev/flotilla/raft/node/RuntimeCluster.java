@@ -55,6 +55,22 @@ final class RuntimeCluster implements AutoCloseable {
       new NodeOptions.Limits(
           1 << 20, 1_000, 8 << 20, 16 << 10, 32 << 10, 200, 4 << 10, 1 << 20, 2_000, 0);
 
+  static final RaftOptions WITH_LEASES =
+      new RaftOptions(
+          RaftOptions.DEFAULT.heartbeatNanos(),
+          RaftOptions.DEFAULT.electionTimeoutMinNanos(),
+          RaftOptions.DEFAULT.electionTimeoutMaxNanos(),
+          RaftOptions.DEFAULT.leaderLostElectionNanos(),
+          RaftOptions.DEFAULT.maxAppendBytes(),
+          RaftOptions.DEFAULT.maxInflightBytes(),
+          RaftOptions.DEFAULT.maxInflightAppends(),
+          RaftOptions.DEFAULT.maxUncommittedBytes(),
+          RaftOptions.DEFAULT.maxCachedBytes(),
+          RaftOptions.DEFAULT.transferTimeoutNanos(),
+          /* leaseReads= */ true,
+          RaftOptions.DEFAULT.leaseMarginNanos(),
+          /* quiesce= */ false);
+
   /** One node: the state that survives restarts, and the current runtime if the node is up. */
   static final class Node {
     final int id;

@@ -9,7 +9,6 @@ import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.raft.NodeOptions;
-import dev.flotilla.raft.core.RaftOptions;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -162,22 +161,7 @@ final class ServingTest {
   @Test
   void aLeaseReadThatTookTooLongIsNotAnswered() throws IOException {
     RuntimeCluster cluster = new RuntimeCluster(1, 3, 1);
-    RaftOptions defaults = RaftOptions.DEFAULT;
-    cluster.raft =
-        new RaftOptions(
-            defaults.heartbeatNanos(),
-            defaults.electionTimeoutMinNanos(),
-            defaults.electionTimeoutMaxNanos(),
-            defaults.leaderLostElectionNanos(),
-            defaults.maxAppendBytes(),
-            defaults.maxInflightBytes(),
-            defaults.maxInflightAppends(),
-            defaults.maxUncommittedBytes(),
-            defaults.maxCachedBytes(),
-            defaults.transferTimeoutNanos(),
-            true,
-            defaults.leaseMarginNanos(),
-            false);
+    cluster.raft = RuntimeCluster.WITH_LEASES;
     try (cluster) {
       cluster.startAll();
       cluster.write("set a 1");

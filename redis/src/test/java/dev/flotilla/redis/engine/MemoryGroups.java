@@ -45,6 +45,7 @@ import dev.flotilla.proto.kv.v1.SetQuotas;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.raft.fsm.QueryTime;
 import dev.flotilla.raft.fsm.Wake;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -108,6 +109,9 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
 
   /** How far each group's clock is ahead, by the group's id. */
   public final long[] aheadMillis = new long[COUNT + 1];
+
+  /** Whether the nodes' wall clocks are right, so that the leaders know {@link #aheadMillis}. */
+  public boolean knowsAhead;
 
   /** A watch's query, which waits for a log entry. */
   private record Poll(int group, long minIndex, Runnable answer) {}
@@ -273,6 +277,10 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     return loop.millis() + aheadMillis[machines.indexOf(machine) + 1];
   }
 
+  private long knownAheadMillis(int group) {
+    return knowsAhead ? aheadMillis[group] : 0;
+  }
+
   long lockedKeys() {
     return machines.stream().mapToLong(machine -> machine.stats().lockedKeys()).sum();
   }
@@ -359,7 +367,12 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     if (recording) {
       commands.add(Messages.parse(Command.parser(), command));
     }
-    byte[] result = apply(machine, command, true);
+    long ahead = knownAheadMillis(group);
+    byte[] proposed =
+        ahead == 0
+            ? command
+            : machine.withTimeAhead(ByteString.copyFrom(command), ahead).toByteArray();
+    byte[] result = apply(machine, proposed, true);
     return applied(group, result, machine.applied().index());
   }
 
@@ -418,7 +431,8 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
       queries.add(Messages.parse(Query.parser(), query));
     }
     KvStateMachine machine = machines.get(group - 1);
-    byte[] result = queryResults.apply(machine.query(query, millisOf(machine)));
+    QueryTime time = new QueryTime(millisOf(machine), millisOf(machine), knownAheadMillis(group));
+    byte[] result = queryResults.apply(machine.query(query, time));
     return applied(group, result, machine.applied().index());
   }
 
@@ -434,6 +448,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     return applied(group, journalPages.apply(page).toByteArray(), 0).toBuilder()
         .setLeadership(Leadership.newBuilder().addVoters(Voter.newBuilder().setNode(group)))
         .setGroupMillis(loop.millis() + aheadMillis[group])
+        .setAheadMillis(knownAheadMillis(group))
         .build();
   }
 

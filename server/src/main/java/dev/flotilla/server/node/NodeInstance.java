@@ -129,7 +129,8 @@ public final class NodeInstance {
               disk,
               faults == null ? transport : faults.transport(),
               random,
-              shared.memory());
+              shared.memory(),
+              directory.level()::level);
       try {
         node =
             cleanup.add(

@@ -8,6 +8,7 @@ import dev.flotilla.proto.kv.v1.Unfinished;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.NoSpaceException;
+import dev.flotilla.raft.fsm.QueryTime;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.simulation.world.CoverageMark;
@@ -110,9 +111,19 @@ record CheckedStateMachine(
 
   @Override
   public byte[] query(byte[] query, long groupMillis) {
-    byte[] result = machine.query(query, groupMillis);
+    return query(query, QueryTime.at(groupMillis));
+  }
+
+  @Override
+  public ByteString withTimeAhead(ByteString command, long aheadMillis) {
+    return machine.withTimeAhead(command, aheadMillis);
+  }
+
+  @Override
+  public byte[] query(byte[] query, QueryTime time) {
+    byte[] result = machine.query(query, time);
     world.check(() -> {
-      checkTime(groupMillis);
+      checkTime(time.nowMillis());
       checker.onQueried(node, machine.applied().index(), query, result);
     });
     return result;

@@ -33,6 +33,7 @@ final class ExpiryReader extends SequentialClient {
 
   private static final long KEY_TIMEOUT_NANOS = 1_500_000_000;
   private static final int READS_AFTER_EXPIRY = 5;
+  private static final int MAX_TTL_MILLIS = 140;
 
   /** The stages of a key, in order: not yet written, without a TTL, with a TTL, and expired. */
   private enum Stage {
@@ -49,6 +50,9 @@ final class ExpiryReader extends SequentialClient {
 
     /** Whether a request that adds a TTL has been sent. */
     boolean isTouched;
+
+    /** Whether a request that extends the TTL has been sent. */
+    boolean isRenewed;
 
     long deadlineMillis;
     int readsAfterExpiry;
@@ -99,6 +103,15 @@ final class ExpiryReader extends SequentialClient {
           current,
           Writes.touch(current.key, Conditions.NONE, ttlMillis(), /* returnValue= */ true),
           Stage.EXPIRING);
+    } else if (current.seen == Stage.EXPIRING && !current.isRenewed && random.nextInt(6) == 0) {
+      // A renewal that is slow to commit must either find the key expired, or keep it from
+      // expiring.
+      current.isRenewed = true;
+      write(
+          process,
+          current,
+          Writes.touch(current.key, Conditions.NONE, MAX_TTL_MILLIS, /* returnValue= */ true),
+          Stage.EXPIRING);
     } else if (current.seen != Stage.UNWRITTEN) {
       current.readsAfterExpiry += current.seen == Stage.GONE ? 1 : 0;
       boolean isCached = random.nextBoolean();
@@ -107,7 +120,7 @@ final class ExpiryReader extends SequentialClient {
   }
 
   private long ttlMillis() {
-    return 20L + random.nextInt(120);
+    return random.nextInt(20, MAX_TTL_MILLIS);
   }
 
   private static void write(

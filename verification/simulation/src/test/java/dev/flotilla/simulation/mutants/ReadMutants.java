@@ -54,6 +54,15 @@ final class ReadMutants {
                 "ReadIndex",
                 "if (transfer.hasSentTimeoutNow()) {",
                 "if (transfer.hasSentTimeoutNow() && !lease) {"),
+        Mutant.of(
+                "expiry-overtakes-a-renewal",
+                "H57",
+                "a read finds a key expired while an earlier renewal is uncommitted")
+            .in(Focus.QUIET_CACHES)
+            .edit(
+                "ClientRequests",
+                "batch.time().expiringBy(proposals.oldestStampMillis())",
+                "batch.time()"),
         Mutant.of("time-by-the-wall-clock", "H5", "timeouts and leases follow the wall clock")
             .in(Focus.LEASES)
             .edit(
