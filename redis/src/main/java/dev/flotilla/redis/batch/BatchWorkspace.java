@@ -75,7 +75,7 @@ final class BatchWorkspace {
   private final List<BatchKey> plainReadKeys = new ArrayList<>();
 
   /**
-   * The connections that have a read linearized at the commit. Their later reads must not be
+   * The connections that have a job linearized at the commit. Their later reads must not be
    * linearized earlier.
    */
   private final Set<JobSource> linearizedAtCommit = new LinkedHashSet<>();
@@ -189,9 +189,9 @@ final class BatchWorkspace {
     if (isPlainRead) {
       sawUncommitted |= writes.hasWritten(); // Even a read writes if it finds expired hash fields.
       ended.result.independentOfCommit = linearizeRead(ended.source);
-    } else if (ended.isMultiOrScript() || !writes.hasWritten()) {
+    } else {
       // This job takes effect at the commit, so the connection's later reads in this batch must
-      // too. Only a single write command may be overtaken by a pipelined read of other keys.
+      // too.
       linearizedAtCommit.add(ended.source);
     }
   }

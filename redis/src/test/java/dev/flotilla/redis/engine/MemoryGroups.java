@@ -75,7 +75,9 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     /** The group executes commands, but immediately reports an unknown outcome. */
     LEADERSHIP_LOST,
     /** The group executes commands, but the replies never arrive. */
-    ANSWERS_LOST
+    ANSWERS_LOST,
+    /** Commands time out, and arrive at {@link #deliverDelayed}. Reads work. */
+    COMMANDS_DELAYED
   }
 
   private static final Map<Trouble, ErrorCode> REFUSALS =
@@ -117,6 +119,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
   private record Poll(int group, long minIndex, Runnable answer) {}
 
   private final List<Poll> polls = new ArrayList<>();
+  private final List<Runnable> delayed = new ArrayList<>();
   private boolean eventsHeld;
 
   private final TestLoop loop;
@@ -335,6 +338,10 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
 
   @Override
   public void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply) {
+    if (troubles[group] == Trouble.COMMANDS_DELAYED) {
+      delayed.add(() -> execute(group, command.toByteArray()));
+      return;
+    }
     travel(() -> {
       Reply reply = execute(group, command.toByteArray());
       if (troubles[group] == Trouble.ANSWERS_LOST) {
@@ -347,6 +354,12 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
         travel(() -> onReply.accept(reply));
       }
     });
+  }
+
+  /** Executes the commands that were delayed, oldest first. */
+  public void deliverDelayed() {
+    delayed.forEach(Runnable::run);
+    delayed.clear();
   }
 
   private Reply execute(int group, byte[] command) {

@@ -7,7 +7,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The reads of one pipeline never go back in time, whatever another balancer writes meanwhile. */
+/** The commands of one pipeline take effect in order, whatever another balancer does meanwhile. */
 class PipelineOrderTest {
   @ParameterizedTest
   @ValueSource(
@@ -34,6 +34,26 @@ class PipelineOrderTest {
       if (replies.get(replies.size() - 2).contains("2")) {
         assertThat(replies.getLast()).as("with a write after %d steps", steps).isEqualTo("2");
       }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"SET %s 1", "INCR %s", "MSET %s 1 other 1", "SETNX %s 1"})
+  void ofTwoClientsThatSetAFlagAndReadTheOthersOneSeesIt(String write) {
+    RedisFixture redis = new RedisFixture();
+    Client here = redis.connect();
+    Client there = redis.addBalancer().connect();
+    for (int steps = 0; steps < 16; steps++) {
+      String a = redis.groups.keyIn(1, steps + "a");
+      String b = redis.groups.keyIn(2, steps + "b");
+
+      here.send(write.formatted(a), "GET " + b);
+      redis.loop.runSome(steps);
+      there.send(write.formatted(b), "GET " + a);
+
+      assertThat(ReplyText.of(List.of(here.await().getLast(), there.await().getLast())))
+          .as("after %d steps", steps)
+          .contains("1");
     }
   }
 }

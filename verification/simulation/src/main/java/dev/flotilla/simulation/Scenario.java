@@ -1,12 +1,14 @@
 package dev.flotilla.simulation;
 
 import dev.flotilla.simulation.faults.Fault;
+import dev.flotilla.simulation.redis.CommandMix;
 import dev.flotilla.simulation.workload.WorkloadPlan;
 import dev.flotilla.simulation.world.ClusterPlan;
 import dev.flotilla.simulation.world.LinkConditions;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * All parameters of a simulation run, fixed before the run begins. Equal scenarios give identical
@@ -95,7 +97,25 @@ public record Scenario(
      */
     WORK_COSTS,
     /** Additional Redis clients check that FLUSHDB is atomic. */
-    REDIS_FLUSHES
+    REDIS_FLUSHES,
+    // Each of these adds Redis clients that compete for the keys of a small database.
+    REDIS_PIPELINES(CommandMix.PIPELINES),
+    REDIS_WAITERS(CommandMix.WAITERS),
+    REDIS_LISTINGS(CommandMix.LISTINGS),
+    REDIS_ATOMIC_FLUSHES(CommandMix.FLUSHES),
+    REDIS_WATCHES(CommandMix.WATCHES),
+    REDIS_EXPIRY(CommandMix.EXPIRY),
+    REDIS_DEADLINES(CommandMix.DEADLINES);
+
+    final @Nullable CommandMix mix;
+
+    Feature() {
+      this(null);
+    }
+
+    Feature(@Nullable CommandMix mix) {
+      this.mix = mix;
+    }
   }
 
   public Scenario {

@@ -71,9 +71,11 @@ public final class Scenarios {
       return TxnScenarios.generate(seed, Scenario.Feature.TRANSACTIONS);
     }
     if (profile == Profile.REDIS) {
+      List<Scenario.Feature> mixes = TxnScenarios.commandMixes();
       Scenario scenario =
           TxnScenarios.generate(seed, Scenario.Feature.REDIS)
-              .with(Scenario.Feature.REDIS_KEY_COUNTS);
+              .with(Scenario.Feature.REDIS_KEY_COUNTS)
+              .with(mixes.get(new SplittableRandom(seed * 43 + 5).nextInt(mixes.size())));
       // Keyspace notifications change the write path of all commands, so only half of the runs
       // enable them.
       return new SplittableRandom(~seed).nextBoolean()

@@ -157,6 +157,11 @@ public final class Simulation {
       if (scenario.features().contains(Scenario.Feature.REDIS_FLUSHES)) {
         elastic.addFlushes();
       }
+      for (Scenario.Feature feature : scenario.features()) {
+        if (feature.mix != null) {
+          elastic.addDatabaseClients(feature.mix);
+        }
+      }
       if (scenario.features().contains(Scenario.Feature.REDIS_BURSTS)) {
         // Replaces the other Redis clients with bursts of concurrent writes.
         elastic.addRedisBursts();

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 /**
  * Generates simulation scenarios that test transactions, by adding transactional clients and
@@ -21,6 +22,25 @@ public final class TxnScenarios {
   private static final int BALANCERS = 2;
 
   private TxnScenarios() {}
+
+  /** Returns the features that add a mix of Redis commands on a small database. */
+  static List<Scenario.Feature> commandMixes() {
+    return Stream.of(Scenario.Feature.values())
+        .filter(feature -> feature.mix != null)
+        // The product does not pass the following mixes yet.
+        .filter(feature -> feature != Scenario.Feature.REDIS_WAITERS)
+        //
+        .filter(feature -> feature != Scenario.Feature.REDIS_LISTINGS)
+        //
+        .filter(feature -> feature != Scenario.Feature.REDIS_ATOMIC_FLUSHES)
+        //
+        .filter(feature -> feature != Scenario.Feature.REDIS_WATCHES)
+        //
+        .filter(feature -> feature != Scenario.Feature.REDIS_EXPIRY)
+        //
+        .filter(feature -> feature != Scenario.Feature.REDIS_DEADLINES)
+        .toList();
+  }
 
   /**
    * Generates a scenario based on one with slot migrations ({@code ELASTIC}). One seed in four also

@@ -134,6 +134,29 @@ public final class ContendedRuns {
     return ofRedis(run).withWorkload(workload(4, 400)).with(Scenario.Feature.REDIS_FLUSHES);
   }
 
+  /** Returns the scenario with Redis clients that mostly send one mix of commands. */
+  public static Scenario ofMix(Scenario.Feature mix, Scenario run) {
+    return ofRedis(run).withWorkload(workload(4, 400)).with(mix);
+  }
+
+  /** Some messages are slow, so that writes arrive after they have timed out. */
+  public static Scenario slowMessages(long seed) {
+    return busy(seed)
+        .withLinks(new LinkConditions(200_000, 1_000_000, 0, 0, 0, 50_000, 40_000_000, false));
+  }
+
+  /** Groups have three distant replicas, so that reads often meet uncommitted entries. */
+  public static Scenario slowCommits(long seed) {
+    return scenario(cluster(3, 3, 0, "1", "123", "123"), seed, 4, 4, List.of(), 4_000)
+        .withLinks(new LinkConditions(200_000, 3_000_000, 0, 0, 0, 0, 0, false));
+  }
+
+  /** One group's clock is an hour ahead for a moment, and the group's time stays ahead. */
+  public static Scenario wrongClock(long seed) {
+    Fault jump = fault(Kind.CLOCK_SKEW).group(2).amount(3_600_000).lasting(200).at(600);
+    return scenario(seed, 4, 4, List.of(jump), 2_000);
+  }
+
   /** Cuts are taken while the steps of flushes are delayed. */
   public static Scenario cutsOfFlushes(long seed) {
     Scenario run = cuts(seed, /* faultMillis= */ 9_000);
@@ -176,12 +199,17 @@ public final class ContendedRuns {
 
   private static Scenario scenario(
       long seed, int keys, int thinkMillis, List<Fault> faults, int chaosMillis) {
+    return scenario(CLUSTER, seed, keys, thinkMillis, faults, chaosMillis);
+  }
+
+  private static Scenario scenario(
+      Topology cluster, long seed, int keys, int thinkMillis, List<Fault> faults, int chaosMillis) {
     return TxnScenarios.withClients(
         Scenario.Feature.TRANSACTIONS,
         new Scenario(
             seed,
             Scenario.Store.KV_AND_MVCC,
-            ElasticScenarios.cluster(CLUSTER, new SplittableRandom(~seed)),
+            ElasticScenarios.cluster(cluster, new SplittableRandom(~seed)),
             LinkConditions.RELIABLE,
             workload(keys, thinkMillis),
             faults,

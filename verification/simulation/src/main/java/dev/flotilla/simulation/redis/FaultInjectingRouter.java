@@ -26,6 +26,7 @@ import java.util.function.LongSupplier;
  *
  * @param shortTimeoutPercent the percentage of requests that get a short timeout
  * @param unavailable the stored keys whose writes fail as if their group had no leader
+ * @param hurried the stored keys whose writes time out while they are on their way
  * @param onLargeStep observes each request of a large transaction, which uses two-phase locking
  *     under a lease
  * @param wanRtt supplies {@link #wanRttNanos}
@@ -35,19 +36,27 @@ record FaultInjectingRouter(
     SplittableRandom random,
     int shortTimeoutPercent,
     Set<ByteString> unavailable,
+    Set<ByteString> hurried,
     Consumer<StepRequest> onLargeStep,
     LongSupplier wanRtt)
     implements KvService {
   private static final int MAX_SHORT_TIMEOUT_NANOS = 10_000_000;
+  private static final int HURRIED_TIMEOUT_NANOS = 50_000;
   private static final int MAX_SHORT_LEASE_MILLIS = 30;
 
-  private boolean isRefused(KvRequest request) {
+  private static boolean writesAny(KvRequest request, Set<ByteString> keys) {
     return switch (request) {
-      case KvRequest.Write write -> unavailable.contains(write.key());
+      case KvRequest.Write write -> keys.contains(write.key());
       case KvRequest.Txn txn ->
-          txn.ops().stream().anyMatch(op -> unavailable.contains(op.getPut().getKey()));
+          txn.ops().stream().anyMatch(op -> keys.contains(op.getPut().getKey()));
       default -> false;
     };
+  }
+
+  private CallOptions optionsOf(KvRequest request, CallOptions options) {
+    return writesAny(request, hurried)
+        ? new CallOptions(HURRIED_TIMEOUT_NANOS, options.identity(), options.retryPolicy())
+        : maybeShortenTimeout(options);
   }
 
   private CallOptions maybeShortenTimeout(CallOptions options) {
@@ -59,19 +68,19 @@ record FaultInjectingRouter(
 
   @Override
   public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
-    if (isRefused(request)) {
+    if (writesAny(request, unavailable)) {
       return CompletableFuture.completedFuture(
           KvAnswer.Failed.notApplied(0, 0, KvAnswer.FailureCode.NO_LEADER, "injected"));
     }
-    return router.execute(request, maybeShortenTimeout(options));
+    return router.execute(request, optionsOf(request, options));
   }
 
   @Override
   public CompletableFuture<KvAnswer> executeCombined(
       KvRequest.Write write, CallOptions options, Consumer<Runnable> sender) {
-    return isRefused(write)
+    return writesAny(write, unavailable)
         ? execute(write, options)
-        : router.executeCombined(write, maybeShortenTimeout(options), sender);
+        : router.executeCombined(write, optionsOf(write, options), sender);
   }
 
   /**

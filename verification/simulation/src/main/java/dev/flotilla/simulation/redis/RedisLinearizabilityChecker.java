@@ -1,23 +1,33 @@
 package dev.flotilla.simulation.redis;
 
-import dev.flotilla.simulation.redis.RedisKeySet.SentStep;
 import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Checks a history of Redis operations for linearizability, by a memoized backtracking search in
  * the style of Wing and Gong. Looks for a total order of the steps (commands, MULTIs or scripts)
  * that respects real time and pipeline order, and in which {@link RedisModel} produces every
- * recorded reply. A step without a reply may take effect at any time after its start, or never.
+ * recorded reply. Two more rules hold within one balancer:
+ *
+ * <ul>
+ *   <li>A step that timed out may take effect at any later time or never, but not after a later
+ *       step on one of the keys that it changes.
+ *   <li>No step changes a list that has an element for a blocked client.
+ * </ul>
  */
 final class RedisLinearizabilityChecker {
   private static final int MAX_TRIES = 3_000_000;
+
+  private static final boolean CHECKS_TIMEOUTS = Boolean.getBoolean("simulation.timeouts");
 
   private record SearchState(BitSet placed, RedisModel model) {}
 
@@ -31,6 +41,12 @@ final class RedisLinearizabilityChecker {
 
   /** The completed steps that must precede each step. */
   private final List<BitSet> predecessors = new ArrayList<>();
+
+  /** The steps that each step's balancer got after that step had timed out. */
+  private final List<BitSet> afterTimeout = new ArrayList<>();
+
+  /** The steps that were blocked at each step's balancer while that step ran. */
+  private final List<BitSet> waiters = new ArrayList<>();
 
   private final Set<SearchState> visited = new LinkedHashSet<>();
   private SearchState furthest = new SearchState(new BitSet(), new RedisModel());
@@ -48,7 +64,17 @@ final class RedisLinearizabilityChecker {
                 || step.pipelinePredecessors.contains(steps.get(i)));
       }
       predecessors.add(before);
+      afterTimeout.add(select(other -> CHECKS_TIMEOUTS && other.followsTimeoutOf(step)));
+      waiters.add(select(other -> other.reply != null && other.isBlockedDuring(step)));
     }
+  }
+
+  private BitSet select(Predicate<SentStep> test) {
+    BitSet selected = new BitSet();
+    for (int i = 0; i < steps.size(); i++) {
+      selected.set(i, test.test(steps.get(i)));
+    }
+    return selected;
   }
 
   /**
@@ -76,14 +102,14 @@ final class RedisLinearizabilityChecker {
     }
     List<Integer> candidates = candidates(state.placed);
     for (int step : candidates) {
-      SearchState next = isWrite(step) ? null : place(state, step);
+      SearchState next = restrictsOthers(state, step) ? null : place(state, step);
       if (next != null) {
         // A matching read does not change the state, so no backtracking is needed.
         return canComplete(next);
       }
     }
     for (int step : candidates) {
-      SearchState next = isWrite(step) ? place(state, step) : null;
+      SearchState next = restrictsOthers(state, step) ? place(state, step) : null;
       if (next != null && canComplete(next)) {
         return true;
       }
@@ -95,8 +121,26 @@ final class RedisLinearizabilityChecker {
     return state.placed.get(0, completedCount).cardinality();
   }
 
-  private boolean isWrite(int step) {
-    return steps.get(step).step.kind() == RedisStep.Kind.WRITE;
+  /** Returns whether the step is a write, or may rule out a write that timed out. */
+  private boolean restrictsOthers(SearchState state, int step) {
+    return steps.get(step).step.kind() == RedisStep.Kind.WRITE
+        || IntStream.range(completedCount, steps.size())
+            .anyMatch(open -> !state.placed.get(open) && afterTimeout.get(open).get(step));
+  }
+
+  private boolean comesTooLate(SearchState state, int step, RedisModel after) {
+    return afterTimeout.get(step).stream()
+        .filter(state.placed::get)
+        .anyMatch(later ->
+            steps.get(later).step.keys().stream()
+                .anyMatch(key -> after.differsIn(key, state.model)));
+  }
+
+  private boolean passesWaiter(SearchState state, int step, RedisModel after) {
+    return waiters.get(step).stream()
+        .filter(waiter -> !state.placed.get(waiter))
+        .mapToObj(waiter -> Objects.requireNonNull(steps.get(waiter).step.awaited()).key())
+        .anyMatch(key -> !state.model.elements(key).isEmpty() && after.differsIn(key, state.model));
   }
 
   private List<Integer> candidates(BitSet placed) {
@@ -110,8 +154,8 @@ final class RedisLinearizabilityChecker {
   }
 
   /**
-   * Appends a step to the order. Returns null if the model gives a different reply, or if a step
-   * without a reply would change nothing.
+   * Appends a step to the order. Returns null if the model gives a different reply, if a step
+   * without a reply would change nothing, or if the step breaks a rule of its balancer.
    */
   private @Nullable SearchState place(SearchState state, int step) {
     if (++tries > MAX_TRIES) {
@@ -121,6 +165,9 @@ final class RedisLinearizabilityChecker {
     RedisModel model = state.model.copy();
     String reply = String.valueOf(sent.step.effect().apply(model));
     if (sent.reply == null ? model.equals(state.model) : !sent.reply.equals(reply)) {
+      return null;
+    }
+    if (comesTooLate(state, step, model) || passesWaiter(state, step, model)) {
       return null;
     }
     BitSet placed = (BitSet) state.placed.clone();

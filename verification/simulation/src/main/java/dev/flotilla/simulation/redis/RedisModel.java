@@ -15,14 +15,15 @@ import org.jspecify.annotations.Nullable;
  * @param keys each key's value as a non-empty list. A string has one element, a hash has {@code
  *     field=value} entries, and a set has its members in sorted order. The members of a sorted set
  *     are named so that they sort by score.
+ * @param unchanged the key that each WATCH or deadline refers to, until that key is written
  */
-record RedisModel(TreeMap<String, List<String>> keys) {
+record RedisModel(TreeMap<String, List<String>> keys, TreeMap<String, String> unchanged) {
   RedisModel() {
-    this(new TreeMap<>());
+    this(new TreeMap<>(), new TreeMap<>());
   }
 
   RedisModel copy() {
-    return new RedisModel(new TreeMap<>(keys));
+    return new RedisModel(new TreeMap<>(keys), new TreeMap<>(unchanged));
   }
 
   List<String> elements(String key) {
@@ -33,6 +34,7 @@ record RedisModel(TreeMap<String, List<String>> keys) {
    * Replaces the key's elements, or deletes the key if there are none, and returns the new size.
    */
   int store(String key, List<String> elements) {
+    unchanged.values().removeIf(key::equals);
     if (elements.isEmpty()) {
       keys.remove(key);
     } else {
@@ -69,7 +71,17 @@ record RedisModel(TreeMap<String, List<String>> keys) {
   }
 
   int delete(String key) {
-    return keys.remove(key) == null ? 0 : 1;
+    return keys.containsKey(key) ? 1 + store(key, List.of()) : 0;
+  }
+
+  String flush() {
+    List.copyOf(keys.keySet()).forEach(this::delete);
+    return "OK";
+  }
+
+  /** Returns whether the key has other contents than in the other model. */
+  boolean differsIn(String key, RedisModel other) {
+    return !elements(key).equals(other.elements(key));
   }
 
   String rename(String from, String to) {

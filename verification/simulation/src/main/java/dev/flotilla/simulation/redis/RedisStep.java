@@ -1,8 +1,9 @@
 package dev.flotilla.simulation.redis;
 
-import java.util.Collections;
+import java.util.Collection;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,30 +12,45 @@ import org.jspecify.annotations.Nullable;
  * @param lines the commands to send; the reply to the last one is the step's reply
  * @param effect applies the step to a sequential model of Redis, and returns an object whose string
  *     form is the expected reply
- * @param keys the keys that a plain read accesses, or that any other step is certain to write
+ * @param keys the keys that the step is certain to use, among other words
+ * @param awaited what a blocking pop waits for, or null
  */
 record RedisStep(
     Kind kind,
     List<String> lines,
     Function<RedisModel, @Nullable Object> effect,
-    List<String> keys) {
-
+    List<String> keys,
+    @Nullable Wait awaited) {
   enum Kind {
-    /** A single command that only reads. */
-    PLAIN_READ,
-    /** A MULTI or a script that only reads. */
     READ,
     WRITE
   }
 
-  /**
-   * Returns whether this step must take effect after an earlier step of its pipeline. Only a plain
-   * read may overtake an earlier step, and only if that step is neither a plain read nor a write of
-   * the same keys.
-   */
-  boolean mustFollow(RedisStep earlier) {
-    return kind != Kind.PLAIN_READ
-        || earlier.kind == Kind.PLAIN_READ
-        || !Collections.disjoint(keys, earlier.keys);
+  record Wait(String key, long timeoutNanos) {}
+
+  /** Creates a step that uses all keys among its arguments. */
+  RedisStep(Kind kind, List<String> lines, Function<RedisModel, @Nullable Object> effect) {
+    this(
+        kind,
+        lines,
+        effect,
+        lines.stream().flatMap(line -> Stream.of(line.split(" ", -1))).toList(),
+        null);
+  }
+
+  static RedisStep read(String line, Function<RedisModel, @Nullable Object> reply) {
+    return new RedisStep(Kind.READ, List.of(line), reply);
+  }
+
+  static RedisStep write(String line, Function<RedisModel, @Nullable Object> effect) {
+    return new RedisStep(Kind.WRITE, List.of(line), effect);
+  }
+
+  RedisStep using(Collection<String> usedKeys) {
+    return new RedisStep(kind, lines, effect, List.copyOf(usedKeys), awaited);
+  }
+
+  RedisStep awaiting(String key, long timeoutNanos) {
+    return new RedisStep(kind, lines, effect, keys, new Wait(key, timeoutNanos));
   }
 }

@@ -1,15 +1,16 @@
 package dev.flotilla.simulation.redis;
 
+import static dev.flotilla.simulation.redis.RedisStep.read;
+import static dev.flotilla.simulation.redis.RedisStep.write;
+
 import dev.flotilla.simulation.redis.RedisStep.Kind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Generates random steps (commands, MULTIs and scripts) on the keys of a {@link RedisKeySet}. Each
@@ -47,7 +48,7 @@ final class RedisStepGenerator {
     this.random = random;
   }
 
-  private String value() {
+  String value() {
     return "v" + ++valueCounter;
   }
 
@@ -125,15 +126,12 @@ final class RedisStepGenerator {
       int end = offset + chunkBytes;
       return read(
           "GETRANGE " + key + " " + offset + " " + (end - 1),
-          model -> model.range(key, offset, end),
-          List.of(key));
+          model -> model.range(key, offset, end));
     }
     // A leaf buffers the shortest texts, and the longest cover a chunk.
     String text = ("r" + value()).repeat(kind < 5 ? 1 : kind < 7 ? 6 : chunkBytes / 7);
     return write(
-        "SETRANGE " + key + " " + offset + " " + text,
-        model -> model.setRange(key, offset, text),
-        key);
+        "SETRANGE " + key + " " + offset + " " + text, model -> model.setRange(key, offset, text));
   }
 
   /** Generates a step that touches many keys or pages. */
@@ -189,14 +187,15 @@ final class RedisStepGenerator {
     lines.add("EXEC");
     boolean writes = commands.stream().anyMatch(command -> command.kind() == Kind.WRITE);
     return new RedisStep(
-        writes ? Kind.WRITE : Kind.READ,
-        lines,
-        model -> {
-          List<String> replies = new ArrayList<>();
-          commands.forEach(command -> replies.add(String.valueOf(command.effect().apply(model))));
-          return replies;
-        },
-        List.of());
+            writes ? Kind.WRITE : Kind.READ,
+            lines,
+            model -> {
+              List<String> replies = new ArrayList<>();
+              commands.forEach(
+                  command -> replies.add(String.valueOf(command.effect().apply(model))));
+              return replies;
+            })
+        .using(commands.stream().flatMap(command -> command.keys().stream()).toList());
   }
 
   private RedisStep script(RedisKeySet keySet) {
@@ -213,24 +212,24 @@ final class RedisStepGenerator {
                 String seen = model.get(one);
                 model.set(other, value);
                 return seen;
-              },
-              other);
+              });
       case 1 ->
           write(
-              String.join(" ", "EVAL", POP_TO_HASH_SCRIPT, "0", list, keySet.hash, field),
-              model -> {
-                String element = model.pop(list);
-                if (element != null) {
-                  model.putField(keySet.hash, field, element);
-                }
-                return element;
-              });
+                  String.join(" ", "EVAL", POP_TO_HASH_SCRIPT, "0", list, keySet.hash, field),
+                  model -> {
+                    String element = model.pop(list);
+                    if (element != null) {
+                      model.putField(keySet.hash, field, element);
+                    }
+                    return element;
+                  })
+              .using(List.of(list));
       default ->
           new RedisStep(
               Kind.READ,
               List.of(String.join(" ", "EVAL", READ_SCRIPT, "0", one, other, list)),
-              model -> Arrays.asList(model.get(one), model.get(other), model.elements(list).size()),
-              List.of());
+              model ->
+                  Arrays.asList(model.get(one), model.get(other), model.elements(list).size()));
     };
   }
 
@@ -244,13 +243,13 @@ final class RedisStepGenerator {
     };
   }
 
-  private RedisStep get(String key) {
-    return read("GET " + key, model -> model.get(key), List.of(key));
+  static RedisStep get(String key) {
+    return read("GET " + key, model -> model.get(key));
   }
 
   RedisStep set(String key) {
     String value = value();
-    return write("SET " + key + " " + value, model -> model.set(key, value), key);
+    return write("SET " + key + " " + value, model -> model.set(key, value));
   }
 
   private RedisStep stringCommand(RedisKeySet keySet) {
@@ -263,8 +262,7 @@ final class RedisStepGenerator {
       case 1, 2 ->
           read(
               "MGET " + String.join(" ", keySet.strings),
-              model -> keySet.strings.stream().map(model::get).toList(),
-              keySet.strings);
+              model -> keySet.strings.stream().map(model::get).toList());
       case 3, 4 -> set(one);
       case 5 ->
           write(
@@ -272,21 +270,18 @@ final class RedisStepGenerator {
               model -> {
                 model.set(one, value);
                 return model.set(other, value);
-              },
-              one,
-              other);
+              });
       case 6 -> write("DEL " + one, model -> model.delete(one));
       default ->
           write(
               "INCRBY " + keySet.counter + " " + amount,
-              model -> model.increment(keySet.counter, amount),
-              keySet.counter);
+              model -> model.increment(keySet.counter, amount));
     };
   }
 
   private RedisStep push(String list, int count) {
     List<String> more = elements(count);
-    return write("RPUSH " + list + " " + String.join(" ", more), it -> it.push(list, more), list);
+    return write("RPUSH " + list + " " + String.join(" ", more), it -> it.push(list, more));
   }
 
   private RedisStep listCommand(RedisKeySet keySet) {
@@ -316,7 +311,7 @@ final class RedisStepGenerator {
               model -> model.replace(list, number, element));
       case 8 -> write("RENAME " + list + " " + other, model -> model.rename(list, other));
       case 9 -> write("DEL " + list, model -> model.delete(list));
-      default -> read("LRANGE " + list + " 0 -1", model -> model.elements(list), List.of(list));
+      default -> read("LRANGE " + list + " 0 -1", model -> model.elements(list));
     };
   }
 
@@ -331,8 +326,7 @@ final class RedisStepGenerator {
         model ->
             IntStream.range(0, count)
                 .map(i -> model.putField(keySet.hash, "f" + (first + i), values.get(i)))
-                .sum(),
-        keySet.hash);
+                .sum());
   }
 
   private RedisStep hashCommand(RedisKeySet keySet) {
@@ -345,8 +339,7 @@ final class RedisStepGenerator {
       default ->
           read(
               String.join(" ", "HMGET", key, one, other),
-              model -> Arrays.asList(model.field(key, one), model.field(key, other)),
-              List.of(key));
+              model -> Arrays.asList(model.field(key, one), model.field(key, other)));
     };
   }
 
@@ -368,8 +361,7 @@ final class RedisStepGenerator {
           read(
               "SMISMEMBER " + arguments,
               model ->
-                  members.stream().map(it -> model.elements(key).contains(it) ? 1 : 0).toList(),
-              List.of(key));
+                  members.stream().map(it -> model.elements(key).contains(it) ? 1 : 0).toList());
     };
   }
 
@@ -381,7 +373,7 @@ final class RedisStepGenerator {
       members.add("~" + score + value());
       line.append(' ').append(score).append(' ').append(members.getLast());
     }
-    return write(line.toString(), it -> it.addSorted(keySet.sortedSet, members), keySet.sortedSet);
+    return write(line.toString(), it -> it.addSorted(keySet.sortedSet, members));
   }
 
   private RedisStep sortedSetCommand(RedisKeySet keySet) {
@@ -391,13 +383,13 @@ final class RedisStepGenerator {
       case 0 -> addMembers(keySet, count);
       case 1 ->
           write("ZREMRANGEBYRANK " + key + " 0 " + (count - 1), it -> it.take(key, count).size());
-      default -> read("ZRANGE " + key + " 0 -1", model -> model.elements(key), List.of(key));
+      default -> read("ZRANGE " + key + " 0 -1", model -> model.elements(key));
     };
   }
 
   private RedisStep addEntry(String key) {
     String value = element();
-    return write("XADD " + key + " 1-* f " + value, it -> new StreamModel(it, key).add(value), key);
+    return write("XADD " + key + " 1-* f " + value, it -> new StreamModel(it, key).add(value));
   }
 
   private static RedisStep createGroup(String key, String group) {
@@ -439,23 +431,7 @@ final class RedisStepGenerator {
       default ->
           read(
               "XPENDING " + key + " " + group,
-              model -> new StreamModel(model, key).pendingSummary(group),
-              List.of(key));
+              model -> new StreamModel(model, key).pendingSummary(group));
     };
-  }
-
-  /** Returns a plain read: a single read-only command, outside any MULTI or script. */
-  private static RedisStep read(
-      String line, Function<RedisModel, @Nullable Object> reply, List<String> keys) {
-    return new RedisStep(Kind.PLAIN_READ, List.of(line), reply, keys);
-  }
-
-  /**
-   * Returns a step that may write. {@code certainlyWritten} lists keys that it writes whatever
-   * their state.
-   */
-  private static RedisStep write(
-      String line, Function<RedisModel, @Nullable Object> effect, String... certainlyWritten) {
-    return new RedisStep(Kind.WRITE, List.of(line), effect, List.of(certainlyWritten));
   }
 }

@@ -24,7 +24,18 @@ final class RedisText {
   /** The generated values and messages that become large. */
   private static final Pattern ENLARGED = Pattern.compile("v\\d{5}[0-4]|~v\\d{5}[05]");
 
+  /** An array of the key names that {@link DatabaseSteps} lists. */
+  private static final Pattern LISTING = Pattern.compile("(?<=\\[)k\\d(, k\\d)+(?=])");
+
   private RedisText() {}
+
+  /** Sorts the names in each reply of KEYS, which has no order. */
+  static String withSortedListings(String reply) {
+    return LISTING
+        .matcher(reply)
+        .replaceAll(
+            names -> String.join(", ", Stream.of(names.group().split(", ", -1)).sorted().toList()));
+  }
 
   /** Like {@link #command}, but repeats the text of some values, so that mixed versions show. */
   static List<ByteString> commandWithLargeValues(String line) {

@@ -9,11 +9,9 @@ import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.simulation.check.StateAudits;
 import dev.flotilla.simulation.check.TxnChecker;
-import dev.flotilla.simulation.redis.RedisKeySet.SentStep;
 import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.RouterProcess;
-import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -63,6 +61,7 @@ public final class RedisWorkload {
   private final HotKeyClients hotKeys;
   private final FieldExpiryClients fieldExpiryClients;
   private final BurstClients bursts;
+  private final DatabaseClients databaseClients;
   private SimulatedRedisPort.JobMode jobMode = SimulatedRedisPort.JobMode.ORDINARY;
   private Supplier<List<TxnChecker.DecidedCommit>> decidedCommits = List::of;
   private int connections;
@@ -97,6 +96,8 @@ public final class RedisWorkload {
     this.hotKeys = new HotKeyClients(world, world.randomStream(26_106, /* sequence= */ 0), ports);
     this.fieldExpiryClients =
         new FieldExpiryClients(world, world.randomStream(26_107, /* sequence= */ 0), ports);
+    this.databaseClients =
+        new DatabaseClients(world, world.randomStream(26_109, /* sequence= */ 0), ports);
     this.bursts = new BurstClients(world, world.randomStream(26_108, /* sequence= */ 0), ports);
   }
 
@@ -179,6 +180,12 @@ public final class RedisWorkload {
     flushClients.begin();
   }
 
+  /** Makes the {@link DatabaseClients} send steps of the given mix. */
+  public void runDatabaseOperation(CommandMix mix) {
+    refreshPorts();
+    databaseClients.begin(mix);
+  }
+
   /** Makes one of the {@link FieldExpiryClients} send a command. */
   public void runFieldExpiryOperation() {
     refreshPorts();
@@ -218,8 +225,8 @@ public final class RedisWorkload {
       return;
     }
     SimulatedRedisPort.Connection connection = ports.get(random.nextInt(ports.size())).connect();
-    if (keySets.isEmpty() || keySets.getLast().isFull()) {
-      keySets.add(new RedisKeySet(keySets.size()));
+    if (keySets.isEmpty() || keySets.getLast().history.isFull()) {
+      keySets.add(new RedisKeySet(keySets.size(), new RedisHistory(world)));
       // The first step fills the key set's collections with several pages of elements.
       send(connection, keySets.getLast(), List.of(generator.fill(keySets.getLast())));
       return;
@@ -284,43 +291,8 @@ public final class RedisWorkload {
 
   private void send(
       SimulatedRedisPort.Connection connection, RedisKeySet keySet, List<RedisStep> pipeline) {
-    List<SentStep> sent = new ArrayList<>();
-    pipeline.forEach(step -> sent.add(keySet.add(step, world.timeline().nowNanos(), sent)));
-    List<String> lines = pipeline.stream().flatMap(step -> step.lines().stream()).toList();
-    exchange(
-        connection,
-        lines,
-        replies -> {
-          int end = 0;
-          boolean refused = false;
-          for (SentStep step : sent) {
-            end += step.step.lines().size();
-            if (end <= replies.size()) {
-              String reply = replies.get(end - 1);
-              recordReply(step, reply);
-              if (refused && !step.refused) {
-                throw new Violation(
-                    "nothing takes effect behind a refused command", lines + " gave " + replies);
-              }
-              refused |= step.refused && !reply.startsWith("-OOM");
-            }
-          }
-        });
-  }
-
-  private void recordReply(SentStep step, String reply) {
-    if (reply.startsWith("-TIMEOUT")) {
-      world.coverage().hit(CoverageMark.REDIS_TIMEOUT);
-    } else if (reply.startsWith("-TRYAGAIN")
-        || reply.startsWith("-LOADING")
-        || reply.startsWith("-EXECABORT")
-        || reply.startsWith("-OOM")) {
-      world.coverage().hit(CoverageMark.REDIS_REFUSED);
-      step.refused = true;
-    } else {
-      step.reply = reply;
-      step.endedNanos = world.timeline().nowNanos();
-    }
+    connections++;
+    keySet.history.send(connection, pipeline, _ -> connections--);
   }
 
   /**
@@ -341,7 +313,7 @@ public final class RedisWorkload {
         read -> {
           if (read.size() < 3
               || read.stream().anyMatch(it -> it.startsWith("-"))
-              || keySet.isFull()) {
+              || keySet.history.isFull()) {
             return;
           }
           boolean hadValueBeforeWatch = read.getFirst().equals(read.getLast());
@@ -353,23 +325,8 @@ public final class RedisWorkload {
                       read.getLast().equals(String.valueOf(model.get(watched)))
                               || (!hadValueBeforeWatch && model.get(watched) == null)
                           ? write.effect().apply(model)
-                          : "the watched key " + watched + " is no longer " + read.getLast(),
-                  List.of());
-          SentStep sent = keySet.add(exec, world.timeline().nowNanos(), List.of());
-          exchange(
-              connection,
-              exec.lines(),
-              replies -> {
-                if (replies.size() < exec.lines().size()) {
-                  return;
-                }
-                if (replies.getLast().equals("null")) {
-                  world.coverage().hit(CoverageMark.REDIS_WATCH_BROKEN);
-                  sent.refused = true;
-                } else {
-                  recordReply(sent, replies.getLast());
-                }
-              });
+                          : "the watched key " + watched + " is no longer " + read.getLast());
+          send(connection, keySet, List.of(exec));
         });
   }
 
@@ -389,6 +346,7 @@ public final class RedisWorkload {
         && hotKeys.isIdle()
         && fieldExpiryClients.isIdle()
         && bursts.isIdle()
+        && databaseClients.isIdle()
         && ports.stream().allMatch(SimulatedRedisPort::isIdle);
   }
 
@@ -439,6 +397,7 @@ public final class RedisWorkload {
     groups.forEach(
         group -> StateAudits.requireNoTransactionState(group, "no lock or intent is left"));
     largeJobs.checkStored(groups, where);
+    databaseClients.recordStored(groups, where, beganNanos, endedNanos);
     StoredTrees stored = new StoredTrees(groups, 0, where);
     fieldExpiryClients.keys().forEach(stored::checkParts);
     List<String> withParts = new ArrayList<>();
@@ -451,13 +410,14 @@ public final class RedisWorkload {
         }
         contents.store(key, stored.elements(key));
       }
-      keySet.recordSnapshot(where, contents, beganNanos, endedNanos);
+      keySet.history.recordSnapshot(where, contents, beganNanos, endedNanos);
     }
     return withParts;
   }
 
   /** Checks the histories for linearizability, and returns the number of steps. */
   public int checkHistory() {
-    return keySets.stream().mapToInt(RedisKeySet::checkHistory).sum();
+    return keySets.stream().mapToInt(keySet -> keySet.history.check()).sum()
+        + databaseClients.checkHistories();
   }
 }

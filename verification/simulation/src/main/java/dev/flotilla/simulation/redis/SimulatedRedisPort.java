@@ -42,8 +42,10 @@ import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -103,6 +105,7 @@ final class SimulatedRedisPort {
   private final SplittableRandom clientRandom;
   private final Set<Connection> awaitingReplies = new LinkedHashSet<>();
   private final Set<ByteString> unwritableKeys = new LinkedHashSet<>();
+  private final Set<ByteString> hurriedKeys = new LinkedHashSet<>();
   private final List<Runnable> largeStepTasks = new ArrayList<>();
   private boolean isEnablingNotifications;
   private boolean isReclaiming;
@@ -161,6 +164,7 @@ final class SimulatedRedisPort {
                 // The percentage of requests that get a short timeout.
                 hasFaults ? 5 * random.nextInt(3) : 0,
                 unwritableKeys,
+                hurriedKeys,
                 this::onLargeStep,
                 () -> wanRttNanos),
             cache,
@@ -187,6 +191,13 @@ final class SimulatedRedisPort {
     ByteString stored = RedisKeys.of(0, ByteString.copyFromUtf8(key));
     unwritableKeys.add(stored);
     process.after(nanos, () -> unwritableKeys.remove(stored));
+  }
+
+  /** Makes this balancer's writes to a key time out at once, for a while. */
+  void timeOutWrites(int database, String key, long nanos) {
+    ByteString stored = RedisKeys.of(database, ByteString.copyFromUtf8(key));
+    hurriedKeys.add(stored);
+    process.after(nanos, () -> hurriedKeys.remove(stored));
   }
 
   /** Runs the task once, when a large job next sends a step. */
@@ -287,6 +298,9 @@ final class SimulatedRedisPort {
     private boolean isClosed;
     String caller = "";
 
+    /** When each command of the pipeline was blocked, by its index. */
+    final Map<Integer, Long> blockedNanos = new TreeMap<>();
+
     /** The out-of-band push messages received so far. */
     final List<Reply> pushes = new ArrayList<>();
 
@@ -317,6 +331,7 @@ final class SimulatedRedisPort {
     void send(List<String> lines, int splitAt, int gapNanos, Consumer<List<Reply>> onReplies) {
       replies = new ArrayList<>();
       done = onReplies;
+      blockedNanos.clear();
       if (isBroken()) {
         finish();
         return;
@@ -359,6 +374,10 @@ final class SimulatedRedisPort {
     @Override
     public String callerName() {
       return caller;
+    }
+
+    SimulatedRedisPort port() {
+      return SimulatedRedisPort.this;
     }
 
     boolean isBroken() {
@@ -422,6 +441,7 @@ final class SimulatedRedisPort {
     public boolean beginWaiting() {
       loop.requireCurrent();
       world.coverage().hit(CoverageMark.REDIS_POP_WAITED);
+      blockedNanos.put(replies.size(), world.timeline().nowNanos());
       return true;
     }
 

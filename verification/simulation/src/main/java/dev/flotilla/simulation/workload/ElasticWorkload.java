@@ -11,6 +11,7 @@ import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.simulation.check.CommandChecker;
 import dev.flotilla.simulation.check.MetadataChecker;
 import dev.flotilla.simulation.check.MvccCommandChecker;
+import dev.flotilla.simulation.redis.CommandMix;
 import dev.flotilla.simulation.redis.RedisWorkload;
 import dev.flotilla.simulation.world.Balancer;
 import dev.flotilla.simulation.world.CoverageMark;
@@ -174,6 +175,15 @@ public final class ElasticWorkload extends Workload {
         Objects.requireNonNull(redis)::runFlushOperation,
         KvWorkload.FAST_CLIENT_PLAN,
         world.randomStream(25_087, /* sequence= */ 0));
+  }
+
+  /** Adds clients that compete for a small database. Must be called after {@link #addRedis}. */
+  public void addDatabaseClients(CommandMix mix) {
+    RedisWorkload workload = Objects.requireNonNull(redis);
+    addRepeatingClient(
+        () -> workload.runDatabaseOperation(mix),
+        KvWorkload.FAST_CLIENT_PLAN,
+        world.randomStream(25_005, /* sequence= */ mix.ordinal()));
   }
 
   /** Adds clients that test the expiry of hash fields. Must be called after {@link #addRedis}. */

@@ -320,6 +320,10 @@ enum Focus {
   /** Cuts are taken while Redis commands commit. */
   CUT_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.cuts(seed)))),
 
+  /** Pipelines at two balancers write and read the same few keys. */
+  MIXED_PIPELINES(
+      new Script(
+          seed -> ContendedRuns.ofMix(Scenario.Feature.REDIS_PIPELINES, ContendedRuns.busy(seed)))),
   /** Many Redis clients with disjoint keys share transactions, and a node restarts. */
   SHARED_COMMITS(new Script(ContendedRuns::sharedCommits)),
 

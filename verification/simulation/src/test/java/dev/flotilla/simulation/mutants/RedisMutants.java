@@ -24,6 +24,11 @@ final class RedisMutants {
                 "snapshot ? KvRequest.Txn.perGroupRead(ops, reservation)"),
         of("redis-pipeline-unordered", Focus.BUSY_REDIS, "a pipeline is spread over lanes")
             .edit("Lanes", "Lane lane = merge(null, job.source.assignment);", "Lane lane = null;"),
+        of(
+                "redis-read-overtakes-write",
+                Focus.MIXED_PIPELINES,
+                "a read passes its pipeline's write")
+            .edit("BatchWorkspace", "linearizedAtCommit.add(ended.source);", ""),
         of("redis-refused-pipeline-goes-on", Focus.BUSY_REDIS, "commands run behind a TRYAGAIN")
             .edit(
                 "PipelineState",

@@ -1,0 +1,82 @@
+package dev.flotilla.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import dev.flotilla.simulation.Scenario.Feature;
+import java.util.List;
+import java.util.function.LongFunction;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Two balancers answer each mix of commands as one Redis would. {@code
+ * -Dsimulation.mixes=REDIS_LISTINGS,REDIS_WATCHES} selects mixes, {@code -Dsimulation.runs=BUSY}
+ * selects kinds of runs, and every 50 of {@code -Dsimulation.seeds} add a seed.
+ */
+@Tag("slow")
+class CommandMixSimulationTest {
+  private enum Run {
+    BUSY,
+    SLOW_MESSAGES,
+    SLOW_COMMITS,
+    WRONG_CLOCK,
+    LATE_STEPS,
+    MOVES,
+    CUTS;
+
+    LongFunction<Scenario> scenarios() {
+      return switch (this) {
+        case BUSY -> ContendedRuns::busy;
+        case SLOW_MESSAGES -> ContendedRuns::slowMessages;
+        case SLOW_COMMITS -> ContendedRuns::slowCommits;
+        case WRONG_CLOCK -> ContendedRuns::wrongClock;
+        case LATE_STEPS -> ContendedRuns::lateSteps;
+        case MOVES -> ContendedRuns::movesOfLocks;
+        case CUTS -> ContendedRuns::cuts;
+      };
+    }
+  }
+
+  @BeforeAll
+  static void silenceTheNodes() {
+    ((Logger) LoggerFactory.getLogger("dev.flotilla")).setLevel(Level.OFF);
+  }
+
+  static List<Feature> mixes() {
+    String names = System.getProperty("simulation.mixes");
+    return names == null
+        ? TxnScenarios.commandMixes()
+        : Stream.of(names.split(",", -1)).map(Feature::valueOf).toList();
+  }
+
+  private static Stream<Run> runs() {
+    String names = System.getProperty("simulation.runs");
+    return names == null
+        ? Stream.of(Run.values())
+        : Stream.of(names.split(",", -1)).map(Run::valueOf);
+  }
+
+  @ParameterizedTest
+  @MethodSource("mixes")
+  void theRepliesAreThoseOfOneRedis(Feature mix) {
+    assertThat(
+            runs()
+                .flatMap(run ->
+                    LongStream.rangeClosed(1, Math.max(1, SimulationTest.SEEDS / 50))
+                        .mapToObj(run.scenarios())
+                        .map(scenario -> Simulation.run(ContendedRuns.ofMix(mix, scenario)))
+                        .filter(result -> !result.passed())
+                        .map(result ->
+                            "%n%s, %s, seed %d: %s"
+                                .formatted(
+                                    mix, run, result.scenario().seed(), result.violation()))))
+        .isEmpty();
+  }
+}
