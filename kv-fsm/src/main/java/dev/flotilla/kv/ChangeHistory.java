@@ -56,6 +56,9 @@ final class ChangeHistory {
   /** Marks the deletion of a key that an earlier entry flushed. No expiry has both bits. */
   private static final int SWEPT = HAS_NOTE | EXPIRED;
 
+  /** Marks the deletion of a key in the entry that flushes it. */
+  private static final int SWEPT_AT_ONCE = SWEPT | EVICTED;
+
   /**
    * Marks a change whose stored value is an id in {@link LargeValues}. The bit can be shared with
    * {@link #EXPIRED} because an expiry never has a value.
@@ -145,7 +148,7 @@ final class ChangeHistory {
   void removeFlushed(byte[] recordKey, long revision, ValueType type) {
     boolean isFlushedNow =
         index == flushIndex && (flushedDatabases & Databases.bit(Databases.of(recordKey))) != 0;
-    int flags = isFlushedNow ? 0 : SWEPT;
+    int flags = isFlushedNow ? SWEPT_AT_ONCE : SWEPT;
     add(KeyCodec.userKey(recordKey), revision, null, type.getNumber() | flags);
   }
 
@@ -336,7 +339,11 @@ final class ChangeHistory {
 
   private boolean matchesFilter(long position, ReadEvents query) {
     return (query.getOmitTypes() & (1 << typeAt(position))) == 0
-        && !(query.getOnlyRemovals() && changes.hasValue(position));
+        && !(query.getOnlyRemovals() && changes.hasValue(position) && !isNoteWithContent(position));
+  }
+
+  private boolean isNoteWithContent(long position) {
+    return hasFlag(position, NOTE) && !requireNonNull(changes.value(position)).isEmpty();
   }
 
   private @Nullable ByteString valueAt(long position) {
@@ -372,7 +379,8 @@ final class ChangeHistory {
     if (!changes.hasValue(position) && (changes.tag(position) & SWEPT) == SWEPT) {
       event
           .setValueType(query.getKnowsTypes() ? typeAt(position) : 0)
-          .setFlushed(query.getWithNotes());
+          .setFlushed(query.getWithNotes() && (changes.tag(position) & SWEPT_AT_ONCE) == SWEPT)
+          .setRemovedByFlush(query.getWithNotes());
     } else if (query.getKnowsTypes()) {
       event
           .setValueType(typeAt(position))

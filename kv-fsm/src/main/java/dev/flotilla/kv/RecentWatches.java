@@ -39,9 +39,10 @@ final class RecentWatches {
     if (keys.isOneKey()) {
       return;
     }
-    // A watch with notes (payloads attached to writes) feeds Redis's keyspace notifications, which
+    // A watch of all changes with their notes feeds Redis's keyspace notifications, which may
     // send both a keyspace and a keyevent message.
-    lastDeleteMillis.putLast(new Watch(keys, query.getWithNotes() ? 2 : 1), nowMillis);
+    int messages = query.getWithNotes() && !query.getOnlyRemovals() ? 2 : 1;
+    lastDeleteMillis.putLast(new Watch(keys, messages), nowMillis);
     if (lastDeleteMillis.size() > MAX_WATCHES) {
       lastDeleteMillis.pollFirstEntry();
     }

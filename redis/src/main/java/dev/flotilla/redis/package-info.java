@@ -35,13 +35,11 @@
  *       returns no bytecode. A number that is passed to a command has up to 17 digits, as in Redis
  *       7.0. Each FCALL reads the key {@code redis/functions}, so it fails while that key's group
  *       is down.
- *   <li><b>Notifications.</b> A change of {@code notify-keyspace-events} takes a second to apply,
- *       and CONFIG GET reports {@code Egx} until the setting is first changed. Without {@code E}
- *       and {@code g}, the {@code del} event may be omitted for a key that one commit both creates
- *       and removes. An invalidation may be sent for a key that has not changed, and a flush
- *       invalidates each key by name, and a large one also all keys at once. A SET whose expiry is
- *       in the past sends only {@code del}. {@code tracking-table-max-keys} applies to one
- *       balancer, until that balancer stops.
+ *   <li><b>Notifications.</b> A change of {@code notify-keyspace-events} takes a second to apply.
+ *       An invalidation may be sent for a key that has not changed, and a flush invalidates each
+ *       key by name, and a large one also all keys at once. A SET whose expiry is in the past sends
+ *       only {@code del}. {@code tracking-table-max-keys} applies to one balancer, until that
+ *       balancer stops.
  *   <li><b>Subscriber counts.</b> The subscribers of another balancer are counted after a second,
  *       and for up to ten seconds after that balancer has stopped. Each balancer reports as many of
  *       its oldest channels of each kind as fit into 32 KiB. A script or MULTI sees only the counts

@@ -28,6 +28,14 @@ public record EventFilter(
           /* onlyRemovals= */ true,
           /* withNotes= */ false);
 
+  /** Selects the {@link #REMOVALS} and the notes of all writes. It needs level 9. */
+  public static final EventFilter REMOVALS_AND_NOTES =
+      new EventFilter(
+          /* omitTypes= */ 0,
+          /* omitValues= */ true,
+          /* onlyRemovals= */ true,
+          /* withNotes= */ true);
+
   /** Selects all events, including notes and expiry changes, without values. */
   public static final EventFilter NOTES =
       new EventFilter(

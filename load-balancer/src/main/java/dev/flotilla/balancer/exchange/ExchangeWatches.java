@@ -218,8 +218,7 @@ record ExchangeWatches(KeyFeeds feeds) {
                 && !stripped.isEmpty()
                 && stripped.getLast().getNoted()
                 && stripped.getLast().getValueType() == ValueType.VALUE_TYPE_HASH_VALUE
-                && ChangeNote.decode(change.getNote()).events().stream()
-                    .allMatch(KeyEvent.HEXPIRED::equals);
+                && ChangeNote.decode(change.getNote()).hasOnly(KeyEvent.HEXPIRED);
         if (isExpiry) {
           stripped.add(stripped.removeLast().toBuilder().setExpired(true).build());
         }

@@ -70,7 +70,7 @@ final class ServerSettings {
     settings.put("maxclients", Integer.toString(clients.maxConnections()));
     settings.put(MAX_MEMORY, "0");
     settings.put(POLICY, "noeviction");
-    settings.put(NotificationConfig.NAME, EventFlags.UNSET_TEXT);
+    settings.put(NotificationConfig.NAME, EventFlags.DEFAULT.text());
     settings.put("port", Integer.toString(port));
 
     settings.put("save", "");

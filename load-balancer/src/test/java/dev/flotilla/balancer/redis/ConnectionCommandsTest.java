@@ -145,7 +145,7 @@ final class ConnectionCommandsTest {
     assertThat(client.call("CONFIG SET MAXMEMORY-POLICY NoEviction timeout 0")).isEqualTo("+OK");
     assertThat(client.call("CONFIG SET timeout 0 appendonly no")).contains("'appendonly'");
     assertThat(client.call("CONFIG SET timeout 0 save")).isEqualTo("-ERR syntax error");
-    assertThat(client.call("CONFIG GET notify*")).endsWith(" Egx");
+    assertThat(client.call("CONFIG GET notify*")).endsWith(" gxE");
   }
 
   @Test

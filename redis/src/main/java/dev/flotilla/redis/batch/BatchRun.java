@@ -52,6 +52,9 @@ final class BatchRun {
     this.context = workspace.context;
     this.jobs = jobs;
     this.quotas = quotas;
+    if (context.notifications.wantsGenericEvents() && workspace.memory != null) {
+      workspace.genericEvents = new GenericEvents(workspace);
+    }
   }
 
   void run() {
@@ -71,6 +74,7 @@ final class BatchRun {
   private void run(Job job) {
     workspace.beginJob(job);
     WriteBuffer.Savepoint start = workspace.writes.savepoint();
+    int eventsBefore = workspace.genericEvents == null ? 0 : workspace.genericEvents.size();
     JobResult result = new JobResult(job.database);
     job.result = result;
     JobAccess access = new JobAccess(workspace, job);
@@ -78,7 +82,7 @@ final class BatchRun {
       result.reply = new JobContext(workspace, job, access, quotas).run();
       // A probe that writes must run again as a regular job.
       if (job.isProbe && workspace.writes.hasWritten()) {
-        workspace.writes.rollBack(start);
+        rollBack(start, eventsBefore);
         result.needsRegularRun = true;
         return;
       }
@@ -88,7 +92,7 @@ final class BatchRun {
         traces.add(access.trace);
       }
     } catch (RunAborted | RuntimeException e) {
-      workspace.writes.rollBack(start);
+      rollBack(start, eventsBefore);
       result.database = job.database;
       result.exceededLimit = e instanceof LimitExceeded limit ? limit : null;
       result.reply = handleFailure(e);
@@ -98,6 +102,13 @@ final class BatchRun {
       result.scriptReads = access.scriptReads.largest();
     }
     workspace.endJob(job);
+  }
+
+  private void rollBack(WriteBuffer.Savepoint start, int eventsBefore) {
+    workspace.writes.rollBack(start);
+    if (workspace.genericEvents != null) {
+      workspace.genericEvents.truncate(eventsBefore);
+    }
   }
 
   private Reply handleFailure(Throwable failure) {
@@ -137,7 +148,7 @@ final class BatchRun {
 
   /** Returns the encoded keyspace events to attach, as a "note", to the write of each key. */
   Map<BatchKey, ByteString> encodedKeyEvents() {
-    return JobTrace.encodeNotes(traces);
+    return JobTrace.encodeNotes(traces, workspace.genericEvents);
   }
 
   /** Flags a large job's write as exempt from the disk and quota checks, where that applies. */

@@ -48,6 +48,9 @@ final class BatchWorkspace {
   /** Null for a run that uses only cached records. */
   final @Nullable JobMemory memory;
 
+  /** Null unless the generic keyspace events are the only ones that writes must report. */
+  @Nullable GenericEvents genericEvents;
+
   final FullDiskPolicy diskPolicy = new FullDiskPolicy();
 
   final RandomGenerator stamps;

@@ -167,6 +167,9 @@ final class JobContext extends DatabaseView implements CommandContext {
     if (access.trace != null && !(reply instanceof Reply.Failure)) {
       access.trace.end(spec, arguments, database());
     }
+    if (workspace.genericEvents != null && !(reply instanceof Reply.Failure)) {
+      workspace.genericEvents.endCommand(spec, arguments, set, start);
+    }
     workspace.writes.release(start);
     return reply;
   }
@@ -178,6 +181,9 @@ final class JobContext extends DatabaseView implements CommandContext {
       WriteBuffer.Savepoint start) {
     if (access.trace != null) {
       access.trace.begin(access.countsLookups);
+    }
+    if (workspace.genericEvents != null) {
+      workspace.genericEvents.beginCommand();
     }
     try {
       if (set == null) {
@@ -462,6 +468,9 @@ final class JobContext extends DatabaseView implements CommandContext {
   public void notifyKeyEvent(ByteString key, KeyEvent event) {
     if (access.trace != null) {
       access.trace.report(RedisKeys.of(database(), key), event);
+    }
+    if (workspace.genericEvents != null && event.isGeneric()) {
+      workspace.genericEvents.report(workspace.reads.key(RedisKeys.of(database(), key)), event);
     }
   }
 

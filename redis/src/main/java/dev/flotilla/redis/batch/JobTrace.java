@@ -2,6 +2,7 @@ package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.job.Job;
@@ -32,8 +33,7 @@ final class JobTrace {
   private static final int EVENT_BYTES = 8;
 
   /** A key's state before the running command, and the events that the command has reported. */
-  private record PriorState(
-      BatchKey.@Nullable Version version, boolean existed, List<KeyEvent> reported) {}
+  record PriorState(BatchKey.@Nullable Version version, boolean existed, List<KeyEvent> reported) {}
 
   private final BatchWorkspace workspace;
 
@@ -142,10 +142,12 @@ final class JobTrace {
       capturePriorState(first);
     }
     priorStates.forEach((key, before) -> {
-      if (key.version != before.version || (key == first && key.current() != null)) {
+      if (key.version != before.version && isSilent(spec, workspace)) {
+        add(key, List.of());
+      } else if (key.version != before.version || (key == first && key.current() != null)) {
         add(
             key,
-            eventsOf(key, before, notification == null ? null : notification.event(), arguments));
+            eventsOf(key, before, spec, arguments, workspace.context.notifications.wantsNewKeys()));
       } else if (!before.reported.isEmpty()) {
         add(key, before.reported);
       }
@@ -162,11 +164,19 @@ final class JobTrace {
     workspace.writes.grow(EVENT_BYTES * events.size());
   }
 
-  private List<KeyEvent> eventsOf(
+  /** Returns whether the command's changes have no events, as those of a flush. */
+  static boolean isSilent(CommandSpec spec, BatchWorkspace workspace) {
+    return spec.has(CommandFlag.MASS_DELETION) && workspace.context.notifications.isExact();
+  }
+
+  /** Returns the events of a key that the command has changed. */
+  static List<KeyEvent> eventsOf(
       BatchKey key,
       PriorState before,
-      @Nullable KeyEvent commandEvent,
-      List<ByteString> arguments) {
+      CommandSpec spec,
+      List<ByteString> arguments,
+      boolean wantsNewKeys) {
+    KeyEvent commandEvent = spec.notifies() == null ? null : spec.notifies().event();
     List<KeyEvent> events = new ArrayList<>(2);
     Item item = key.current();
     if (item == null && !before.existed && key.isRead()) {
@@ -189,7 +199,7 @@ final class JobTrace {
             || commandEvent == KeyEvent.RENAME_TO
             || commandEvent == KeyEvent.COPY_TO
             || commandEvent == KeyEvent.RESTORE;
-    if (isNew && workspace.context.notifications.wantsNewKeys()) {
+    if (isNew && wantsNewKeys) {
       events.add(KeyEvent.NEW);
     }
     boolean hasNewTtl = key.version != null && key.version.ttlMillis() != 0;
@@ -208,9 +218,10 @@ final class JobTrace {
     return arguments.stream().skip(3).anyMatch(argument -> Arguments.is(argument, "KEEPTTL"));
   }
 
-  /** Returns the encoded note for each changed key. */
-  static Map<BatchKey, ByteString> encodeNotes(List<JobTrace> traces) {
-    if (traces.isEmpty()) {
+  /** Returns the encoded note for each changed key that needs one. */
+  static Map<BatchKey, ByteString> encodeNotes(
+      List<JobTrace> traces, @Nullable GenericEvents generic) {
+    if (traces.isEmpty() && (generic == null || generic.size() == 0)) {
       return Map.of();
     }
     Map<BatchKey, ChangeNote> notes = new LinkedHashMap<>();
@@ -230,6 +241,9 @@ final class JobTrace {
           notes.computeIfAbsent(key, _ -> newNote(key, source, traces)).events().addAll(events);
         }
       });
+    }
+    if (generic != null) {
+      generic.addTo(notes);
     }
     Map<BatchKey, ByteString> encoded = new LinkedHashMap<>();
     notes.forEach((key, note) -> encoded.put(key, withoutOriginIfExpired(note).encode()));

@@ -77,6 +77,7 @@ final class WriteBuffer {
   private int job;
   private long bytes;
   private boolean overflowed;
+  private int deletions;
 
   /** The memory budget of a large job, or null for an ordinary batch. */
   private final @Nullable JobMemory memory;
@@ -87,6 +88,16 @@ final class WriteBuffer {
 
   long bytes() {
     return bytes;
+  }
+
+  /** Returns how many times a key has been deleted, even if that was rolled back. */
+  int deletions() {
+    return deletions;
+  }
+
+  /** Returns the key that the running command has just set. */
+  BatchKey lastWrittenKey() {
+    return ((KeyUndo) undos.getLast()).key;
   }
 
   /** Clears the undo log, and returns the 1-based number of the next job. */
@@ -235,6 +246,7 @@ final class WriteBuffer {
     BatchKey.Version old = key.version;
     undos.add(new KeyUndo(key, old));
     key.version = version;
+    deletions += version.item() == null ? 1 : 0;
     grow(sizeOf(version) - sizeOf(old));
   }
 

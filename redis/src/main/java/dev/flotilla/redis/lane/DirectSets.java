@@ -18,9 +18,11 @@ import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobResult;
 import dev.flotilla.redis.job.JobSource;
+import dev.flotilla.redis.pubsub.ChangeNote;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.runtime.LoopLink;
+import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
 import java.util.List;
@@ -36,6 +38,9 @@ import java.util.function.Consumer;
  * lane also coalesces the SETs of a hot key into one write.
  */
 public final class DirectSets {
+  private static final ByteString EXPIRE_NOTE =
+      new ChangeNote(0, List.of(KeyEvent.EXPIRE)).encode();
+
   private final BatchContext context;
   private final LaneScheduler lanes;
   private final LoopLink link;
@@ -93,7 +98,11 @@ public final class DirectSets {
       PlainSet set = Objects.requireNonNull(command.plainSet());
       Put.Builder put = Put.newBuilder().setKey(command.keys().getFirst());
       put.setValue(set.value()).setTtlMillis(set.ttlMillis());
-      KvRequest.Write write = new KvRequest.Write(Command.newBuilder().setPut(put));
+      Command.Builder message = Command.newBuilder().setPut(put);
+      if (set.ttlMillis() != 0 && context.notifications.wantsGenericEvents()) {
+        message.setNote(EXPIRE_NOTE);
+      }
+      KvRequest.Write write = new KvRequest.Write(message);
       deadline.timer.enter(LatencyPhase.COMMITTING, context.nanoTime());
       CallOptions options = new CallOptions(deadline.commitTimeoutNanos(), null, this);
       LoopFutures.thenAccept(

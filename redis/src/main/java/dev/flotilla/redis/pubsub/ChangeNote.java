@@ -14,22 +14,37 @@ import java.util.List;
  *
  * @param origin identifies the CLIENT TRACKING connection that made all these changes, so that
  *     NOLOOP can skip its invalidations, or is 0 if there is none
+ * @param isCutShort whether further events followed, which did not fit
  */
-public record ChangeNote(long origin, List<KeyEvent> events) {
+public record ChangeNote(long origin, List<KeyEvent> events, boolean isCutShort) {
+  /** The last byte of a note that is cut short. No event has this ordinal. */
+  private static final int CUT_SHORT = 0xFF;
 
   private static final List<KeyEvent> EVENTS_BY_ORDINAL = List.of(KeyEvent.values());
-  private static final int MAX_EVENTS = TxnLimits.MAX_NOTE_BYTES - 1 - Long.BYTES;
+  private static final int MAX_EVENTS = TxnLimits.MAX_NOTE_BYTES - 2 - Long.BYTES;
 
-  /** Encodes this note. If the events do not all fit, only the latest are kept. */
+  public ChangeNote(long origin, List<KeyEvent> events) {
+    this(origin, events, /* isCutShort= */ false);
+  }
+
+  /** Returns whether the note has this event, and no other. */
+  public boolean hasOnly(KeyEvent event) {
+    return !events.isEmpty() && !isCutShort && events.stream().allMatch(event::equals);
+  }
+
+  /** Encodes this note. If the events do not all fit, it is cut short. */
   @SuppressWarnings("EnumOrdinal") // the ordinals of KeyEvent are its wire format
   public ByteString encode() {
-    List<KeyEvent> kept = events.subList(Math.max(0, events.size() - MAX_EVENTS), events.size());
-    ByteBuffer bytes = ByteBuffer.allocate(1 + Long.BYTES + kept.size());
+    List<KeyEvent> kept = events.subList(0, Math.min(events.size(), MAX_EVENTS));
+    ByteBuffer bytes = ByteBuffer.allocate(2 + Long.BYTES + kept.size());
     bytes.put((byte) (origin == 0 ? 0 : 1));
     if (origin != 0) {
       bytes.putLong(origin);
     }
     kept.forEach(event -> bytes.put((byte) event.ordinal()));
+    if (isCutShort || kept.size() < events.size()) {
+      bytes.put((byte) CUT_SHORT);
+    }
     return ByteString.copyFrom(bytes.flip());
   }
 
@@ -42,12 +57,13 @@ public record ChangeNote(long origin, List<KeyEvent> events) {
     }
     long origin = format == 0 ? 0 : bytes.getLong();
     List<KeyEvent> events = new ArrayList<>(bytes.remaining());
+    int ordinal = 0;
     while (bytes.hasRemaining()) {
-      int ordinal = Byte.toUnsignedInt(bytes.get());
+      ordinal = Byte.toUnsignedInt(bytes.get());
       if (ordinal < EVENTS_BY_ORDINAL.size()) {
         events.add(EVENTS_BY_ORDINAL.get(ordinal));
       }
     }
-    return new ChangeNote(origin, events);
+    return new ChangeNote(origin, events, ordinal == CUT_SHORT);
   }
 }

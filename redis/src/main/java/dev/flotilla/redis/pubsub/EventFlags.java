@@ -12,17 +12,10 @@ public record EventFlags(String letters) {
   private static final String CANONICAL_ORDER = ALIAS_A_LETTERS + "nKE";
 
   /**
-   * The value that CONFIG GET reports while the setting is unset. It names more events than {@link
-   * #UNSET} enables, because some client libraries would otherwise send CONFIG SET to enable the
-   * events that they need.
+   * The flags in effect until the setting is first changed. Spring Session needs these, and fails
+   * to start if it may not enable them.
    */
-  public static final String UNSET_TEXT = "Egx";
-
-  /**
-   * The flags in effect while the setting is unset. The {@code del} event is sent as well, but no
-   * letter selects only that event.
-   */
-  static final EventFlags UNSET = new EventFlags("xE");
+  public static final EventFlags DEFAULT = new EventFlags("gxE");
 
   /** Parses a value. Returns null for an unknown letter, or the unsupported key-miss events. */
   public static @Nullable EventFlags parse(String text) {
@@ -53,15 +46,16 @@ public record EventFlags(String letters) {
         && ALIAS_A_LETTERS.concat("n").chars().anyMatch(c -> has((char) c));
   }
 
-  /**
-   * Returns whether these flags enable events that cannot be inferred from a key's change, so that
-   * the writer must list them in a {@link ChangeNote}.
-   */
-  boolean needsNotes() {
-    return isEnabled() && "g$lshztn".chars().anyMatch(c -> has((char) c));
+  /** Returns whether these flags enable events that are specific to a type, or {@code new}. */
+  boolean hasTypedEvents() {
+    return isEnabled() && "$lshztn".chars().anyMatch(c -> has((char) c));
   }
 
-  public boolean isSubsetOf(String others) {
-    return letters.chars().allMatch(letter -> others.indexOf(letter) >= 0);
+  boolean hasGenericEvents() {
+    return isEnabled() && has('g');
+  }
+
+  boolean isSubsetOf(EventFlags others) {
+    return letters.chars().allMatch(letter -> others.has((char) letter));
   }
 }

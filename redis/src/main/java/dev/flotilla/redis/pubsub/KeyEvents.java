@@ -72,8 +72,7 @@ final class KeyEvents implements OnDemandWatch.Listener {
   }
 
   private void applySetting() {
-    // NOTES selects all changes with their notes, and REMOVALS only deletes and expiries.
-    watch.setFilter(setting.flags().needsNotes() ? EventFilter.NOTES : EventFilter.REMOVALS);
+    watch.setFilter(setting.filter());
     if (!waiting.isEmpty()) {
       ensureWatching();
     }
@@ -129,25 +128,32 @@ final class KeyEvents implements OnDemandWatch.Listener {
   @Override
   public void onEvents(List<Event> changes) {
     EventFlags flags = setting.flags();
-    // The keyevent channel for del reports every deleted key, even if notify-keyspace-events does
-    // not ask for it. If it does not, the loop's last if statement sends that message.
-    boolean delEnabled = flags.has('E') && flags.has(KeyEvent.DEL.flag());
+    boolean isExact = setting.isExact();
     for (Event change : changes) {
       ByteString key = change.getKv().getKey();
       int database = RedisKeys.databaseOf(key);
-      if (database < 0) {
+      if (database < 0 || (isExact && change.getRemovedByFlush())) {
         continue;
       }
-      for (KeyEvent event : eventsOf(change)) {
+      ChangeNote note =
+          change.hasNote()
+              ? ChangeNote.decode(change.getNote())
+              : new ChangeNote(0, inferEvents(change, isExact));
+      for (KeyEvent event : note.events()) {
         if (flags.has('K') && flags.has(event.flag())) {
           ByteString channel = DATABASES.get(database).keyspace.concat(nameOf(database, key));
           subscriptions.deliver(channel, EVENT_NAMES.get(event.ordinal()), key);
         }
-        if (event == KeyEvent.EXPIRED || (flags.has('E') && flags.has(event.flag()))) {
+        if ((flags.has('E') && flags.has(event.flag()))
+            || (!isExact && event == KeyEvent.EXPIRED)) {
           sendKeyevent(database, event, key);
         }
       }
-      if (!delEnabled
+      if (note.isCutShort()) {
+        disconnectReceivers(flags, database, key);
+      }
+      if (!isExact
+          && !(flags.has('E') && flags.hasGenericEvents())
           && change.getType() == Event.EventType.DELETE
           && (!change.getExpired() || change.getEmptied())) {
         sendKeyevent(database, KeyEvent.DEL, key);
@@ -156,10 +162,27 @@ final class KeyEvents implements OnDemandWatch.Listener {
     subscriptions.flush();
   }
 
-  private static List<KeyEvent> eventsOf(Event change) {
-    if (change.hasNote()) {
-      return ChangeNote.decode(change.getNote()).events();
+  /** Disconnects the subscribers that a lost event of the key might have reached. */
+  private void disconnectReceivers(EventFlags flags, int database, ByteString key) {
+    List<ByteString> channels = new ArrayList<>();
+    if (flags.has('K')) {
+      channels.add(DATABASES.get(database).keyspace.concat(nameOf(database, key)));
     }
+    for (KeyEvent event : KeyEvent.values()) {
+      // An expiry or eviction is never in a note.
+      boolean mayBeLost = event != KeyEvent.EXPIRED && event != KeyEvent.EVICTED;
+      if (mayBeLost && flags.has('E') && flags.has(event.flag())) {
+        channels.add(DATABASES.get(database).keyevents.get(event.ordinal()));
+      }
+    }
+    subscriptions.flush();
+    channels.stream()
+        .flatMap(channel -> subscriptions.receiversOf(channel, /* isSharded= */ false).stream())
+        .filter(subscriber -> subscriber.mayRead(key))
+        .forEach(Subscriber::disconnectForMissedMessages);
+  }
+
+  private static List<KeyEvent> inferEvents(Event change, boolean isExact) {
     // A "noted" change is followed by a separate watch event that carries its note. Inferring
     // events here too would report the write twice.
     if (change.getNoted()) {
@@ -176,7 +199,10 @@ final class KeyEvents implements OnDemandWatch.Listener {
           ? List.of(KeyEvent.HEXPIRED, KeyEvent.DEL)
           : List.of(KeyEvent.EXPIRED);
     }
-    return change.getEvicted() ? List.of(KeyEvent.EVICTED, KeyEvent.DEL) : List.of(KeyEvent.DEL);
+    if (change.getEvicted()) {
+      return isExact ? List.of(KeyEvent.EVICTED) : List.of(KeyEvent.EVICTED, KeyEvent.DEL);
+    }
+    return List.of(KeyEvent.DEL);
   }
 
   private void sendKeyevent(int database, KeyEvent event, ByteString key) {

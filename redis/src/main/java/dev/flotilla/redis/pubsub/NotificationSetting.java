@@ -1,12 +1,14 @@
 package dev.flotilla.redis.pubsub;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.history.EventFilter;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.redis.view.KeyEvent;
@@ -25,6 +27,7 @@ public final class NotificationSetting {
       ByteString.copyFromUtf8("redis/settings/notify-keyspace-events");
 
   private static final int MAX_BYTES = 64;
+  private static final EventFlags UNSET_AT_LEVEL_8 = new EventFlags("xE");
 
   /** The time for a change to reach all balancers, which refresh the setting once per second. */
   private static final long PROPAGATION_NANOS = TimeUnit.MILLISECONDS.toNanos(1_200);
@@ -34,12 +37,18 @@ public final class NotificationSetting {
   private final TaskLoop loop;
   private Runnable changeListener = () -> {};
 
-  /**
-   * The stored flags, or null if the setting is unset, so that {@link EventFlags#UNSET} applies.
-   */
+  /** The stored flags, or null if the setting is unset. */
   private volatile @Nullable EventFlags stored;
 
-  private volatile boolean wantsKeyspaceEvents;
+  /** Which events writers list in a {@link ChangeNote}, as watchers cannot infer them. */
+  private enum Notes {
+    NONE,
+    GENERIC,
+    ALL
+  }
+
+  private volatile Notes notes = Notes.NONE;
+  private volatile boolean isExact;
 
   /** True from the first refresh until the value is known. */
   private volatile boolean awaitingFirstRead;
@@ -53,15 +62,41 @@ public final class NotificationSetting {
   NotificationSetting(KvService router, TaskLoop loop) {
     this.router = router;
     this.loop = loop;
+    chooseNotes();
   }
 
   void onChange(Runnable listener) {
     changeListener = listener;
   }
 
-  /** Returns whether commits must list their keyspace events in a {@link ChangeNote}. */
+  /** Returns whether commits must list all their keyspace events in a {@link ChangeNote}. */
   public boolean wantsKeyspaceEvents() {
-    return wantsKeyspaceEvents || awaitingFirstRead;
+    return notes == Notes.ALL || awaitingFirstRead;
+  }
+
+  /**
+   * Returns whether commits must list just their {@linkplain KeyEvent#isGeneric generic} events.
+   */
+  public boolean wantsGenericEvents() {
+    return notes == Notes.GENERIC && !awaitingFirstRead;
+  }
+
+  /**
+   * Returns whether exactly the events that the setting names are sent. Below level 9, balancers of
+   * the previous release may be serving, which send {@code expired} and a {@code del} for every
+   * removal under any setting, and no other event while it is unset.
+   */
+  public boolean isExact() {
+    return isExact;
+  }
+
+  /** Returns the filter for the changes from which the enabled events follow. */
+  EventFilter filter() {
+    return switch (notes) {
+      case NONE -> EventFilter.REMOVALS;
+      case GENERIC -> EventFilter.REMOVALS_AND_NOTES;
+      case ALL -> EventFilter.NOTES;
+    };
   }
 
   /** Returns whether the value has been read. */
@@ -71,17 +106,16 @@ public final class NotificationSetting {
 
   /** Returns whether commits must also report which keys they create. */
   public boolean wantsNewKeys() {
-    return wantsKeyspaceEvents && flags().has(KeyEvent.NEW.flag());
+    return notes == Notes.ALL && flags().has(KeyEvent.NEW.flag());
   }
 
   EventFlags flags() {
-    return Objects.requireNonNullElse(stored, EventFlags.UNSET);
+    return Objects.requireNonNullElse(stored, isExact ? EventFlags.DEFAULT : UNSET_AT_LEVEL_8);
   }
 
   /** Returns the value as CONFIG GET reports it. */
   public String text() {
-    EventFlags flags = stored;
-    return flags == null ? EventFlags.UNSET_TEXT : flags.text();
+    return Objects.requireNonNullElse(stored, EventFlags.DEFAULT).text();
   }
 
   /** Returns whether the given flags are already in effect. */
@@ -90,12 +124,13 @@ public final class NotificationSetting {
   }
 
   /**
-   * Returns whether the requested events are among those in effect, or reported while the setting
-   * is unset. CONFIG SET then succeeds even for a client that may not change the setting.
+   * Returns whether the requested events are among those in effect. CONFIG SET then succeeds even
+   * for a client that may not change the setting.
    */
   public boolean covers(EventFlags requested) {
     return requested.isEnabled()
-        && (requested.isSubsetOf(EventFlags.UNSET_TEXT) || requested.isSubsetOf(flags().letters()));
+        && (requested.isSubsetOf(flags())
+            || (!isExact && requested.isSubsetOf(EventFlags.DEFAULT)));
   }
 
   /**
@@ -150,8 +185,18 @@ public final class NotificationSetting {
   private void update(@Nullable EventFlags flags) {
     isKnown = true;
     stored = flags;
-    wantsKeyspaceEvents = flags().needsNotes();
+    chooseNotes();
     awaitingFirstRead = false;
     changeListener.run();
+  }
+
+  private void chooseNotes() {
+    isExact = router.layout().level() >= Levels.V0_8;
+    EventFlags flags = flags();
+    if (flags.hasTypedEvents() || (flags.hasGenericEvents() && !isExact)) {
+      notes = Notes.ALL;
+    } else {
+      notes = flags.hasGenericEvents() ? Notes.GENERIC : Notes.NONE;
+    }
   }
 }

@@ -341,12 +341,16 @@ public final class Subscriber {
     if (closed) {
       return;
     }
-    if (!connection.mayRead(KeyInterval.ofKey(permissionKey))) {
+    if (!mayRead(permissionKey)) {
       batch.flush();
       disconnect(DisconnectReason.PERMISSION_LOST);
-    } else if (revealedKey == null || connection.mayRead(KeyInterval.ofKey(revealedKey))) {
+    } else if (revealedKey == null || mayRead(revealedKey)) {
       batch.add(connection, message);
     }
+  }
+
+  boolean mayRead(ByteString key) {
+    return connection.mayRead(KeyInterval.ofKey(key));
   }
 
   void disconnectForMissedMessages() {

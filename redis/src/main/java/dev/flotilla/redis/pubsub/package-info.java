@@ -8,8 +8,9 @@
  * all previously acknowledged messages. A subscriber that may have missed a message is
  * disconnected.
  *
- * <p>While keyspace notifications are enabled, each write lists its events in a <i>note</i>: an
- * attachment that the Raft group forwards to watches without interpreting it.
+ * <p>While keyspace notifications are enabled, a write lists its events in a <i>note</i>: an
+ * attachment that the Raft group forwards to watches without interpreting it. Watchers infer an
+ * expiry, an eviction and a plain deletion, so under the default setting most writes need no note.
  */
 @NullMarked
 package dev.flotilla.redis.pubsub;

@@ -328,6 +328,7 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
   /** Checks once per second that the watch lags by at most {@link #MAX_DELAY_NANOS}. */
   @Override
   public void onTickWhileLive() {
+    invalidateAgainIfChangesAreMissing();
     watch.checkProgress(
         MAX_DELAY_NANOS,
         upToDate -> {
@@ -354,5 +355,13 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
   @Override
   public void onTickWhileInterrupted() {
     waiting.removeIf(CompletableFuture::isDone);
+    invalidateAgainIfChangesAreMissing();
+  }
+
+  private void invalidateAgainIfChangesAreMissing() {
+    if (mayMissChanges && lastGapClock > 0) {
+      List.copyOf(trackers).forEach(Tracker::invalidateAgain);
+      flush();
+    }
   }
 }

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -21,9 +22,12 @@ public final class Tracker {
   /** The target of REDIRECT: another connection that receives the invalidations. */
   public record Redirect(long id, InvalidationInbox inbox) {}
 
+  /** Stands for the revision of a key that {@link #invalidateAgain} has invalidated once. */
+  private static final Long INVALIDATED = -1L;
+
   /**
    * The keys (with their database prefix) that the client may have cached, each with the revision
-   * of its oldest cached copy. Unused in broadcast mode.
+   * of its oldest cached copy. Broadcast mode needs them only when changes may be missing.
    */
   final Map<ByteString, Long> keys = new LinkedHashMap<>();
 
@@ -82,7 +86,7 @@ public final class Tracker {
    */
   public void onReply(long since, Map<ByteString, Long> read, Map<ByteString, Long> changed) {
     for (ByteString key : changed.keySet()) {
-      if (!mode.noLoop() && table.untrack(key, this)) {
+      if (!mode.noLoop() && !isBroadcast() && table.untrack(key, this)) {
         invalidate(key);
       }
     }
@@ -98,7 +102,7 @@ public final class Tracker {
       // Track the key even if it was just invalidated. The Lettuce client may process the
       // invalidation first and cache the reply's value afterwards, and would then never learn of
       // the key's next change.
-      if (!isBroadcast()) {
+      if (!isBroadcast() || mode.prefixOf(nameOf(key)) != null) {
         table.track(key, revision, this);
       }
     });
@@ -116,8 +120,28 @@ public final class Tracker {
     send();
   }
 
+  /**
+   * Invalidates what the client may have cached since the last call, while changes go unreported.
+   * Each key is invalidated twice, because Lettuce may not have cached the latest reply yet.
+   */
+  void invalidateAgain() {
+    for (ByteString key : List.copyOf(keys.keySet())) {
+      invalidate(key);
+      if (Objects.equals(keys.put(key, INVALIDATED), INVALIDATED)) {
+        table.untrack(key, this);
+      }
+    }
+    // In broadcast mode, the client may have read its values through other connections.
+    mustInvalidateAll |= isBroadcast();
+    send();
+  }
+
+  private static ByteString nameOf(ByteString key) {
+    return key.substring(RedisKeys.prefix(RedisKeys.databaseOf(key)).size());
+  }
+
   void invalidate(ByteString key) {
-    ByteString name = key.substring(RedisKeys.prefix(RedisKeys.databaseOf(key)).size());
+    ByteString name = nameOf(key);
     ByteString prefix = isBroadcast() ? mode.prefixOf(name) : name;
     if (prefix == null) {
       return;

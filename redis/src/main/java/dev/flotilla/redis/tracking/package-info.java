@@ -9,7 +9,8 @@
  * read has already seen. Such changes are recognized by their revisions.
  *
  * <p>When the watch loses changes or falls behind, every client must flush its cache, and until the
- * watch has recovered, an invalidation follows every read.
+ * watch has recovered, an invalidation follows every read, and is repeated at the next two ticks
+ * for clients that cache a reply only after they have processed what follows it.
  */
 @NullMarked
 package dev.flotilla.redis.tracking;

@@ -83,6 +83,11 @@ public enum KeyEvent {
     return flag;
   }
 
+  /** Returns whether the event concerns keys of any type, such as {@code del} or {@code expire}. */
+  public boolean isGeneric() {
+    return flag == 'g';
+  }
+
   /** Returns the event's name in Redis. */
   public String text() {
     return name().toLowerCase(Locale.ROOT).replace("xgroup_", "xgroup-");

@@ -66,6 +66,7 @@ public final class RedisFixture {
   public LargeJobOptions largeJobs = LargeJobOptions.DEFAULT;
 
   public long heapBytes = 384 << 20;
+  public int level = Levels.NEWEST;
 
   private int maxValueBytes = MAX_VALUE_BYTES;
   private final CommandTable table;
@@ -216,7 +217,7 @@ public final class RedisFixture {
       RouterEnvironment environment = new RouterEnvironment(loop, loop, random);
       router =
           new Router(
-              groups.layout(Levels.NEWEST),
+              groups.layout(level),
               groups,
               environment,
               RouterOptions.defaults(),

@@ -28,7 +28,7 @@ class FlushTest {
 
   @ParameterizedTest
   @CsvSource({"Ex, 1", "KEA, 2"})
-  void aSubscriberOfAnotherBalancerKeepsUpAtTenThousandMessagesPerSecond(
+  void theSweepGivesAWatcherTenThousandMessagesPerSecondAndSubscribersNone(
       String flags, int messagesPerKey) {
     RedisFixture.Balancer other = redis.addBalancer();
     var changed =
@@ -42,11 +42,13 @@ class FlushTest {
     int unread = 0;
     for (int tenth = 0; tenth < 7 * messagesPerKey; tenth++) {
       redis.advance(Duration.ofMillis(100));
-      int arrived = subscriber.take().size();
+      int arrived = (KEYS - (int) redis.groups.storedKeys("redis/0/")) * messagesPerKey - received;
       received += arrived;
       unread = Math.max(0, unread + arrived - 1_000);
       assertThat(unread).isLessThanOrEqualTo(3 * RangeDelete.MAX_STEP_KEYS * messagesPerKey);
     }
     assertThat(received).isEqualTo(KEYS * messagesPerKey);
+    assertThat(subscriber.take()).isEmpty();
+    assertThat(subscriber.disconnected).isNull();
   }
 }

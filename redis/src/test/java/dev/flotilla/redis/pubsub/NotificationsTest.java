@@ -2,13 +2,17 @@ package dev.flotilla.redis.pubsub;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.redis.engine.MemoryGroups;
 import dev.flotilla.redis.engine.PrefixRights;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.engine.ReplyText;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /** Tests keyspace notifications with subscribers on one balancer and writers on another. */
@@ -123,18 +127,140 @@ class NotificationsTest {
   }
 
   @Test
-  void aSubscriberLivesThroughChangesOfTheSettingAndAlwaysHearsOfRemovals() {
+  void aSubscriberLivesThroughChangesOfTheSettingAndGetsOnlyWhatItNames() {
     RedisFixture.Client client = subscriber("__key*");
     redis.run("SET k 1");
     set("E$");
     redis.run("SET k 2");
     redis.run("DEL k");
-    assertThat(events(client)).containsExactly("set k", "del k");
+    assertThat(events(client)).containsExactly("set k");
+
     set("");
-    redis.run("SET k 3");
-    redis.run("DEL k");
-    assertThat(events(client)).containsExactly("del k");
+    List.of("SET k 3", "DEL k", "SET k 4 PX 10").forEach(redis::run);
+    redis.advance(Duration.ofSeconds(3));
+    assertThat(events(client)).isEmpty();
     assertThat(client.disconnected).isNull();
+  }
+
+  @Test
+  void removalsAreAlwaysSentUntilTheUpgradeIsFinalized() {
+    redis.level = Levels.MINIMUM;
+    RedisFixture.Balancer old = redis.addBalancer();
+    RedisFixture.Client client = old.connect();
+    client.run("PSUBSCRIBE __key*");
+    RedisFixture.Client writer = old.connect();
+    List<String> lines = List.of("SET {t}a 1 EX 100", "RENAME {t}a {t}b", "FLUSHDB");
+    lines.forEach(writer::run);
+    assertThat(events(client)).containsExactly("del {t}a", "del {t}b");
+
+    old.router.learnLevel(Levels.V0_8);
+    old.engine.notifications().refresh();
+    received(client);
+    lines.forEach(writer::run);
+    assertThat(events(client)).containsExactly("expire {t}a", "rename_from {t}a", "rename_to {t}b");
+  }
+
+  @Test
+  void theDefaultSendsTheEventsThatItReports() {
+    RedisFixture.Client client = subscriber("__key*");
+
+    List.of(
+            "SET {t}a 1",
+            "EXPIRE {t}a 100",
+            "PERSIST {t}a",
+            "RENAME {t}a {t}b",
+            "COPY {t}b {t}c",
+            "SET {t}d 1 EX 100",
+            "INCR {t}d",
+            "DEL {t}d",
+            "EVAL \"redis.call('FLUSHDB')\" 0",
+            "SET {t}e 1",
+            "FLUSHDB")
+        .forEach(redis::run);
+
+    assertThat(events(client))
+        .containsExactly(
+            "expire {t}a",
+            "persist {t}a",
+            "rename_from {t}a",
+            "rename_to {t}b",
+            "copy_to {t}c",
+            "expire {t}d",
+            "del {t}d");
+  }
+
+  /** The events of the setting {@code EA} are compared with those of Redis elsewhere. */
+  @Test
+  void theDefaultSendsTheGenericPartOfAllEvents() {
+    List<String> commands =
+        List.of(
+            "SET A 1",
+            "SET A 1 EX 100",
+            "SET A 1 NX PX 100000",
+            "SET A 1 KEEPTTL",
+            "SET A 1 EXAT 1",
+            "MSETEX 2 A 1 B 2 EX 100",
+            "GETEX A PERSIST",
+            "GETEX A EX 100",
+            "GETDEL A",
+            "INCR A",
+            "DEL A B",
+            "EXPIRE A 100",
+            "EXPIRE A -1",
+            "PERSIST A",
+            "RENAME A B",
+            "COPY A B REPLACE",
+            "RPUSH A x",
+            "LPOP A",
+            "LMOVE A B LEFT LEFT",
+            "SUNIONSTORE A B",
+            "HSETEX A EXAT 1 FIELDS 1 f v",
+            "EVAL \"redis.call('DEL', 'A') redis.call('SETEX', 'A', 100, 1)\" 0",
+            "EVAL \"redis.call('DEL', 'A') return redis.call('NONE')\" 0",
+            "MULTI;FLUSHDB;SET A 1;EXEC");
+    List<List<String>> heard = new ArrayList<>();
+    RedisFixture.Client client = subscriber("__keyevent@*");
+    for (String flags : List.of("Egx", "EA")) {
+      set(flags);
+      Random random = new Random(1);
+      List<String> all = new ArrayList<>();
+      for (int round = 0; round < 150; round++) {
+        List<String> lines = new ArrayList<>();
+        for (int i = random.nextInt(4); i >= 0; i--) {
+          boolean swaps = random.nextBoolean();
+          String line =
+              commands
+                  .get(random.nextInt(commands.size()))
+                  .replaceAll("\\bA\\b", swaps ? "b" : "a")
+                  .replaceAll("\\bB\\b", swaps ? "a" : "b");
+          lines.addAll(List.of(line.split(";")));
+        }
+        redis.pipeline(lines.toArray(String[]::new));
+        events(client).stream()
+            .filter(event -> event.matches("(del|expire|persist|rename_.*|copy_to) ."))
+            .sorted(Comparator.comparing(event -> event.charAt(event.length() - 1)))
+            .forEach(event -> all.add(event + " in " + lines));
+      }
+      heard.add(all);
+      redis.run("FLUSHDB");
+      received(client);
+    }
+
+    assertThat(heard.getFirst()).hasSizeGreaterThan(100).isEqualTo(heard.getLast());
+  }
+
+  @Test
+  void aSubscriberGetsEveryEventOfAKeyOrIsDisconnected() {
+    set("Kl");
+    RedisFixture.Client client = subscriber("__keyspace@0__:inbox");
+    RedisFixture.Client bystander = subscriber("__keyspace@0__:other");
+    redis.run("RPUSH inbox 1");
+
+    redis.run("EVAL \"for i = 1, 66000 do redis.call('LSET', 'inbox', 0, i) end\" 0");
+    received(client);
+
+    assertThat(client.disconnected).isEqualTo(Subscriber.DisconnectReason.MISSED_MESSAGES);
+    assertThat(bystander.disconnected).isNull();
   }
 
   @Test
@@ -150,7 +276,7 @@ class NotificationsTest {
   @Test
   void commitsCarryEventNotesOnlyWhenTheSettingEnablesThem() {
     redis.groups.recording = true;
-    for (String flags : List.of("Ex", "A", "KA")) {
+    for (String flags : List.of("Ex", "Egx", "A", "KA")) {
       set(flags);
       redis.groups.commands.clear();
       redis.run("SET k 1");

@@ -347,7 +347,9 @@ class PubSubTest {
             "[message, __keyevent@0__:expired, {t}b]",
             "[message, __keyevent@11__:del, c]");
     assertThat(received(limited))
-        .containsExactly("[pmessage, __keyevent@*, __keyevent@0__:expired, {t}b]");
+        .containsExactly(
+            "[pmessage, __keyevent@*, __keyevent@0__:expire, {t}b]",
+            "[pmessage, __keyevent@*, __keyevent@0__:expired, {t}b]");
   }
 
   @Test

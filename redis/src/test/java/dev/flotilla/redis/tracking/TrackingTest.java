@@ -263,7 +263,7 @@ class TrackingTest {
     assertThat(run(client, "GET k")).containsExactly("1", "[invalidate, [k]]");
     redis.groups.holdEvents(false);
     redis.advance(Duration.ofSeconds(4));
-    assertThat(received(client)).containsExactly("[invalidate, [k]]", FORGET_ALL);
+    assertThat(received(client)).containsOnly("[invalidate, [k]]", FORGET_ALL).endsWith(FORGET_ALL);
     assertThat(run(client, "GET k")).containsExactly("1");
   }
 
@@ -274,7 +274,10 @@ class TrackingTest {
     redis.groups.set(1, MemoryGroups.Trouble.NONE);
     redis.groups.put(1, redis.groups.keyIn(1, "k"), "unheard");
     redis.advance(Duration.ofSeconds(10));
-    assertThat(received(client)).containsExactly(FORGET_ALL);
+
+    assertThat(received(client)).containsOnly(FORGET_ALL);
+    redis.advance(Duration.ofSeconds(10));
+    assertThat(received(client)).isEmpty();
   }
 
   @ParameterizedTest
@@ -356,5 +359,37 @@ class TrackingTest {
     redis.advance(Duration.ofSeconds(5));
 
     assertThat(received(client)).containsExactly("[invalidate, [k]]");
+  }
+
+  /** Lettuce caches a reply after it has processed what follows, and ignores {@code FORGET_ALL}. */
+  @ParameterizedTest
+  @ValueSource(strings = {"ALL_READS", "BROADCAST"})
+  void aValueThatIsCachedDuringAnOutageIsInvalidatedByName(TrackingMode.Scope scope) {
+    RedisFixture.Client client = track(other.connect(), scope, false, "");
+    redis.groups.holdEvents(true);
+    redis.run("SET k 1");
+    redis.advance(Duration.ofSeconds(4));
+    client.run("GET k");
+    client.take();
+
+    redis.run("SET k 2");
+    redis.advance(Duration.ofSeconds(1));
+
+    assertThat(ReplyText.of(client.take())).contains("[invalidate, [k]]");
+    redis.advance(Duration.ofSeconds(2));
+    assertThat(other.engine.trackedKeys().counts().keys()).isZero();
+  }
+
+  @Test
+  void lostChangesAreInvalidatedByNameInBroadcastModeToo() {
+    RedisFixture.Client client = track(other.connect(), TrackingMode.Scope.BROADCAST, false, "");
+    client.run("GET {t}k");
+
+    redis.groups.holdEvents(true);
+    redis.run("SET {t}k 1");
+    redis.overflowHistory("{t}large");
+    redis.groups.holdEvents(false);
+
+    assertThat(received(client)).contains("[invalidate, [{t}k]]");
   }
 }

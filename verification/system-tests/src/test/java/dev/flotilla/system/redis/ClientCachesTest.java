@@ -14,6 +14,7 @@ import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.HostTools;
 import dev.flotilla.testing.FreePorts;
 import io.lettuce.core.RedisClient;
+import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.TrackingArgs;
 import io.lettuce.core.api.sync.RedisCommands;
@@ -32,6 +33,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
@@ -179,7 +181,23 @@ class ClientCachesTest {
     writer.set("silence", "0");
     cache.get("silence");
     assertThat(copies).containsKey("silence");
+    List<String> keys = IntStream.range(0, 20).mapToObj(i -> "outage:" + i).toList();
+    keys.forEach(key -> writer.set(key, "0"));
+
     nodes.removeLast().shutdown(10_000);
+
+    patiently().untilAsserted(() -> assertThat(copies).isEmpty());
+    // No change would be reported for what it caches now, so that must not stay either.
+    int served = 0;
+    for (int i = 0; i < keys.size() && served < 5; i++) {
+      try {
+        assertThat(cache.get(keys.get(i))).isEqualTo("0");
+        served++;
+      } catch (RedisCommandExecutionException inTheSilentGroup) {
+        assertThat(inTheSilentGroup).hasMessageMatching("(TRYAGAIN|LOADING).*");
+      }
+    }
+    assertThat(served).isPositive();
     patiently().untilAsserted(() -> assertThat(copies).isEmpty());
   }
 }

@@ -197,7 +197,7 @@ final class QuotasTest {
       flotilla(0, "quota set redis/3/ --bytes 1KiB --evict --yes");
 
       assertThat(subscriber.read()).endsWith("__keyspace@3__:page $7 evicted");
-      assertThat(subscriber.read()).endsWith("__keyspace@3__:page $3 del");
+
       assertThat(reader.read()).isEqualTo(">2 $10 invalidate *1 $4 page");
     } finally {
       flotilla(0, "quota remove redis/3/");
