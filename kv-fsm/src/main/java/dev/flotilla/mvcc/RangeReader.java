@@ -59,12 +59,16 @@ final class RangeReader {
   /**
    * Reads a range until the budget is exhausted.
    *
+   * @param trimsEarly whether a sorted range drops the keys beyond its limit before it gives up
    * @throws RefusedException if the request has no key, or its revision cannot be read
    */
-  Chunk read(RangeRequest range, ReadBudget budget) {
+  Chunk read(RangeRequest range, ReadBudget budget, boolean trimsEarly) {
     long revision = revisionOf(range);
     ResultCollector collector = new ResultCollector(range, budget);
-    keys.scan(KeyInterval.of(range.getKey(), range.getRangeEnd()), revision, collector::visit);
+    keys.scan(
+        KeyInterval.of(range.getKey(), range.getRangeEnd()),
+        revision,
+        trimsEarly ? collector::trimAndVisit : collector::visit);
     return new Chunk(collector.response(), revision, collector.next);
   }
 
@@ -145,6 +149,13 @@ final class RangeReader {
       if (onlyCounts()) {
         next = key;
         return false;
+      }
+      return visit(key, value);
+    }
+
+    boolean trimAndVisit(ByteString key, VersionedValue value) {
+      if (order != null && budget.isExhausted()) {
+        sortAndTrim(order);
       }
       return visit(key, value);
     }

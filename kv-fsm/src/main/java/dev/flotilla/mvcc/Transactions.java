@@ -29,8 +29,14 @@ import org.jspecify.annotations.Nullable;
  * its writes, this class does not undo them; the state machine does.
  */
 final class Transactions {
-  /** The maximum number of keys that one transaction may read. */
-  private static final int MAX_KEYS = 100_000;
+  /**
+   * The maximum number of keys that one transaction may compare, count or read. It only bounds the
+   * time, and exceeds what etcd holds with its default quota.
+   */
+  private static final int MAX_KEYS = 20_000_000;
+
+  /** The same limit for entries below level 9, whose sessions store the refusal. */
+  private static final int MAX_KEYS_AT_LEVEL_8 = 100_000;
 
   /** The maximum size of the keys, without values, that one transaction's deletes may return. */
   private static final int MAX_PREVIOUS_KEY_BYTES = 8 << 20;
@@ -65,8 +71,10 @@ final class Transactions {
   }
 
   private final class Execution {
-    private final RangeReader.ReadBudget budget =
-        new RangeReader.ReadBudget(MAX_KEYS, state.settings().maxResultBytes());
+    private final RangeReader.ReadBudget budget;
+
+    /** Whether keys that a sorted range drops for its limit are kept from exhausting the budget. */
+    private final boolean trimsEarly;
 
     private final RangeReader.ReadBudget deleteBudget;
 
@@ -85,6 +93,11 @@ final class Transactions {
       this.mayDefer = level >= MvccCommandExecutor.LEVEL_3;
       // A session stores the result, so an older entry must still get the one that it had.
       this.previousKeyBytesLeft = level >= Levels.V0_8 ? MAX_PREVIOUS_KEY_BYTES : Long.MAX_VALUE;
+      this.trimsEarly = level >= Levels.V0_8;
+      this.budget =
+          new RangeReader.ReadBudget(
+              level >= Levels.V0_8 ? MAX_KEYS : MAX_KEYS_AT_LEVEL_8,
+              state.settings().maxResultBytes());
       this.deleteBudget =
           new RangeReader.ReadBudget(
               state.settings().maxChanges(), VersionedStore.maxDeletedBytes(mayDefer));
@@ -179,7 +192,7 @@ final class Transactions {
     }
 
     private RangeResponse range(RangeRequest range) {
-      RangeReader.Chunk read = ranges.read(range, budget);
+      RangeReader.Chunk read = ranges.read(range, budget, trimsEarly);
       if (read.next() != null) {
         throw tooLarge();
       }
