@@ -34,7 +34,12 @@ public final class RedisCommands {
 
   /** Returns a table builder for use outside a balancer, whose caches have their own memory. */
   public static CommandTable.Builder builder() {
-    return builder(new MemoryPool(MemoryPlan.SMALLEST), Runnable::run);
+    return builder(ScriptCommands.MAX_STEPS);
+  }
+
+  /** Like {@link #builder()}, with another step limit, so that an endless script ends quickly. */
+  public static CommandTable.Builder builder(long maxScriptSteps) {
+    return builder(new MemoryPool(MemoryPlan.SMALLEST), Runnable::run, maxScriptSteps);
   }
 
   /**
@@ -42,6 +47,11 @@ public final class RedisCommands {
    * connections. The caches of scripts shrink on {@code loop} when memory is short.
    */
   public static CommandTable.Builder builder(MemoryPool memory, Executor loop) {
+    return builder(memory, loop, ScriptCommands.MAX_STEPS);
+  }
+
+  private static CommandTable.Builder builder(
+      MemoryPool memory, Executor loop, long maxScriptSteps) {
     CommandTable.Builder table = CommandTable.builder();
     // Strings and keys
     StringCommands.register(table);
@@ -66,8 +76,8 @@ public final class RedisCommands {
     SortCommands.register(table);
 
     // Scripts
-    ScriptCommands.register(table, memory, loop);
-    FunctionCommands.register(table, memory, loop);
+    ScriptCommands.register(table, memory, loop, maxScriptSteps);
+    FunctionCommands.register(table, memory, loop, maxScriptSteps);
 
     // Sessions and messages
     PubSubCommands.register(table);

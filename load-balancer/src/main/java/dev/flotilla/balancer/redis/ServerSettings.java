@@ -91,17 +91,19 @@ final class ServerSettings {
     api.define("ROLE", "Reports a master without replicas, because every balancer accepts writes.")
         .traits(NOSCRIPT, LOADING, STALE, FAST)
         .runs((_, _) -> Reply.array(Reply.bulk("master"), Reply.ZERO, Reply.EMPTY_ARRAY));
-    // LASTSAVE and WAIT are data commands rather than local ones, so that scripts can call them.
+    // LASTSAVE, WAIT and WAITAOF are data commands rather than local ones, so that scripts can call
+    // them.
     api.table()
         .define(
             "LASTSAVE", "Returns the current time, because every acknowledged write is on disk.")
         .traits(LOADING, STALE, FAST)
         .runs((context, _) -> Reply.integer(context.now() / 1_000));
     api.table().group(CommandGroup.GENERIC);
-    api.define(
+    api.table()
+        .define(
             "WAITAOF numlocal numreplicas timeout",
             "Immediately returns 1 and the result of WAIT, because a majority has each acknowledged write on disk.")
-        .traits(NOSCRIPT)
+        .traits(RUNS_LOCALLY)
         .runs((_, args) -> waitAofReply(args));
     api.table()
         .define(
@@ -127,7 +129,10 @@ final class ServerSettings {
     all.put(TRACKED_KEYS, Long.toString(engine.get().trackedKeys().maxKeys()));
     SortedMap<String, String> found = new TreeMap<>();
     for (ByteString pattern : patterns) {
-      Glob glob = Glob.of(ByteString.copyFromUtf8(pattern.toStringUtf8().toLowerCase(Locale.ROOT)));
+      Glob glob =
+          Glob.of(
+              ByteString.copyFromUtf8(
+                  Arguments.pattern(pattern).toStringUtf8().toLowerCase(Locale.ROOT)));
       all.forEach((name, value) -> {
         if (glob.matches(ByteString.copyFromUtf8(name))) {
           found.put(name, value);

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.MissingCommands;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
@@ -34,12 +36,28 @@ final class RedisCommandsPageTest {
           .sorted(Comparator.comparing(RedisCommandsPageTest::usage))
           .forEach(command -> page.append(row(command)));
     }
+    page.append(
+        """
+
+        ## Missing commands and options
+
+        Redis 8.8 also has these commands. Their error says `not supported`.
+
+        %s.
+
+        So does the error of these options: %s.
+        """
+            .formatted(listed(MissingCommands.COMMANDS), listed(MissingCommands.OPTIONS)));
     if ("write".equals(System.getProperty("flotilla.docs"))) {
       Files.writeString(PAGE, page);
     }
     assertThat(PAGE)
         .as("the page follows from the code; run this test with -Dflotilla.docs=write")
         .hasContent(page.toString());
+  }
+
+  private static String listed(List<String> names) {
+    return "`" + String.join("`, `", names) + "`";
   }
 
   private static String usage(CommandSpec command) {

@@ -2,12 +2,10 @@ package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.operation.TxnLimits;
-import dev.flotilla.common.size.KeyBytes;
 import dev.flotilla.redis.job.ExecutionTier;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.memory.JobMemory;
-import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.NeedsMoreTime;
 import dev.flotilla.redis.view.NotReadYet;
@@ -385,18 +383,5 @@ final class BatchWorkspace {
     reads.request(key);
     recordKeyMiss();
     return key.estimatedMillis != 0 ? key.estimatedMillis : context.wallMillis();
-  }
-
-  /** Returns the total size of the data read and written, and of the collections opened. */
-  long dataBytes() {
-    long bytes = reads.bytes() + writes.bytes();
-    for (BatchKey key : reads.keys()) {
-      Item item = key.stored;
-      bytes +=
-          item == null
-              ? key.name.size()
-              : KeyBytes.of(key.name, item.type().storedType(), item.value());
-    }
-    return bytes;
   }
 }

@@ -3,6 +3,7 @@ package dev.flotilla.redis.batch;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.MissingCommands;
 import dev.flotilla.redis.command.PlainSet;
 import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.job.Job;
@@ -254,7 +255,8 @@ final class JobContext extends DatabaseView implements CommandContext {
   public Reply call(List<ByteString> arguments, boolean readOnly) {
     CommandSpec spec = workspace.context.table.find(arguments);
     if (spec == null) {
-      return Reply.error("ERR Unknown Redis command called from script");
+      return MissingCommands.explain(
+          Reply.error("ERR Unknown Redis command called from script"), arguments);
     }
     if (!spec.accepts(arguments.size())) {
       return Reply.error("ERR Wrong number of args calling Redis command from script");
@@ -334,6 +336,11 @@ final class JobContext extends DatabaseView implements CommandContext {
   @Override
   public boolean storesNoScripts() {
     return job.skipsScriptStorage;
+  }
+
+  @Override
+  public boolean isDiskFull() {
+    return job.foundDiskFull;
   }
 
   @Override
@@ -514,9 +521,8 @@ final class JobContext extends DatabaseView implements CommandContext {
     access.expireFields(job, workspace.use(prefix.concat(key)), write);
   }
 
-  /** Counts the arguments, the keys' data and the writes once each, however often they are used. */
   @Override
-  public long dataBytes() {
-    return job.bytes + workspace.dataBytes();
+  public long nanoTime() {
+    return workspace.context.nanoTime();
   }
 }

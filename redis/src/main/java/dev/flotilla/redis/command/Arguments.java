@@ -20,7 +20,18 @@ import java.util.stream.IntStream;
 public final class Arguments {
   private static final int MAX_KEYWORD_LENGTH = 32;
 
+  /** Compiling a pattern takes several times its size, and may run on an event loop. */
+  private static final int MAX_PATTERN_BYTES = 64 << 10;
+
   private Arguments() {}
+
+  /** Returns an argument that is a glob pattern, unless it is too long for one. */
+  public static ByteString pattern(ByteString argument) {
+    if (argument.size() > MAX_PATTERN_BYTES) {
+      throw new CommandError("ERR a pattern may have at most " + MAX_PATTERN_BYTES + " bytes");
+    }
+    return argument;
+  }
 
   /** Returns whether the argument equals the ASCII keyword, ignoring case. */
   public static boolean is(ByteString argument, String keyword) {

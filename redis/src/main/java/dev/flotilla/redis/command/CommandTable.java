@@ -52,9 +52,11 @@ public final class CommandTable {
       return Errors.arity(command.name()).reply();
     }
     Row row = rows[findBucket(arguments.getFirst())];
-    return row == null
-        ? Errors.unknownCommand(arguments)
-        : Errors.unknownSubcommand(row.command.name(), arguments.get(1)).reply();
+    return MissingCommands.explain(
+        row == null
+            ? Errors.unknownCommand(arguments)
+            : Errors.unknownSubcommand(row.command.name(), arguments.get(1)).reply(),
+        arguments);
   }
 
   /** Returns the top-level commands, sorted by name. */

@@ -130,7 +130,9 @@ final class Introspection {
                   .anyMatch(category -> Arguments.is(operand, category));
       case "PATTERN" -> {
         Glob pattern =
-            Glob.of(ByteString.copyFromUtf8(operand.toStringUtf8().toLowerCase(Locale.ROOT)));
+            Glob.of(
+                ByteString.copyFromUtf8(
+                    Arguments.pattern(operand).toStringUtf8().toLowerCase(Locale.ROOT)));
         yield command -> pattern.matches(ByteString.copyFromUtf8(command.name()));
       }
       default -> throw Errors.syntax();

@@ -253,7 +253,7 @@ public final class HashCommands {
   }
 
   private static Reply hscan(CommandContext context, List<ByteString> arguments) {
-    CollectionScan scan = new CollectionScan(arguments);
+    CollectionScan scan = new CollectionScan(context, arguments);
     TreeHash hash = open(context, arguments);
     return scan.reply(hash, hash::scan, HashField::name, HashField::value);
   }

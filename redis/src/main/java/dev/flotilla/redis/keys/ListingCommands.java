@@ -81,7 +81,7 @@ public final class ListingCommands {
     Options options = new Options(arguments, 2);
     while (options.hasNext()) {
       switch (options.require(2).keyword()) {
-        case "MATCH" -> pattern = options.next();
+        case "MATCH" -> pattern = Arguments.pattern(options.next());
         case "TYPE" -> type = options.next();
         case "COUNT" -> count = options.integer();
         default -> throw Errors.syntax();
@@ -99,7 +99,8 @@ public final class ListingCommands {
   }
 
   private static Reply keys(CommandContext context, List<ByteString> arguments) {
-    return Reply.bulks(context.keyspace(context.database()).matching(arguments.get(1)));
+    return Reply.bulks(
+        context.keyspace(context.database()).matching(Arguments.pattern(arguments.get(1))));
   }
 
   private static Reply dbsize(CommandContext context, List<ByteString> arguments) {

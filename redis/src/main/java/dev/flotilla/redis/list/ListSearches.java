@@ -96,14 +96,15 @@ final class ListSearches {
     Options options = new Options(arguments, 3);
     while (options.hasNext()) {
       switch (options.keyword()) {
-        case "RANK" -> rank = checkRank(options.integer());
+        case "RANK" ->
+            rank = checkRank(Arguments.integer(options.next(), -Long.MAX_VALUE, Long.MAX_VALUE));
         case "COUNT" -> count = options.integer(0, ALL, "ERR COUNT can't be negative");
         case "MAXLEN" -> maxLength = options.integer(0, ALL, "ERR MAXLEN can't be negative");
         default -> throw Errors.syntax();
       }
     }
     TreeList list = TreeList.open(context, arguments.get(1));
-    long skipped = rank < 0 ? -(rank + 1) : rank - 1;
+    long skipped = Math.abs(rank) - 1;
     List<Long> found =
         new Search(
                 context.limits(), arguments.get(2), skipped, count == 0 ? ALL : Math.max(1, count))

@@ -3,8 +3,6 @@ package dev.flotilla.redis.lua;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.lua.library.ScriptHost;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.resp.RespEncoder;
-import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.JobLimits;
 import java.util.List;
@@ -20,12 +18,10 @@ final class CommandScriptHost implements ScriptHost {
   private final CommandContext context;
   private final boolean readOnly;
   private final long bytesBefore;
+  private final long maxSteps;
 
-  /** The total size of the script's arguments, the commands it has called, and their replies. */
-  private long exchangedBytes;
-
-  CommandScriptHost(CommandContext context, List<ByteString> arguments, boolean readOnly) {
-    this.exchangedBytes = sizeOf(arguments.subList(2, arguments.size()));
+  CommandScriptHost(CommandContext context, boolean readOnly, long maxSteps) {
+    this.maxSteps = maxSteps;
     this.context = context;
     this.readOnly = readOnly;
     this.bytesBefore = context.bytesTouched();
@@ -33,17 +29,7 @@ final class CommandScriptHost implements ScriptHost {
 
   @Override
   public Reply call(List<ByteString> command) {
-    Reply reply = context.call(command, readOnly);
-    exchangedBytes += sizeOf(command) + RespEncoder.heapBytes(RespVersion.RESP2, reply);
-    return reply;
-  }
-
-  private static long sizeOf(List<ByteString> arguments) {
-    long bytes = 0;
-    for (int i = 0; i < arguments.size(); i++) {
-      bytes += arguments.get(i).size();
-    }
-    return bytes;
+    return context.call(command, readOnly);
   }
 
   @Override
@@ -51,14 +37,14 @@ final class CommandScriptHost implements ScriptHost {
     return context.limits();
   }
 
-  /**
-   * Returns the size of the data that the script works on, with which its step limit grows. The
-   * size is capped at the bytes actually exchanged or touched (read or written), so that merely
-   * opening a large collection does not prolong an endless loop.
-   */
   @Override
-  public long dataBytes() {
-    return Math.min(context.dataBytes(), exchangedBytes + context.bytesTouched() - bytesBefore);
+  public long maxSteps() {
+    return maxSteps;
+  }
+
+  @Override
+  public long nanoTime() {
+    return context.nanoTime();
   }
 
   @Override

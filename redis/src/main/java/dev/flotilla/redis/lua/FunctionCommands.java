@@ -47,14 +47,17 @@ public final class FunctionCommands {
   }
 
   private final FunctionLibraries libraries;
+  private final long maxSteps;
 
-  private FunctionCommands(MemoryPool memory, Executor loop) {
+  private FunctionCommands(MemoryPool memory, Executor loop, long maxSteps) {
+    this.maxSteps = maxSteps;
     libraries = new FunctionLibraries(memory, loop);
   }
 
   /** Registers the commands. Each call creates a separate cache of compiled libraries. */
-  public static void register(CommandTable.Builder api, MemoryPool memory, Executor loop) {
-    FunctionCommands functions = new FunctionCommands(memory, loop);
+  public static void register(
+      CommandTable.Builder api, MemoryPool memory, Executor loop, long maxSteps) {
+    FunctionCommands functions = new FunctionCommands(memory, loop, maxSteps);
     api.group(CommandGroup.SCRIPTING);
     api.define("FCALL function" + ScriptCommands.KEYS_AND_ARGS, "Runs a function atomically.")
         .traits(NOSCRIPT, STALE, RUNS_SCRIPT, CALLS_FUNCTION, MAY_WRITE)
@@ -119,7 +122,7 @@ public final class FunctionCommands {
             function.declaration().name(),
             arguments.subList(3, 3 + keyCount),
             arguments.subList(3 + keyCount, arguments.size()),
-            new CommandScriptHost(context, arguments, !writes));
+            new CommandScriptHost(context, !writes, maxSteps));
   }
 
   private Reply load(CommandContext context, List<ByteString> arguments) {

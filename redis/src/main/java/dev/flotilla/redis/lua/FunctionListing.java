@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lua;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.lua.FunctionCatalog.Library;
@@ -33,7 +34,7 @@ final class FunctionListing {
         if (!options.hasNext()) {
           throw new CommandError("ERR library name argument was not given");
         }
-        pattern = Glob.of(lowerCase(ScriptText.of(options.next())));
+        pattern = Glob.of(lowerCase(ScriptText.of(Arguments.pattern(options.next()))));
       } else {
         throw Errors.quoting("ERR Unknown argument ", options.next(), "");
       }

@@ -10,6 +10,8 @@ import dev.flotilla.redis.lua.vm.LuaCompiler;
 import dev.flotilla.redis.lua.vm.LuaError;
 import dev.flotilla.redis.lua.vm.ScriptLimitException;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespEncoder;
+import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.NeedsMoreTime;
@@ -50,10 +52,10 @@ record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledS
    * short tasks, where a lower limit applies. Otherwise the limit is reported.
    */
   static Reply runWithLimits(String name, ScriptHost host, Supplier<Reply> run) {
+    long replyBytes = 0;
     try {
       Reply reply = run.get();
-      // The finished script's memory no longer counts against the command's limit.
-      var _ = host.limits().trySetScriptBytes(0);
+      replyBytes = RespEncoder.heapBytes(RespVersion.RESP3, reply);
       return reply;
     } catch (ScriptLimitException e) {
       if (host.isDiscarded()) {
@@ -69,6 +71,9 @@ record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledS
         case STEPS -> new LimitExceeded(RedisLimit.TIME, error);
         case DEPTH -> new LimitExceeded(error);
       };
+    } finally {
+      // Only the reply is left of the script's memory.
+      var _ = host.limits().trySetScriptBytes(replyBytes);
     }
   }
 

@@ -12,19 +12,23 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.lua.vm.LuaBudget;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
-import java.util.ArrayList;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Implements the Redis commands EVAL, EVALSHA and SCRIPT. */
 public final class ScriptCommands {
+
+  /** The steps after which a script or function is stopped. */
+  public static final long MAX_STEPS = LuaBudget.MAX_STEPS;
 
   private static final int SHA_LENGTH = 40;
   static final String KEYS_AND_ARGS = " numkeys [key [key ...]] [arg [arg ...]]";
@@ -35,14 +39,17 @@ public final class ScriptCommands {
       Reply.error("NOSCRIPT No matching script. Please use EVAL.");
 
   private final ScriptStore store;
+  private final long maxSteps;
 
-  private ScriptCommands(MemoryPool memory, Executor loop) {
+  private ScriptCommands(MemoryPool memory, Executor loop, long maxSteps) {
+    this.maxSteps = maxSteps;
     store = new ScriptStore(new ScriptCache<>(memory, loop, ScriptCache.Entry::bytes));
   }
 
   /** Registers the commands. Each call creates a separate cache of compiled scripts. */
-  public static void register(CommandTable.Builder api, MemoryPool memory, Executor loop) {
-    ScriptCommands scripts = new ScriptCommands(memory, loop);
+  public static void register(
+      CommandTable.Builder api, MemoryPool memory, Executor loop, long maxSteps) {
+    ScriptCommands scripts = new ScriptCommands(memory, loop, maxSteps);
     api.group(CommandGroup.SCRIPTING);
     api.define("EVAL script" + KEYS_AND_ARGS, "Runs a Lua script atomically.")
         .traits(NOSCRIPT, STALE, RUNS_SCRIPT, MAY_WRITE)
@@ -57,7 +64,9 @@ public final class ScriptCommands {
         .traits(READONLY, NOSCRIPT, STALE, RUNS_SCRIPT)
         .runs((context, arguments) -> scripts.evalSha(context, arguments, /* readOnly= */ true));
     api.container("SCRIPT", "Manages the stored scripts.");
-    api.define("SCRIPT|LOAD script", "Stores a script for all balancers, and returns its hash.")
+    api.define(
+            "SCRIPT|LOAD script",
+            "Stores a script for all balancers until SCRIPT FLUSH, and returns its hash.")
         .traits(NOSCRIPT, STALE, RUNS_SCRIPT, MAY_WRITE)
         .runs((context, arguments) -> Reply.bulk(scripts.store.load(context, arguments.get(2))));
     api.define("SCRIPT|EXISTS sha1 [sha1 ...]", "Checks which scripts are stored.")
@@ -88,7 +97,7 @@ public final class ScriptCommands {
     return script == null ? NO_SCRIPT : run(script, context, arguments, keys, readOnly);
   }
 
-  private static Reply run(
+  private Reply run(
       CompiledScript script,
       CommandContext context,
       List<ByteString> arguments,
@@ -104,7 +113,7 @@ public final class ScriptCommands {
     return script.run(
         arguments.subList(3, 3 + keys),
         arguments.subList(3 + keys, arguments.size()),
-        new CommandScriptHost(context, arguments, readOnly || script.shebang().noWrites()));
+        new CommandScriptHost(context, readOnly || script.shebang().noWrites(), maxSteps));
   }
 
   static int keyCount(List<ByteString> arguments, String notANumberError) {
@@ -119,16 +128,15 @@ public final class ScriptCommands {
   }
 
   private Reply exists(CommandContext context, List<ByteString> arguments) {
-    // A lookup is expensive, because it recomputes the stored script's SHA-1 to detect tampering.
-    // So each distinct hash is looked up only once.
-    LinkedHashMap<String, Boolean> known = new LinkedHashMap<>();
-    List<Reply> found = new ArrayList<>();
-    for (ByteString argument : arguments.subList(2, arguments.size())) {
-      String sha = parseSha(argument);
-      found.add(
-          Reply.flag(sha != null && known.computeIfAbsent(sha, s -> store.exists(context, s))));
-    }
-    return Reply.array(found);
+    List<ByteString> names = arguments.subList(2, arguments.size());
+    Set<String> absent =
+        store.absent(
+            context,
+            names.stream().map(ScriptCommands::parseSha).filter(Objects::nonNull).toList());
+    return Reply.array(
+        names.stream()
+            .map(name -> Reply.flag(parseSha(name) instanceof String sha && !absent.contains(sha)))
+            .toList());
   }
 
   private Reply flush(CommandContext context, List<ByteString> arguments) {

@@ -16,7 +16,7 @@ import java.util.function.Function;
 /**
  * A bounded pool of the stored scripts of one user with one retention period. Adding a script to a
  * full pool evicts the oldest, and a script that is left in no pool is deleted. One user therefore
- * cannot evict another's scripts, and a flood of EVALs cannot evict a script from SCRIPT LOAD,
+ * cannot evict another's scripts, and a flood of EVALs cannot evict a script that EVALSHA uses,
  * whose longer retention period puts it in another pool.
  *
  * <p>A pool is stored in the cluster and changes in the same commit as its scripts, so its limit

@@ -8,6 +8,9 @@ import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,10 +22,13 @@ import org.jspecify.annotations.Nullable;
  * each call. It is deleted earlier if it is evicted from every {@link ScriptPool}. A balancer that
  * still caches the script then stores it again on its next use. SCRIPT FLUSH starts a new
  * <i>generation</i>: each record begins with a generation ID, and is valid only in that generation.
+ *
+ * <p>The scripts of SCRIPT LOAD are also kept in {@link LoadedScripts}, from which nothing is
+ * evicted. Their records are then only a cache that spreads the calls over the groups.
  */
 final class ScriptStore {
-  /** The retention period of a script after EVAL. */
-  static final long EVAL_RETENTION_MILLIS = Duration.ofHours(1).toMillis();
+  /** The retention after EVAL. Libraries send EVAL once for a connection, and then EVALSHA. */
+  static final long EVAL_RETENTION_MILLIS = Duration.ofDays(14).toMillis();
 
   /** The retention after SCRIPT LOAD or EVALSHA. A use renews it once half of it has passed. */
   static final long LOAD_RETENTION_MILLIS = Duration.ofDays(30).toMillis();
@@ -65,6 +71,10 @@ final class ScriptStore {
               + " bytes (limits.value-bytes)");
     }
     ScriptCache.Entry entry = getOrCompile(ScriptText.sha1(source), source);
+    // Workers must be able to load the scripts with which they free a full disk.
+    if (!context.isDiskFull()) {
+      new LoadedScripts(context, generation(context)).add(entry.sha, entry.source);
+    }
     ensureStored(context, entry, LOAD_RETENTION_MILLIS);
     return entry.sha;
   }
@@ -77,6 +87,11 @@ final class ScriptStore {
     }
     ByteString generation = generation(context);
     ByteString source = readSource(context, sha, generation);
+    if (source == null
+        && !context.isDiscarded()
+        && (entry == null || !generation.equals(entry.generation))) {
+      source = new LoadedScripts(context, generation).find(sha);
+    }
     if (source != null) {
       entry = getOrCompile(sha, source);
     } else if (entry == null || !(context.isDiscarded() || generation.equals(entry.generation))) {
@@ -88,8 +103,16 @@ final class ScriptStore {
     return entry.script;
   }
 
-  boolean exists(CommandContext context, String sha) {
-    return readSource(context, sha, generation(context)) != null;
+  /** Returns those of the hashes that no stored script has. */
+  Set<String> absent(CommandContext context, List<String> shas) {
+    ByteString generation = generation(context);
+    Set<String> absent = new LinkedHashSet<>(shas);
+    absent.removeIf(sha -> readSource(context, sha, generation) != null);
+    if (!absent.isEmpty() && !context.isDiscarded()) {
+      LoadedScripts loaded = new LoadedScripts(context, generation);
+      absent.removeIf(sha -> loaded.find(sha) != null);
+    }
+    return absent;
   }
 
   void flush(CommandContext context) {
@@ -97,6 +120,7 @@ final class ScriptStore {
     context
         .internalKeys()
         .put(GENERATION_KEY, KeyType.STRING, generationId(context.random().nextLong()), 0);
+    context.internalKeys().delete(LoadedScripts.KEY);
   }
 
   private boolean isTrusted(CommandContext context, ScriptCache.Entry entry) {

@@ -119,7 +119,7 @@ public final class JobMemory implements JobLimits {
   }
 
   public void endJob() {
-    earlierJobsBytes += Math.max(replyBytes, elementBytes);
+    earlierJobsBytes += Math.max(replyBytes, elementBytes) + scriptBytes;
     replyBytes = 0;
     scriptBytes = 0;
     endCommand();

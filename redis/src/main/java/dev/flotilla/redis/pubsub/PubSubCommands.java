@@ -10,6 +10,7 @@ import static dev.flotilla.redis.command.CommandFlag.RUNS_WHILE_SUBSCRIBED;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
@@ -142,7 +143,11 @@ public final class PubSubCommands {
     if (arguments.size() > 3) {
       throw Errors.subcommandSyntax(arguments);
     }
-    Glob pattern = Glob.of(arguments.size() == 3 ? arguments.get(2) : ByteString.copyFromUtf8("*"));
+    Glob pattern =
+        Glob.of(
+            arguments.size() == 3
+                ? Arguments.pattern(arguments.get(2))
+                : ByteString.copyFromUtf8("*"));
     return Reply.bulks(
         names.stream()
             .filter(pattern::matches)

@@ -9,19 +9,18 @@ public final class DoubleText {
   private static final int DIGITS = 17;
   private static final MathContext PRECISION = new MathContext(DIGITS, RoundingMode.HALF_EVEN);
 
-  // Redis 7.2 prints a number without an exponent up to these limits on an integer's magnitude, on
-  // decimal places, and on trailing zeros.
+  // Redis prints a number without an exponent up to these limits on an integer's magnitude, on
+  // trailing zeros, and on either decimal places or the exponent.
   private static final double MAX_INTEGER = 0x1p62;
-  private static final int MAX_DECIMALS = 6;
   private static final int MAX_TRAILING_ZEROS = 7;
+  private static final int MAX_DECIMALS = 6;
+  private static final int MAX_EXPONENT = 3;
 
   private DoubleText() {}
 
   /**
-   * Returns the shortest text that parses back to the same double, as Redis 7.2 does: {@code 3},
-   * {@code 0.1}, {@code 1e+20} or {@code inf}. Where Redis 7.2 would use an exponent but 7.0 would
-   * not, as for a timestamp with seven decimals, no exponent is used, so that programs that split a
-   * score at the decimal point keep working.
+   * Returns a short text that parses back to the same double, as Redis does since 7.2: {@code 3},
+   * {@code 0.1}, {@code 1e+20} or {@code inf}.
    */
   public static String of(double value) {
     if (value == 0 || !Double.isFinite(value)) {
@@ -30,11 +29,12 @@ public final class DoubleText {
     if (Math.abs(value) <= MAX_INTEGER && value == Math.rint(value)) {
       return Long.toString((long) value);
     }
-    BigDecimal number = BigDecimal.valueOf(value).stripTrailingZeros();
-    return isInFixedNotationRange(number)
-            || (number.scale() >= -MAX_TRAILING_ZEROS && number.scale() <= MAX_DECIMALS)
-        ? number.toPlainString()
-        : scientific(number, 1);
+    BigDecimal number = Grisu.digitsOf(Math.abs(value));
+    boolean isPlain =
+        number.scale() <= 0
+            ? number.scale() >= -MAX_TRAILING_ZEROS
+            : number.scale() <= MAX_DECIMALS || Math.abs(exponent(number)) <= MAX_EXPONENT;
+    return (value < 0 ? "-" : "") + (isPlain ? number.toPlainString() : scientific(number, 1));
   }
 
   /** Formats a double as Redis 7.0 does, with {@code %.17g}: {@code 0.10000000000000001}. */
@@ -64,7 +64,7 @@ public final class DoubleText {
   private static String scientific(BigDecimal number, int exponentDigits) {
     int exponent = exponent(number);
     String exponentText = Integer.toString(Math.abs(exponent));
-    return number.movePointLeft(exponent).stripTrailingZeros().toPlainString()
+    return number.movePointLeft(exponent).toPlainString()
         + (exponent < 0 ? "e-" : "e+")
         + "0".repeat(Math.max(0, exponentDigits - exponentText.length()))
         + exponentText;

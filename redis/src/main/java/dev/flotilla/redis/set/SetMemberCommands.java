@@ -158,7 +158,7 @@ public final class SetMemberCommands {
   }
 
   private static Reply sscan(CommandContext context, List<ByteString> arguments) {
-    CollectionScan scan = new CollectionScan(arguments);
+    CollectionScan scan = new CollectionScan(context, arguments);
     TreeMembers set = open(context, arguments);
     // The null means that members have no values.
     return scan.reply(

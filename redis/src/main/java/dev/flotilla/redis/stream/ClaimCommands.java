@@ -27,6 +27,9 @@ final class ClaimCommands {
   /** The number of pending entries that XAUTOCLAIM examines for each entry that it may claim. */
   private static final int ATTEMPTS_FACTOR = 10;
 
+  /** XAUTOCLAIM also returns its cursor after it has read so much of entries that are not idle. */
+  private static final long MAX_SKIPPED_BYTES = 16 << 20;
+
   private ClaimCommands() {}
 
   static void register(CommandTable.Builder api) {
@@ -147,21 +150,25 @@ final class ClaimCommands {
         count = options.expect("COUNT").integer(1, MAX_COUNT, "ERR COUNT must be > 0");
       }
     }
-    count = Math.min(count, StreamReplyBuilder.MAX_DELIVERED);
     OpenConsumerGroup group = OpenConsumerGroup.of(context, arguments.get(1), arguments.get(2));
     Consumer consumer =
         group.getOrCreateConsumer(context, arguments.get(1), arguments.get(3), claim.now);
     List<Reply> deleted = new ArrayList<>();
     long attempts = ATTEMPTS_FACTOR * count;
+    long skippedBytes = 0;
     Id next = Id.MIN;
     for (Pending pending : group.pending.between(start, Id.MAX, attempts + 1)) {
       if (attempts-- == 0
           || claim.claimed.size() + deleted.size() == count
-          || group.stream.requestedLeafBytes() >= StreamReplyBuilder.MAX_DELIVERED_BYTES) {
+          || skippedBytes >= MAX_SKIPPED_BYTES) {
         next = pending.id();
         break;
       }
+      long bytesBefore = group.stream.requestedLeafBytes();
       TreeStream.Item entry = group.stream.get(pending.id());
+      long bytes = group.stream.requestedLeafBytes();
+      skippedBytes += claim.isIdle(pending) ? 0 : bytes - bytesBefore;
+      context.limits().checkElementLimits(claim.claimed.size(), bytes - skippedBytes);
       if (entry != null && claim.isIdle(pending)) {
         claim.claimEntry(group, consumer, entry, pending.deliveries());
       } else if (entry == null && !group.stream.hasMissingPages()) {

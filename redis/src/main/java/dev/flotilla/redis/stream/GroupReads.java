@@ -44,7 +44,7 @@ final class GroupReads {
   }
 
   private static Reply xreadgroup(CommandContext context, List<ByteString> arguments) {
-    ReadOptions options = ReadOptions.parse(arguments, /* isGroupRead= */ true, context.inScript());
+    ReadOptions options = ReadOptions.parse(arguments, /* isGroupRead= */ true);
     ReadOptions.Member member = options.member();
     if (member == null) {
       throw new CommandError("ERR Missing GROUP option for XREADGROUP");
@@ -79,7 +79,13 @@ final class GroupReads {
         after.equals(Id.MAX)
             ? deliver(key, group, consumer, now)
             : redeliver(key, group, consumer, after, now);
-    group.save(consumer, delivery, now);
+    // A blocked command runs again whenever the stream changes. If that was a change too, idle
+    // consumers would keep waking each other.
+    if (delivery == Delivery.NOTHING && context.isRetry()) {
+      stream.purgeDestroyedGroupsAndSave();
+    } else {
+      group.save(consumer, delivery, now);
+    }
   }
 
   /** Parses the ID after which to read. As in Redis, the maximum ID is equivalent to {@code >}. */
@@ -94,20 +100,17 @@ final class GroupReads {
     return StreamIds.isSymbol(argument, '>') ? Id.MAX : StreamIds.parse(argument, 0);
   }
 
-  private int count() {
-    return options.count() == 0
-        ? replyBuilder.remainingEntries()
-        : (int) Math.min(options.count(), replyBuilder.remainingEntries());
+  private long count() {
+    return options.count() == 0 ? Long.MAX_VALUE : options.count();
   }
 
   /** Delivers new entries. */
   private Delivery deliver(ByteString key, OpenConsumerGroup group, Consumer consumer, long now) {
     Id last = group.group().lastId();
-    if (last.compareTo(group.header.lastId()) >= 0 || replyBuilder.remainingBytes() <= 0) {
+    if (last.compareTo(group.header.lastId()) >= 0) {
       return Delivery.NOTHING;
     }
-    List<TreeStream.Item> entries =
-        group.stream.after(last, count(), replyBuilder.remainingBytes());
+    List<TreeStream.Item> entries = group.stream.after(last, count());
     if (group.stream.hasMissingPages() && !options.noAck()) {
       // Also fetch the pages in which the repeated run will record the entries as pending.
       group.pending.prefetch(consumer, last);
@@ -128,7 +131,6 @@ final class GroupReads {
 
   private Delivery redeliver(
       ByteString key, OpenConsumerGroup group, Consumer consumer, Id after, long now) {
-    long remainingBytes = replyBuilder.remainingBytes();
     List<Reply> entries = new ArrayList<>();
     Delivery delivery = Delivery.NOTHING;
     for (Pending pending : group.pending.between(after.next(), Id.MAX, count(), consumer)) {
@@ -141,9 +143,7 @@ final class GroupReads {
         delivery = Delivery.ENTRIES;
       }
       // Estimate the reply's size from the requested leaf pages, which may not be loaded yet.
-      if (group.stream.requestedLeafBytes() >= remainingBytes) {
-        break;
-      }
+      context.limits().checkElementLimits(entries.size(), group.stream.requestedLeafBytes());
     }
     replyBuilder.add(key, Reply.array(entries));
     return delivery;

@@ -20,9 +20,9 @@ final class OpenConsumerGroup {
 
   /**
    * The minimum interval between updates of the seen time of a consumer that receives nothing, so
-   * that most polls need no write.
+   * that a busy consumer's empty polls need no write.
    */
-  private static final long SEEN_UPDATE_INTERVAL_MILLIS = 10_000;
+  private static final long SEEN_UPDATE_INTERVAL_MILLIS = 100;
 
   final TreeStream stream;
 

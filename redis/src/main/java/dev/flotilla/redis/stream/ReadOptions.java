@@ -2,6 +2,7 @@ package dev.flotilla.redis.stream;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.MissingCommands;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.Pops;
 import dev.flotilla.redis.view.CommandError;
@@ -24,7 +25,7 @@ record ReadOptions(
   /** The consumer group and consumer on whose behalf XREADGROUP reads. */
   record Member(ByteString group, ByteString consumer) {}
 
-  static ReadOptions parse(List<ByteString> arguments, boolean isGroupRead, boolean inScript) {
+  static ReadOptions parse(List<ByteString> arguments, boolean isGroupRead) {
     long count = 0;
     long timeout = DOES_NOT_BLOCK;
     Member member = null;
@@ -32,12 +33,6 @@ record ReadOptions(
     Options options = new Options(arguments, 1);
     while (!options.take("STREAMS", 1)) {
       if (options.take("BLOCK", 1)) {
-        if (inScript) {
-          throw Errors.quoting(
-              "ERR ",
-              arguments.getFirst(),
-              " command is not allowed with BLOCK option from scripts");
-        }
         timeout = Pops.parseTimeoutMillis(options.next());
       } else if (options.take("NOACK")) {
         requireGroup(isGroupRead, "NOACK");
@@ -45,8 +40,11 @@ record ReadOptions(
       } else if (options.take("GROUP", 2)) {
         requireGroup(isGroupRead, "GROUP");
         member = new Member(options.next(), options.next());
+      } else if (options.take("COUNT")) {
+        count = Math.max(0, options.integer());
       } else {
-        count = Math.max(0, options.expect("COUNT").integer());
+        MissingCommands.checkOption(isGroupRead ? "XREADGROUP" : "XREAD", options.next());
+        throw Errors.syntax();
       }
     }
     if (options.remaining() % 2 != 0) {

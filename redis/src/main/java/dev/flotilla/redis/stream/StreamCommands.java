@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.MissingCommands;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.PackedStrings;
@@ -66,6 +67,9 @@ public final class StreamCommands {
     static RequestedId parse(ByteString argument) {
       if (StreamIds.isSymbol(argument, '*')) {
         return new RequestedId(null, /* exact= */ false);
+      }
+      if (!argument.isEmpty() && Character.isLetter(argument.byteAt(0))) {
+        MissingCommands.checkOption("XADD", argument);
       }
       if (argument.endsWith(AUTO_SEQUENCE_SUFFIX)) {
         ByteString first = argument.substring(0, argument.size() - 1);

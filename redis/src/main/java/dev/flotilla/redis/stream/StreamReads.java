@@ -22,9 +22,6 @@ import java.util.List;
 final class StreamReads {
   private static final long NO_LIMIT = Long.MAX_VALUE;
 
-  /** The default COUNT of an XREAD that has blocked, as in Redis. */
-  private static final long COUNT_AFTER_WAITING = 1000;
-
   private StreamReads() {}
 
   static void register(CommandTable.Builder api) {
@@ -76,11 +73,9 @@ final class StreamReads {
   }
 
   private static Reply xread(CommandContext context, List<ByteString> arguments) {
-    ReadOptions options =
-        ReadOptions.parse(arguments, /* isGroupRead= */ false, context.inScript());
+    ReadOptions options = ReadOptions.parse(arguments, /* isGroupRead= */ false);
     List<ByteString> keys = options.keys();
-    long count =
-        options.count() > 0 ? options.count() : context.isRetry() ? COUNT_AFTER_WAITING : NO_LIMIT;
+    long count = options.count() > 0 ? options.count() : NO_LIMIT;
     // The retry of a blocked command gets these arguments, in which $ and + are replaced by IDs.
     List<ByteString> retryArguments =
         new ArrayList<>(arguments.subList(0, arguments.size() - keys.size()));

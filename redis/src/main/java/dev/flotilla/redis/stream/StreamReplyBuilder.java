@@ -10,18 +10,8 @@ import java.util.List;
 
 /** Builds one reply from the entries of one or more streams, within the job's memory limits. */
 final class StreamReplyBuilder {
-  /**
-   * The maximum number of entries that one command delivers to a consumer. At this limit, or at
-   * {@link #MAX_DELIVERED_BYTES}, the command stops and leaves the rest for the next call. If the
-   * command failed instead, a consumer with a long backlog would get the same error on every call.
-   */
-  static final int MAX_DELIVERED = 10_000;
-
-  static final long MAX_DELIVERED_BYTES = 16 << 20;
-
   private final List<Reply> resp2Pairs = new ArrayList<>();
   private final List<Reply> resp3MapItems = new ArrayList<>();
-  private long entryCount;
   private long namesAndValues;
   private long bytes;
   private final JobLimits limits;
@@ -33,7 +23,6 @@ final class StreamReplyBuilder {
   /** Counts an entry towards the limits, and returns its reply. */
   Reply entry(TreeStream.Item item) {
     List<ByteString> fields = item.fields();
-    entryCount++;
     namesAndValues += fields.size();
     bytes += item.payload().size();
     limits.checkElementLimits(namesAndValues / 2, bytes);
@@ -42,7 +31,8 @@ final class StreamReplyBuilder {
 
   /** Counts a pending entry that has been deleted from the stream, and returns its reply. */
   Reply deletedEntry(Id id) {
-    entryCount++;
+    namesAndValues += 2;
+    limits.checkElementLimits(namesAndValues / 2, bytes);
     return Reply.array(StreamIds.reply(id), Reply.NULL_ARRAY);
   }
 
@@ -52,15 +42,6 @@ final class StreamReplyBuilder {
       entries.add(entry(item));
     }
     return Reply.array(entries);
-  }
-
-  /** Returns how many more entries may be delivered: at least 1, so that no stream starves. */
-  int remainingEntries() {
-    return (int) Math.max(1, MAX_DELIVERED - entryCount);
-  }
-
-  long remainingBytes() {
-    return MAX_DELIVERED_BYTES - bytes;
   }
 
   void add(ByteString key, Reply entries) {

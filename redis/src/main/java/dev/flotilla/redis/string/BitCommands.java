@@ -115,20 +115,18 @@ public final class BitCommands {
   }
 
   private static Reply bitcount(CommandContext context, List<ByteString> arguments) {
-    StoredString value = StoredString.open(context, arguments.get(1));
-    if (!value.exists()) {
-      return Reply.ZERO;
-    }
     Options range = new Options(arguments, 2);
     if (range.remaining() == 1 || range.remaining() > 3) {
       throw Errors.syntax();
     }
     long start = range.hasNext() ? range.integer() : 0;
     long end = range.hasNext() ? range.integer() : -1;
-    if (start < 0 && start > end) {
+    int unit = unit(range);
+    StoredString value = StoredString.open(context, arguments.get(1));
+    if (!value.exists() || (start < 0 && start > end)) {
       return Reply.ZERO;
     }
-    Range bits = Range.of(value.size(), start, end, unit(range));
+    Range bits = Range.of(value.size(), start, end, unit);
     long[] count = {0};
     bits.scan(
         value,
@@ -145,10 +143,6 @@ public final class BitCommands {
       throw new CommandError("ERR The bit argument must be 1 or 0.");
     }
     boolean set = wanted == 1;
-    StoredString value = StoredString.open(context, arguments.get(1));
-    if (!value.exists()) {
-      return Reply.integer(set ? -1 : 0);
-    }
     Options range = new Options(arguments, 3);
     if (range.remaining() > 3) {
       throw Errors.syntax();
@@ -157,7 +151,12 @@ public final class BitCommands {
     // Redis validates the unit before it parses the end index.
     ByteString end = range.hasNext() ? range.next() : null;
     int unit = unit(range);
-    Range bits = Range.of(value.size(), start, end == null ? -1 : Arguments.integer(end), unit);
+    long last = end == null ? -1 : Arguments.integer(end);
+    StoredString value = StoredString.open(context, arguments.get(1));
+    if (!value.exists()) {
+      return Reply.integer(set ? -1 : 0);
+    }
+    Range bits = Range.of(value.size(), start, last, unit);
     // The window grows, so that a large string is read only about as far as the bit.
     long window = FIRST_WINDOW_BITS;
     for (long at = bits.from; at < bits.to && !value.hasMissingPages(); at += window, window *= 4) {

@@ -19,6 +19,7 @@ import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.view.NotReadYet;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +30,19 @@ public final class BitOperations {
     AND,
     OR,
     XOR,
-    NOT
+    NOT,
+    /** The bits that are set in exactly one source. */
+    ONE,
+    /** The bits of the first source that no other one has. */
+    DIFF,
+    /** The bits of the other sources that the first one lacks. */
+    DIFF1,
+    /** The bits of the first source that another one has. */
+    ANDOR;
+
+    boolean singlesOutFirst() {
+      return this == DIFF || this == DIFF1 || this == ANDOR;
+    }
   }
 
   private static final int WINDOW_BYTES = 4 << 20;
@@ -39,7 +52,7 @@ public final class BitOperations {
   public static void register(CommandTable.Builder api) {
     api.group(CommandGroup.BITMAP);
     api.define(
-            "BITOP (AND | OR | XOR | NOT) destination key [key ...]",
+            "BITOP (AND | OR | XOR | NOT | DIFF | DIFF1 | ANDOR | ONE) destination key [key ...]",
             "Combines the bits of strings, and stores the result.")
         .traits(WRITE, DENYOOM, READS_STRINGS, notifies(KeyEvent.SET))
         .runs(BitOperations::run);
@@ -55,17 +68,28 @@ public final class BitOperations {
     if (operation == Operation.NOT && options.remaining() > 1) {
       throw new CommandError("ERR BITOP NOT must be called with a single source key.");
     }
-    // Each distinct key is processed once. For XOR, an even number of occurrences cancels out.
-    Map<ByteString, Boolean> hasOddCount = new LinkedHashMap<>();
-    options.rest().forEach(key -> hasOddCount.merge(key, true, Boolean::logicalXor));
+    if (operation.singlesOutFirst() && options.remaining() < 2) {
+      throw new CommandError(
+          "ERR BITOP " + operation + " must be called with at least two source keys.");
+    }
     List<StoredString> sources = new ArrayList<>();
-    int length = 0;
-    for (Map.Entry<ByteString, Boolean> key : hasOddCount.entrySet()) {
+    if (operation.singlesOutFirst()) {
+      sources.add(StoredString.open(context, options.next()));
+    }
+    int length = sources.isEmpty() ? 0 : sources.getFirst().size();
+    // A key that is named many times is processed only as often as that changes the result.
+    Map<ByteString, Integer> counts = new LinkedHashMap<>();
+    options.rest().forEach(key -> counts.merge(key, 1, Integer::sum));
+    for (Map.Entry<ByteString, Integer> key : counts.entrySet()) {
       StoredString source = StoredString.open(context, key.getKey());
       length = Math.max(length, source.size());
-      if (key.getValue() || operation != Operation.XOR) {
-        sources.add(source);
-      }
+      int times =
+          switch (operation) {
+            case XOR -> key.getValue() % 2;
+            case ONE -> Math.min(key.getValue(), 2);
+            default -> 1;
+          };
+      sources.addAll(Collections.nCopies(times, source));
     }
     if (length == 0) {
       context.delete(destination);
@@ -101,7 +125,17 @@ public final class BitOperations {
 
   private static byte[] combine(
       Operation operation, List<StoredString> sources, int from, int length) {
-    byte[] result = new byte[length];
+    if (operation.singlesOutFirst()) {
+      byte[] first = combine(Operation.OR, sources.subList(0, 1), from, length);
+      apply(
+          operation,
+          first,
+          0,
+          combine(Operation.OR, sources.subList(1, sources.size()), from, length));
+      return first;
+    }
+    // For ONE, the second half collects the bits that any source has had so far.
+    byte[] result = new byte[operation == Operation.ONE ? 2 * length : length];
     if (operation == Operation.AND || operation == Operation.NOT) {
       Arrays.fill(result, (byte) -1);
     }
@@ -126,18 +160,25 @@ public final class BitOperations {
         clearFrom = Math.min(end[0], clearFrom);
       }
     }
-    return result;
+    return operation == Operation.ONE ? Arrays.copyOf(result, length) : result;
   }
 
   private static void apply(Operation operation, byte[] result, int start, byte[] bytes) {
+    int seen = result.length / 2 + start;
     for (int i = 0; i < bytes.length; i++) {
       result[start + i] =
           (byte)
               switch (operation) {
-                case AND -> result[start + i] & bytes[i];
+                case AND, ANDOR -> result[start + i] & bytes[i];
                 case OR -> result[start + i] | bytes[i];
                 case XOR, NOT -> result[start + i] ^ bytes[i];
+                case ONE -> (result[start + i] & ~bytes[i]) | (bytes[i] & ~result[seen + i]);
+                case DIFF -> result[start + i] & ~bytes[i];
+                case DIFF1 -> ~result[start + i] & bytes[i];
               };
+    }
+    if (operation == Operation.ONE) {
+      apply(Operation.OR, result, seen, bytes);
     }
   }
 }

@@ -1,11 +1,13 @@
 package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.syntax.Integers;
+import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -23,11 +25,13 @@ public final class CollectionScan {
     Slice<T> scan(long cursor, long count);
   }
 
+  private final CommandContext context;
   private final List<ByteString> arguments;
   private final long cursor;
 
   /** Parses the cursor at once, because an invalid one must be reported before a wrong type. */
-  public CollectionScan(List<ByteString> arguments) {
+  public CollectionScan(CommandContext context, List<ByteString> arguments) {
+    this.context = context;
     this.arguments = arguments;
     this.cursor = parseCursor(arguments.get(2));
   }
@@ -62,7 +66,7 @@ public final class CollectionScan {
     Options options = new Options(arguments, 3);
     while (options.hasNext()) {
       switch (options.keyword()) {
-        case "MATCH" -> pattern = Glob.of(options.next());
+        case "MATCH" -> pattern = Glob.of(Arguments.pattern(options.next()));
         case "COUNT" -> count = options.integer();
         case "NOVALUES" -> {
           if (!(collection instanceof TreeHash)) {
@@ -79,7 +83,7 @@ public final class CollectionScan {
     Slice<T> slice = step.scan(cursor, count);
     List<Reply> found = new ArrayList<>();
     for (T item : slice.items()) {
-      if (pattern == null || pattern.matchesAll() || pattern.matches(name.apply(item))) {
+      if (pattern == null || matches(pattern, name.apply(item))) {
         found.add(Reply.bulk(name.apply(item)));
         if (value != null && withValues) {
           found.add(Reply.bulk(value.apply(item)));
@@ -87,5 +91,10 @@ public final class CollectionScan {
       }
     }
     return Reply.array(Reply.bulk(Integers.format(slice.cursor())), Reply.array(found));
+  }
+
+  private boolean matches(Glob pattern, ByteString name) {
+    context.chargeWork(pattern.cost(name.size()));
+    return pattern.matches(name);
   }
 }

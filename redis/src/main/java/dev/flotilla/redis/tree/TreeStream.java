@@ -5,7 +5,6 @@ import dev.flotilla.redis.syntax.PackedStrings;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -120,19 +119,10 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
     return requestedLeafBytes;
   }
 
-  /**
-   * Returns up to {@code count} entries after an ID, stopping after the leaf with which {@code
-   * maxBytes} is reached. A few neighbours of each unloaded leaf are prefetched.
-   */
-  public List<Item> after(Id id, int count, long maxBytes) {
+  /** Returns up to {@code count} entries after an ID. */
+  public List<Item> after(Id id, long count) {
     long from = countBelow(id, /* orEqual= */ true);
-    List<Item> items = new ArrayList<>();
-    if (!hasMissingPages()) {
-      new TreeWalk(
-              tree, from, from + count, (_, leaf, index) -> items.add(item(store, leaf, index)))
-          .visitUpTo(maxBytes, PagePrefetch.RANGE);
-    }
-    return items;
+    return hasMissingPages() ? List.of() : range(from, from + Math.min(count, size()));
   }
 
   public boolean remove(Id id) {

@@ -88,11 +88,6 @@ final class TreeWalk {
     run();
   }
 
-  void visitUpTo(long bytes, PagePrefetch policy) {
-    prefetch = policy;
-    visitUpTo(bytes);
-  }
-
   /**
    * Traverses the range with growing read-ahead, for a visitor that may stop early. The visitor
    * must not retain a leaf.

@@ -117,6 +117,9 @@ public interface CommandContext extends KeyView {
   /** Returns whether scripts must run without being stored for EVALSHA, as on a full disk. */
   boolean storesNoScripts();
 
+  /** Returns whether a full disk has rejected an earlier run of this job. */
+  boolean isDiskFull();
+
   /** Lets the running script add data although a disk is nearly full. */
   void allowOnFullDisk();
 
@@ -180,10 +183,6 @@ public interface CommandContext extends KeyView {
   /** Returns whether the client has permission to read a key, given by its stored name. */
   boolean mayRead(ByteString stored);
 
-  /**
-   * Returns the size of the data that the job works on: its arguments, the keys that it has listed
-   * or accessed, and its writes. Repeated access to the same keys does not increase the size.
-   * Computing it takes linear time.
-   */
-  long dataBytes();
+  /** Returns the reading of the balancer's monotonic clock. */
+  long nanoTime();
 }

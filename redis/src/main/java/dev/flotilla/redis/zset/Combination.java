@@ -29,21 +29,18 @@ final class Combination {
   private static final Comparator<Scored> BY_MEMBER =
       Comparator.comparing(Scored::member, ByteString.unsignedLexicographicalComparator());
 
-  private record Input(Operand set, double weight) {
-    /** Returns the weighted score, treating infinity times zero as zero. */
-    double weighted(double score) {
-      return nanToZero(score * weight);
-    }
-  }
+  private record Input(Operand set, double weight) {}
 
   private enum Aggregate {
     SUM,
     MIN,
-    MAX;
+    MAX,
+    /** Adds up the weights, whatever the scores are. */
+    COUNT;
 
     double of(double soFar, double next) {
       return switch (this) {
-        case SUM -> nanToZero(soFar + next);
+        case SUM, COUNT -> nanToZero(soFar + next);
         case MIN -> next < soFar ? next : soFar;
         case MAX -> next > soFar ? next : soFar;
       };
@@ -78,8 +75,13 @@ final class Combination {
           case "SUM" -> Aggregate.SUM;
           case "MIN" -> Aggregate.MIN;
           case "MAX" -> Aggregate.MAX;
+          case "COUNT" -> Aggregate.COUNT;
           default -> throw Errors.syntax();
         };
+  }
+
+  private double weighted(Input input, double score) {
+    return aggregate == Aggregate.COUNT ? input.weight : score * input.weight;
   }
 
   ScoredList union() {
@@ -89,7 +91,9 @@ final class Combination {
     ScoredList result = new ScoredList();
     for (Input input : smallestFirst()) {
       input.set.forEach(
-          0, input.set.size(), (member, score) -> result.append(member, input.weighted(score)));
+          0,
+          input.set.size(),
+          (member, score) -> result.append(member, nanToZero(weighted(input, score))));
     }
     if (inputs.size() > 1) {
       result.mergeDuplicates(aggregate::of);
@@ -132,12 +136,12 @@ final class Combination {
   }
 
   private @Nullable Double scoreInAll(List<Input> ordered, Scored inFirst) {
-    double score = ordered.getFirst().weighted(inFirst.score());
+    double score = nanToZero(weighted(ordered.getFirst(), inFirst.score()));
     for (int i = 1; i < ordered.size(); i++) {
       Input input = ordered.get(i);
       Double other = input.set.score(inFirst.member());
       if (other != null) {
-        score = aggregate.of(score, other * input.weight);
+        score = aggregate.of(score, weighted(input, other));
       } else if (!input.set.hasMissingPages()) {
         // The member is certainly absent. If a B+tree page was not loaded, the loop continues
         // instead, to request the other inputs' pages before the command is rerun.

@@ -20,7 +20,7 @@ import java.util.Locale;
 /** The commands that compute unions, intersections and differences of sorted sets. */
 final class ZSetAlgebra {
   private static final String WEIGHTED_SYNTAX =
-      " numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE (SUM | MIN | MAX)]";
+      " numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE (SUM | MIN | MAX | COUNT)]";
 
   private enum Operation {
     UNION,

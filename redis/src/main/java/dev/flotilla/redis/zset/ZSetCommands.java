@@ -125,7 +125,7 @@ public final class ZSetCommands {
   }
 
   private static Reply zscan(CommandContext context, List<ByteString> arguments) {
-    CollectionScan scan = new CollectionScan(arguments);
+    CollectionScan scan = new CollectionScan(context, arguments);
     TreeZSet set = TreeZSet.open(context, arguments.get(1));
     return scan.reply(
         set,

@@ -13,7 +13,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class FunctionCommandsTest {
-  private final RedisFixture redis = new RedisFixture();
+  private final RedisFixture redis =
+      new RedisFixture(RedisCommands.builder(/* maxScriptSteps= */ 10_000_000).build());
 
   private static String library(String name, String function, String body) {
     return "#!lua name=%s\nredis.register_function('%s', function(keys, args) %s end)"

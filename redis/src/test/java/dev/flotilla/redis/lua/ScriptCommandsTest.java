@@ -10,6 +10,7 @@ import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.engine.RedisFixture;
+import dev.flotilla.redis.engine.ReplyText;
 import dev.flotilla.redis.lua.library.ScriptText;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.Item;
@@ -20,6 +21,7 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class ScriptCommandsTest {
@@ -51,6 +53,64 @@ final class ScriptCommandsTest {
     redis.pipeline("RPUSH l a", "ZADD z 1 a");
     assertThat(redis.call(line.split("\\|"))).isEqualTo(Reply.ONE);
     assertThat(redis.call(line.split("\\|"))).isEqualTo(Reply.ZERO);
+  }
+
+  @Test
+  void aStreamReadWithBlockInAScriptTakesWhatIsThereAndDoesNotWait() {
+    redis.pipeline("XADD s 1 f v", "XGROUP CREATE s g 0");
+    String call = "EVAL 'return redis.call(unpack(ARGV))' 0 ";
+    String group = call + "XREADGROUP GROUP g c BLOCK 0 STREAMS s >";
+
+    assertThat(ReplyText.of(redis.pipeline(call + "XREAD BLOCK 0 STREAMS s 0", group, group)))
+        .containsExactly("[[s, [[1-0, [f, v]]]]]", "[[s, [[1-0, [f, v]]]]]", "nil");
+  }
+
+  /** The texts are those of Redis 8.8. */
+  @ParameterizedTest
+  @CsvSource({
+    "1 / 10, 0.1",
+    "1727222400.123, 1727222400.123",
+    "1727222400.1234567, 1.7272224001234567e+9",
+    "0.87006, 0.8700599999999999",
+    "1e17, 100000000000000000",
+    "2^63, 9223372036854776000",
+    "-1e-5, -0.00001",
+    "-1 / math.huge, 0",
+    "-1 / 0, -inf"
+  })
+  void aNumberIsPassedToACommandAsRedisWritesIt(String number, String text) {
+    String script = "redis.call('set', 'k', " + number + ") return redis.call('get', 'k')";
+    assertThat(redis.call("EVAL", script, "0")).isEqualTo(Reply.bulk(text));
+  }
+
+  @Test
+  void valkeysNameOfTheLibraryWorksInScriptsAndFunctions() {
+    assertThat(redis.call("EVAL", "return server.call('incr', 'n')", "0")).isEqualTo(Reply.ONE);
+    redis.call(
+        "FUNCTION",
+        "LOAD",
+        "#!lua name=a\nserver.register_function('f', function() return server.call('incr', 'n') end)");
+    assertThat(redis.run("FCALL f 0")).isEqualTo(Reply.integer(2));
+  }
+
+  @Test
+  void theLibraryOsHasOnlyAClock() {
+    String clock = "assert(next(os) == 'clock' and not next(os, 'clock')) return os.clock() * 1000";
+    long before = ((Reply.Int) redis.call("EVAL", clock, "0")).value();
+    redis.advance(Duration.ofSeconds(2));
+    assertThat(((Reply.Int) redis.call("EVAL", clock, "0")).value() - before)
+        .isBetween(1999L, 2100L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "local s = '' for i = 1, 12000 do s = s .. '123456789,' end return #s / 10",
+        "local n = 0 for i = 1, 6e6 do n = n + 1 end return n / 500",
+        "local function f(n) return n == 0 and 0 or 1 + f(n - 1) end return f(12000)"
+      })
+  void whatRedisDoesInAFractionOfASecondIsWithinTheLimit(String script) {
+    assertThat(redis.call("EVAL", script, "0")).isEqualTo(Reply.integer(12_000));
   }
 
   @Test
@@ -86,19 +146,36 @@ final class ScriptCommandsTest {
   }
 
   @Test
-  void unusedScriptsExpireAndUsedOnesStay() {
+  void unusedScriptsOfEvalExpireAndOthersStay() {
     redis.call("EVAL", "return 'generated'", "0");
-    redis.call("SCRIPT", "LOAD", "return 'forgotten'");
+    redis.call("SCRIPT", "LOAD", "return 'loaded'");
     redis.call("EVAL", INCREMENT, "1", "n");
     redis.call("EVALSHA", SHA, "1", "n");
-    redis.advance(Duration.ofHours(2));
+    redis.advance(Duration.ofDays(13));
+    assertThat(redis.run("RECORD " + sha("return 'generated'"))).isNotEqualTo(Reply.NULL);
+    redis.advance(Duration.ofDays(2));
     assertThat(redis.run("RECORD " + sha("return 'generated'"))).isEqualTo(Reply.NULL);
 
     for (int i = 0; i < 3; i++) {
-      redis.advance(Duration.ofDays(16));
+      redis.advance(Duration.ofDays(12));
       assertThat(newBalancer().call("EVALSHA", SHA, "1", "n")).isEqualTo(Reply.integer(3 + i));
     }
-    assertThat(redis.run("RECORD " + sha("return 'forgotten'"))).isEqualTo(Reply.NULL);
+    assertThat(redis.run("RECORD " + sha("return 'loaded'"))).isEqualTo(Reply.NULL);
+    assertThat(newBalancer().call("EVALSHA", sha("return 'loaded'"), "0"))
+        .isEqualTo(Reply.bulk("loaded"));
+  }
+
+  @Test
+  void aFlushByThePreviousReleaseEndsLoadedScriptsToo() {
+    redis.call("SCRIPT", "LOAD", INCREMENT);
+    redis.call("RECORD", "generation", "--0123456789abcdef\n");
+    assertThat(newBalancer().call("EVALSHA", SHA, "1", "n")).isEqualTo(NO_SCRIPT);
+
+    redis.call("SCRIPT", "LOAD", "return 7");
+    redis.advance(Duration.ofDays(400));
+
+    assertThat(redis.call("SCRIPT", "EXISTS", SHA, sha("return 7")))
+        .isEqualTo(Reply.array(Reply.ZERO, Reply.ONE));
   }
 
   @Test
@@ -132,7 +209,7 @@ final class ScriptCommandsTest {
 
   @Test
   void aRecordWithAnotherTextIsNotRun() {
-    redis.call("SCRIPT", "LOAD", INCREMENT);
+    redis.call("EVAL", INCREMENT, "1", "other");
     String record = ((Reply.Bulk) redis.run("RECORD " + SHA)).value().toStringUtf8();
     redis.call("RECORD", SHA, record.replace("incr", "decr"));
     assertThat(newBalancer().call("EVALSHA", SHA, "1", "n")).isEqualTo(NO_SCRIPT);

@@ -56,7 +56,7 @@ final class ScriptFloodTest {
 
     assertThat(TEXTS).filteredOn(this::isStored).isEqualTo(TEXTS.subList(100 - KEPT, 100));
     assertThat(redis.groups.storedKeys("redis/")).isEqualTo(2 * KEPT + 1);
-    redis.advance(Duration.ofMinutes(61));
+    redis.advance(Duration.ofDays(15));
     assertThat(redis.groups.storedKeys("redis/")).isZero();
   }
 
@@ -87,6 +87,38 @@ final class ScriptFloodTest {
   }
 
   @Test
+  void loadedScriptsStayUntilAFlushWhichLeavesNothingOfThem() {
+    List<String> texts = texts("x".repeat(500)).limit(100).toList();
+    List<Client> clients = List.of(connect("ann"), connect("ann"));
+    for (int i = 0; i < texts.size(); i++) {
+      clients.get(i % 2).send("SCRIPT LOAD '" + texts.get(i) + "'");
+    }
+    clients.forEach(Client::await);
+
+    assertThat(texts).allMatch(this::isStored);
+    redis.advance(Duration.ofDays(400));
+    Client other = connect("bob");
+    assertThat(other.pipeline("MULTI", "EVALSHA " + sha(texts.get(7)) + " 0", "EXEC").getLast())
+        .isEqualTo(Reply.array(Reply.ONE));
+
+    redis.run("SCRIPT FLUSH");
+    assertThat(texts).noneMatch(this::isStored);
+    assertThat(redis.storedParts()).isZero();
+  }
+
+  @Test
+  void aMultiLoadsMoreScriptsThanOneCommitHasKeys() {
+    List<String> texts = IntStream.range(0, 1200).mapToObj(i -> "return " + i).toList();
+    Client ann = connect("ann");
+    ann.run("MULTI");
+    ann.pipeline(texts.stream().map(text -> "SCRIPT LOAD '" + text + "'").toArray(String[]::new));
+    ann.run("EXEC");
+
+    assertThat(connect("ann").call("EVALSHA", sha(texts.getLast()), "0"))
+        .isEqualTo(Reply.integer(1199));
+  }
+
+  @Test
   void aFloodDoesNotEvictAScriptLoadedByAnEarlierRelease() {
     Client ann = connect("ann");
     ann.call("SCRIPT", "LOAD", TEXTS.getFirst());
@@ -103,7 +135,7 @@ final class ScriptFloodTest {
     Client ann = connect("ann");
     evaluate(ann, TEXTS.subList(0, KEPT));
     TEXTS.subList(0, KEPT).forEach(text -> ann.call("SCRIPT", "LOAD", text));
-    redis.advance(Duration.ofMinutes(61));
+    redis.advance(Duration.ofDays(15));
 
     TEXTS.subList(KEPT, 100).forEach(text -> ann.call("SCRIPT", "LOAD", text));
 

@@ -3,7 +3,10 @@ package dev.flotilla.redis.lua;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.engine.RedisFixture;
+import dev.flotilla.redis.engine.RedisFixture.Client;
+import dev.flotilla.redis.engine.ReplyText;
 import dev.flotilla.redis.resp.Reply;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -21,7 +24,8 @@ final class ScriptLimitsTest {
   private static final String MEMORY = "64 MiB";
   private static final String LARGE = "local s = ('a'):rep(2^20); ";
 
-  private final RedisFixture redis = new RedisFixture();
+  private final RedisFixture redis =
+      new RedisFixture(RedisCommands.builder(/* maxScriptSteps= */ 10_000_000).build());
   private RedisFixture.Client client = redis.connect();
 
   @ParameterizedTest
@@ -99,22 +103,28 @@ final class ScriptLimitsTest {
   }
 
   @Test
-  void stepsGrowWithTheDataButNotWithItsRepeatedUse() {
+  void theBytesThatCommandsReadCostSteps() {
     redis.call("SET", "big", "a".repeat(1 << 20));
-    String sum =
-        "local s, n = redis.call('get', 'big'), 0; for i = 1, #s do n = n + s:byte(i) + s:byte(-i) end; return n";
-    assertThat(redis.call("EVAL", sum, "0")).isEqualTo(Reply.integer(2 * 'a' << 20));
-    assertThat(
-            error(
-                "redis.call('set', 'written', 1); while true do redis.call('bitcount', 'big') end"))
-        .matches("ERR the script passed the limit of 67\\d{6} steps and had no effect.*");
-    assertThat(redis.run("EXISTS written")).isEqualTo(Reply.ZERO);
+    assertEndsAt(STEPS, "for i = 1, 1000 do redis.call('bitcount', 'big') end");
   }
 
   @Test
-  void openingALargeCollectionEarnsNoSteps() {
-    redis.call("EVAL", "for i = 1, 3000 do redis.call('rpush', 'q', ('a'):rep(600)) end", "0");
-    assertEndsAt(STEPS, "redis.call('llen', 'q'); while true do end");
+  void aUserMayLoadALimitedNumberOfScripts() {
+    client.run("MULTI");
+    for (int i = 0; i < 100_000; i++) {
+      client.send("SCRIPT LOAD 'return " + i + "'");
+    }
+    client.await();
+    assertThat(((Reply.Array) client.run("EXEC")).items()).hasOnlyElementsOfType(Reply.Bulk.class);
+
+    assertThat(ReplyText.of(client.run("SCRIPT LOAD 'return -1'")))
+        .contains("at most 100000 scripts");
+    assertThat(client.run("SCRIPT LOAD 'return 1'")).isInstanceOf(Reply.Bulk.class);
+    Client other = redis.connect();
+    other.rights = RedisFixture.reader("other");
+    assertThat(other.run("SCRIPT LOAD 'return -2'")).isInstanceOf(Reply.Bulk.class);
+    client.run("SCRIPT FLUSH");
+    assertThat(client.run("SCRIPT LOAD 'return -1'")).isInstanceOf(Reply.Bulk.class);
   }
 
   @Test
@@ -129,7 +139,7 @@ final class ScriptLimitsTest {
 
   @Test
   void recursionEnds() {
-    assertEndsAt("10000 nested calls", "local function f() f() end; f()");
+    assertEndsAt("20000 nested calls", "local function f() f() end; f()");
     String nested = "200 nested calls through libraries or metamethods";
     assertEndsAt(nested, "local function f() pcall(f) end; f()");
     assertEndsAt(nested, "local function f() coroutine.wrap(f)() end; f()");

@@ -83,7 +83,7 @@ class NotificationsTest {
     String a = redis.groups.keyIn(1, "a");
     String b = redis.groups.keyIn(2, "b");
     String c = redis.groups.keyIn(3, "c");
-    redis.run("EVAL \"redis.call('SADD', 's', 1) while true do end\" 0");
+    redis.run("EVAL \"redis.call('SADD', 's', 1) local function f() f() end f()\" 0");
     redis.pipeline(
         "MULTI",
         "SADD " + a + " 1",

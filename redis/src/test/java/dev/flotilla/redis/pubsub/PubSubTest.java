@@ -111,7 +111,8 @@ class PubSubTest {
     redis.run("SET k changed");
 
     publisher.pipeline("MULTI", "PUBLISH c aborted", "EXEC");
-    publisher.run("EVAL \"redis.call('PUBLISH', 'c', 'stopped') while true do end\" 0");
+    publisher.run(
+        "EVAL \"redis.call('PUBLISH', 'c', 'stopped') local function f() f() end f()\" 0");
     publisher.run("EVAL \"redis.call('PUBLISH', 'c', redis.call('GET', 'k') or 'unread')\" 0");
     publisher.pipeline("MULTI", "PUBLISH c one", "SET k 1", "PUBLISH c two", "EXEC");
 

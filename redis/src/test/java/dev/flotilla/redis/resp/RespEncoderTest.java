@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.DoubleStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class RespEncoderTest {
   private static final ByteString DIGITS = ByteString.copyFromUtf8("123");
@@ -79,16 +81,30 @@ final class RespEncoderTest {
   }
 
   @Test
-  void aDoubleKeepsItsValueAndGainsNoExponent() {
+  void aDoubleKeepsItsValue() {
     Random random = new Random(1);
     for (int i = 0; i < 10_000; i++) {
-      double value = Math.scalb(random.nextDouble(-1, 1), random.nextInt(-80, 80));
-      String text = DoubleText.of(value);
-      assertThat(Double.parseDouble(text)).isEqualTo(value);
-      assertThat(text.contains("e") && !DoubleText.withAllDigits(value).contains("e"))
-          .as(text)
-          .isFalse();
+      double value = Math.scalb(random.nextDouble(-1, 1), random.nextInt(-1080, 1024));
+      assertThat(Double.parseDouble(DoubleText.of(value))).isEqualTo(value);
     }
+  }
+
+  /** Redis 8.8 has written these texts. Most are not the shortest or the closest ones. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "1.0696019201380814e+294",
+        "2.1153038126476742e-68",
+        "1826751322355035.7",
+        "1825938621236156.3",
+        "2.3694598560000001e+5",
+        "0.0077335599999999996",
+        "-37.446574149999996",
+        "1.7272224001234567e+9",
+        "5e-324"
+      })
+  void aDoubleHasRedissDigitsAndNotation(String text) {
+    assertThat(DoubleText.of(Double.parseDouble(text))).isEqualTo(text);
   }
 
   @Test

@@ -115,19 +115,46 @@ class ConsumerGroupsTest {
         "XAUTOCLAIM s g c 1000 0",
         "XCLAIM s g c 1000 1"
       })
-  void pollsThatFindNothingWriteOnlyEveryTenSeconds(String poll) {
+  void pollsThatFindNothingWriteOnlyTenTimesASecond(String poll) {
     run(poll);
     redis.groups.recording = true;
 
-    for (int second = 1; second <= 25; second++) {
-      redis.advance(Duration.ofSeconds(1));
+    for (int i = 0; i < 25; i++) {
+      redis.advance(Duration.ofMillis(10));
       run(poll);
     }
 
     assertThat(redis.groups.commands)
         .filteredOn(one -> one.toString().contains("put {"))
         .hasSize(2);
-    assertThat(run("XINFO CONSUMERS s g")).contains("idle, :5000, inactive, :-1");
+    assertThat(run("XINFO CONSUMERS s g")).contains("idle, :50, inactive, :-1");
+  }
+
+  @Test
+  void waitingConsumersDoNotKeepWakingEachOther() {
+    run("XGROUP CREATE s h 0");
+    List<Client> clients = List.of(blocked("g", "c"), blocked("h", "c"));
+    redis.advance(Duration.ofSeconds(1));
+    redis.groups.recording = true;
+
+    run("XGROUP CREATECONSUMER s g d");
+    redis.advance(Duration.ofSeconds(5));
+
+    assertThat(redis.groups.commands)
+        .filteredOn(one -> one.toString().contains("put {"))
+        .hasSize(1);
+    assertThat(clients).allMatch(client -> client.blocked);
+  }
+
+  @Test
+  void aReaderThatHasWaitedGetsAllNewEntries() {
+    Client reader = workers.connect();
+    reader.send("XREAD BLOCK 0 STREAMS s $");
+    redis.advance(MOMENT);
+
+    run("EVAL \"for i = 1, 1500 do redis.call('xadd', 's', i, 'f', i) end\" 0");
+
+    assertThat(entries(reader.await().getFirst())).isEqualTo(1500);
   }
 
   @Test
@@ -237,10 +264,11 @@ class ConsumerGroupsTest {
   }
 
   @Test
-  void aLongBacklogComesInPartsAndItsGroupIsRemovedInSteps() {
+  void aLongBacklogComesWholeAndItsGroupIsRemovedInSteps() {
     add(12_000, "v");
-    assertThat(entries(redis.run("XREADGROUP GROUP g c STREAMS s >"))).isEqualTo(10_000);
-    assertThat(entries(redis.run("XREADGROUP GROUP g c STREAMS s >"))).isEqualTo(2_000);
+    assertThat(entries(redis.run("XREADGROUP GROUP g c STREAMS s >"))).isEqualTo(12_000);
+    assertThat(entries(redis.run("XREADGROUP GROUP g c STREAMS s 0"))).isEqualTo(12_000);
+    assertThat(items(items(redis.run("XAUTOCLAIM s g c 0 0 COUNT 20000")).get(1))).hasSize(12_000);
     run("XTRIM s MAXLEN 0");
     RedisFixture.Client cold = redis.addBalancer().connect();
     redis.groups.recording = true;
@@ -258,16 +286,16 @@ class ConsumerGroupsTest {
   }
 
   @Test
-  void largeEntriesComeInParts() {
+  void largeEntriesComeWhole() {
     String large = "x".repeat(1_000_000);
-    for (int i = 1; i <= 20; i++) {
+    for (int i = 1; i <= 40; i++) {
       redis.call("XADD", "s", "" + i, "f", large);
     }
 
-    assertThat(entries(redis.run("XREADGROUP GROUP g c COUNT 99 STREAMS s >"))).isEqualTo(17);
-    assertThat(entries(redis.run("XREADGROUP GROUP g c COUNT 99 STREAMS s >"))).isEqualTo(3);
-    assertThat(entries(redis.run("XREADGROUP GROUP g c COUNT 99 STREAMS s 0"))).isEqualTo(17);
-    assertThat(runCold("XAUTOCLAIM s g other 1000 0")).isEqualTo("[18-0, [], []]");
+    assertThat(entries(redis.run("XREADGROUP GROUP g c COUNT 99 STREAMS s >"))).isEqualTo(40);
+    assertThat(entries(redis.run("XREADGROUP GROUP g c COUNT 99 STREAMS s 0"))).isEqualTo(40);
+    assertThat(runCold("XAUTOCLAIM s g other 100000 0")).isEqualTo("[18-0, [], []]");
+    assertThat(items(items(redis.run("XAUTOCLAIM s g other 0 0")).get(1))).hasSize(40);
   }
 
   @Test

@@ -354,7 +354,7 @@ class BlockingTest {
   void aScriptNeverBlocks() {
     assertThat(run("EVAL \"return redis.call('BLMPOP', 0, 1, 'q', 'LEFT')\" 0")).isEqualTo("nil");
     assertThat(run("EVAL \"return redis.call('XREAD', 'BLOCK', 0, 'STREAMS', 's', '$')\" 0"))
-        .contains("not allowed with BLOCK option from scripts");
+        .isEqualTo("nil");
   }
 
   /** Workers with overlapping queues and timeouts at both balancers, in random interleavings. */

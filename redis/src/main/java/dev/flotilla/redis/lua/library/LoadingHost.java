@@ -33,4 +33,9 @@ record LoadingHost(boolean isOnShortTaskThread) implements ScriptHost {
   public boolean isDiscarded() {
     return false;
   }
+
+  @Override
+  public long nanoTime() {
+    return 0;
+  }
 }

@@ -1,12 +1,22 @@
 package dev.flotilla.redis.lua.library;
 
 import dev.flotilla.redis.lua.vm.LuaBudget;
+import dev.flotilla.redis.lua.vm.ScriptLimitException;
+import java.util.ArrayList;
+import java.util.List;
 
-/** Builds a Lua string, and charges the script's memory budget before the buffer grows. */
+/**
+ * Builds a Lua string, and charges the script's memory budget before the buffer grows. A long
+ * string is collected in chunks, because doubling one array would need three times its size.
+ */
 final class LuaBuffer {
+  private static final int CHUNK_BYTES = 16 << 10;
+  private static final int MAX_BYTES = 1 << 30;
+
   private final LuaBudget budget;
-  private final StringBuilder text = new StringBuilder();
-  private long chargedBytes;
+  private final List<String> chunks = new ArrayList<>(0);
+  private final StringBuilder tail = new StringBuilder();
+  private int length;
 
   LuaBuffer(LuaBudget budget) {
     this.budget = budget;
@@ -14,19 +24,22 @@ final class LuaBuffer {
 
   LuaBuffer add(int character) {
     reserve(1);
-    text.append((char) (character & 0xff));
+    tail.append((char) (character & 0xff));
     return this;
   }
 
   LuaBuffer add(String part) {
-    reserve(part.length());
-    text.append(part);
-    return this;
+    return add(part, 0, part.length());
   }
 
   LuaBuffer add(String source, int from, int to) {
     reserve(to - from);
-    text.append(source, from, to);
+    if (to - from < CHUNK_BYTES) {
+      tail.append(source, from, to);
+    } else {
+      endChunk();
+      chunks.add(source.substring(from, to));
+    }
     return this;
   }
 
@@ -49,20 +62,31 @@ final class LuaBuffer {
   }
 
   int length() {
-    return text.length();
+    return length;
   }
 
   String finish() {
-    budget.allocateString(text.length());
-    return text.toString();
+    budget.allocateString(length);
+    if (chunks.isEmpty()) {
+      return tail.toString();
+    }
+    endChunk();
+    return String.join("", chunks);
   }
 
   private void reserve(int additionalBytes) {
-    long needed = (long) text.length() + additionalBytes;
-    if (needed > chargedBytes) {
-      long capacity = Math.max(needed, 2 * chargedBytes + 32);
-      budget.allocate(capacity - chargedBytes);
-      chargedBytes = capacity;
+    if (additionalBytes > MAX_BYTES - length) {
+      throw new ScriptLimitException(MAX_BYTES + " bytes in a string");
     }
+    budget.allocate(additionalBytes);
+    length += additionalBytes;
+    if (tail.length() >= CHUNK_BYTES) {
+      endChunk();
+    }
+  }
+
+  private void endChunk() {
+    chunks.add(tail.toString());
+    tail.setLength(0);
   }
 }

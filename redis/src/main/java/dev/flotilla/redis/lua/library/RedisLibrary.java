@@ -8,15 +8,17 @@ import dev.flotilla.redis.lua.vm.LuaBudget;
 import dev.flotilla.redis.lua.vm.LuaError;
 import dev.flotilla.redis.lua.vm.LuaNumbers;
 import dev.flotilla.redis.lua.vm.LuaTable;
+import dev.flotilla.redis.resp.DoubleText;
 import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Implements the Lua library {@code redis}, through which scripts call commands. */
+/** Implements the Lua library {@code redis}, which Valkey calls {@code server}. */
 final class RedisLibrary {
   private static final int COMMAND_STEPS = 40;
+  private static final int NUMBER_STEPS = 8;
   private static final String WRONG_ARGUMENTS = "ERR wrong number or type of arguments";
 
   private RedisLibrary() {}
@@ -83,9 +85,7 @@ final class RedisLibrary {
       String text =
           switch (arguments.get(n)) {
             case String string -> string;
-            // Redis 7.2 prints fewer digits, but changing the text would stop scripts from finding
-            // set members that they have already stored with 17 digits.
-            case Double number -> LuaNumbers.formatGeneral(number, 17, arguments.budget());
+            case Double number -> argumentText(number, arguments.budget());
             default ->
                 throw error(
                     arguments, "Lua redis lib command arguments must be strings or integers");
@@ -93,6 +93,17 @@ final class RedisLibrary {
       command.add(ScriptText.bytes(arguments.machine().chargeForString(text)));
     }
     return command;
+  }
+
+  /**
+   * Formats a number as a score is formatted, except that zero has no sign, and NaN may have one.
+   */
+  private static String argumentText(double number, LuaBudget budget) {
+    if (Double.isNaN(number)) {
+      return LuaNumbers.formatGeneral(number, LuaNumbers.DIGITS, budget);
+    }
+    budget.chargeSteps(NUMBER_STEPS);
+    return number == 0 ? "0" : DoubleText.of(number);
   }
 
   private static Object errorReply(LuaArguments arguments) {

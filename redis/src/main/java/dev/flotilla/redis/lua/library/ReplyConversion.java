@@ -14,13 +14,29 @@ import java.util.List;
 /** Converts Redis replies to Lua values and back, following Redis's conversion rules. */
 final class ReplyConversion {
   private static final int MAX_DEPTH = 128;
-  private static final int REPLY_OVERHEAD_BYTES = 32;
+
+  /** The heap of a reply's object and of its place in a growing list, without its text. */
+  private static final int ELEMENT_BYTES = 48;
+
+  /** The heap of an empty list of replies. */
+  private static final int LIST_BYTES = 80;
 
   private ReplyConversion() {}
 
   static String text(ByteString bytes, LuaBudget budget) {
     budget.allocateString(bytes.size());
+    // A value that consists of several pages is first copied into one array.
+    long copyBytes =
+        bytes.size() > 1 << 20 && bytes.asReadOnlyByteBufferList().size() > 1 ? bytes.size() : 0;
+    budget.allocate(copyBytes);
+    budget.release(copyBytes);
     return ScriptText.of(bytes);
+  }
+
+  /** Charges for the copies that turn a text into the line of an error or a status. */
+  static String chargeForLine(LuaBudget budget, String text) {
+    budget.allocateString(3L * text.length());
+    return text;
   }
 
   static Object toLua(ScriptRun run, Reply given) {
@@ -65,8 +81,7 @@ final class ReplyConversion {
    * message gets the code ERR.
    */
   static LuaTable errorTable(LuaBudget budget, String text) {
-    budget.allocateString(text.length());
-    String whole = ScriptText.truncateAtNul(text);
+    String whole = ScriptText.truncateAtNul(chargeForLine(budget, text));
     int space = whole.indexOf(' ');
     int from = space + 1;
     int to = whole.length();
@@ -85,21 +100,32 @@ final class ReplyConversion {
   }
 
   private static LuaTable list(ScriptRun run, List<? extends Reply> items) {
+    long replyBytes = chargeForItems(run, items);
     LuaTable list = new LuaTable(run.budget(), items.size(), 0);
     int index = 0;
     for (Reply item : items) {
       list.set(++index, toLua(run, item));
     }
+    run.budget().release(replyBytes);
     return list;
   }
 
   private static LuaTable toKeyedTable(ScriptRun run, List<? extends Reply> items, int stride) {
+    long replyBytes = chargeForItems(run, items);
     LuaTable table = new LuaTable(run.budget());
     for (int i = 0; i < items.size(); i += stride) {
       Object key = run.operators().checkKey(toLua(run, items.get(i)));
       table.set(key, stride == 1 ? (Object) true : toLua(run, items.get(i + 1)));
     }
+    run.budget().release(replyBytes);
     return table;
+  }
+
+  /** Charges for a reply's objects, which its command no longer accounts for, and returns that. */
+  private static long chargeForItems(ScriptRun run, List<? extends Reply> items) {
+    long bytes = (long) ELEMENT_BYTES * items.size();
+    run.budget().allocate(bytes);
+    return bytes;
   }
 
   /**
@@ -112,7 +138,7 @@ final class ReplyConversion {
 
   private static Reply toReply(ScriptRun run, Object value, int depth) {
     run.budget().chargeSteps(2);
-    run.budget().allocate(REPLY_OVERHEAD_BYTES);
+    run.budget().allocate(ELEMENT_BYTES + (value instanceof LuaTable ? LIST_BYTES : 0));
     if (depth > MAX_DEPTH) {
       return Reply.error("ERR reached lua stack limit");
     }
@@ -128,17 +154,17 @@ final class ReplyConversion {
 
   private static Reply tableToReply(ScriptRun run, LuaTable table, int depth) {
     if (table.get("err") instanceof String text) {
-      return ScriptText.failure(run.chargeForString(text));
+      return ScriptText.failure(chargeForLine(run.budget(), text));
     }
     if (table.get("ok") instanceof String text) {
       return new Reply.Status(
-          ScriptText.toSingleLine(ScriptText.truncateAtNul(run.chargeForString(text))));
+          ScriptText.toSingleLine(ScriptText.truncateAtNul(chargeForLine(run.budget(), text))));
     }
     if (table.get("double") instanceof Double number) {
       return Reply.real(number);
     }
     if (table.get("big_number") instanceof String digits) {
-      return new Reply.BigNumber(ScriptText.toSingleLine(run.chargeForString(digits)));
+      return new Reply.BigNumber(ScriptText.toSingleLine(chargeForLine(run.budget(), digits)));
     }
     if (table.get("verbatim_string") instanceof LuaTable content
         && content.get("format") instanceof String format

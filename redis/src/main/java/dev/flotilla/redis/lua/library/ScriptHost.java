@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lua.library;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.lua.vm.LuaBudget;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.JobLimits;
 import java.util.List;
@@ -37,11 +38,10 @@ public interface ScriptHost {
     return JobLimits.ORDINARY;
   }
 
-  /**
-   * Returns the size of the data that the script works on, by which its step limit grows. Computing
-   * the size takes linear time.
-   */
-  default long dataBytes() {
-    return 0;
+  default long maxSteps() {
+    return LuaBudget.MAX_STEPS;
   }
+
+  /** Returns the reading of a monotonic clock, for {@code os.clock}. */
+  long nanoTime();
 }

@@ -63,6 +63,7 @@ public final class ScriptRun extends LuaMachine {
     LuaTable strings = StringLibrary.create(budget);
     STRING_METATABLE = new LibraryTable(budget).value("__index", strings).buildReadOnly();
 
+    LuaTable redis = RedisLibrary.create(budget);
     LuaTable globals =
         BaseLibrary.create(budget)
             .value("string", strings)
@@ -73,20 +74,30 @@ public final class ScriptRun extends LuaMachine {
             .value("struct", StructLibrary.create(budget))
             .value("cmsgpack", MessagePackLibrary.create(budget))
             .value("cjson", JsonLibrary.create(budget, JSON_NULL))
-            .value("redis", RedisLibrary.create(budget))
+            .value(
+                "os",
+                new LibraryTable(budget)
+                    .function("clock", a -> of(a).host.nanoTime() / 1e9)
+                    .buildReadOnly())
+            .value("redis", redis)
+            .value("server", redis)
             .value("_G", false)
             .value("KEYS", false)
             .value("ARGV", false)
             .buildMutable();
     GLOBALS = makeStrict(budget, globals);
-    LibraryTable loading =
-        RedisLibrary.commonMembers(budget)
-            .function("register_function", FunctionRegistry::register);
+    LuaTable loading =
+        makeStrict(
+            budget,
+            RedisLibrary.commonMembers(budget)
+                .function("register_function", FunctionRegistry::register)
+                .buildMutable());
     LOADING_GLOBALS =
         makeStrict(
             budget,
             new LibraryTable(budget)
-                .value("redis", makeStrict(budget, loading.buildMutable()))
+                .value("redis", loading)
+                .value("server", loading)
                 .buildMutable());
   }
 
@@ -172,13 +183,11 @@ public final class ScriptRun extends LuaMachine {
   }
 
   private static LuaBudget budgetOf(ScriptHost host) {
-    LuaBudget budget = new LuaBudget(FIRST_ID);
+    LuaBudget budget = new LuaBudget(FIRST_ID, host.maxSteps());
     budget.limitMemory(host.limits().maxScriptBytes(), host.limits().isLarge());
     budget.reserveWith(host.limits()::trySetScriptBytes);
     if (host.isOnShortTaskThread()) {
       budget.capRemainingSteps(SHORT_TASK_STEPS);
-    } else {
-      budget.growStepsWith(host::dataBytes);
     }
     return budget;
   }
@@ -234,9 +243,8 @@ public final class ScriptRun extends LuaMachine {
   private void limitStepsIfDiscarded() {
     if (host.isDiscarded()) {
       // A large job may access hundreds of thousands of keys. With the low cap, each run would
-      // discover only a few of them, so it gets a script's full initial step limit.
-      budget()
-          .capRemainingSteps(host.limits().isLarge() ? LuaBudget.BASE_STEPS : DISCARDED_RUN_STEPS);
+      // discover only a few of them, so it gets more steps.
+      budget().capRemainingSteps((host.limits().isLarge() ? 10 : 1) * DISCARDED_RUN_STEPS);
     }
   }
 
@@ -245,13 +253,15 @@ public final class ScriptRun extends LuaMachine {
   }
 
   private String message(Object error) {
-    String text;
-    if (error instanceof LuaTable table) {
-      text = toText(table.get("err"));
-    } else {
-      text = "ERR " + BaseLibrary.rawToString(this, error);
+    String text =
+        error instanceof LuaTable table
+            ? toText(table.get("err"))
+            : BaseLibrary.rawToString(this, error);
+    if (text == null) {
+      return "ERR unknown error";
     }
-    return text == null ? "ERR unknown error" : ScriptText.truncateAtNul(text);
+    ReplyConversion.chargeForLine(budget(), text);
+    return (error instanceof LuaTable ? "" : "ERR ") + ScriptText.truncateAtNul(text);
   }
 
   private static LuaTable listOf(List<ByteString> items, LuaBudget budget) {

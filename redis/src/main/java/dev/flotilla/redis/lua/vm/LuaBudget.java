@@ -2,7 +2,6 @@ package dev.flotilla.redis.lua.vm;
 
 import dev.flotilla.redis.lua.vm.ScriptLimitException.Resource;
 import java.util.function.LongPredicate;
-import java.util.function.LongSupplier;
 
 /**
  * Meters and limits the CPU work and the memory of one run of a Lua script. Work is counted in
@@ -15,16 +14,10 @@ import java.util.function.LongSupplier;
  * garbage can end a script that is closer than that to its limit.
  */
 public final class LuaBudget {
-  /** The initial step limit of a script. */
-  public static final long BASE_STEPS = 10_000_000;
+  /** The step limit of a script. Redis runs about 300 million of its quickest steps in a second. */
+  public static final long MAX_STEPS = 1_000_000_000;
 
-  /**
-   * The steps allowed per byte of the Redis data that the script works on, which is enough for a
-   * few commands on each short member of a collection.
-   */
-  private static final long STEPS_PER_DATA_BYTE = 32;
-
-  private static final long MAX_STEPS = 1_000_000_000;
+  static final long COMPILATION_STEPS = 10_000_000;
   private static final long DEFAULT_MAX_BYTES = 64 << 20;
 
   /** The heap overhead of a string, in addition to its characters. */
@@ -33,9 +26,8 @@ public final class LuaBudget {
   private static final int BYTES_PER_STEP = 64;
   private static final int REPORT_STEP_BYTES = 256 << 10;
 
-  private long grantedSteps = BASE_STEPS;
-  private long stepsLeft = BASE_STEPS;
-  private LongSupplier dataBytes = () -> 0;
+  private final long maxSteps;
+  private long stepsLeft;
   private long maxBytes = DEFAULT_MAX_BYTES;
   private boolean sharesMemory;
   private long bytes;
@@ -47,8 +39,15 @@ public final class LuaBudget {
   private int lastId;
   private int measurements;
 
-  /** Creates a budget that assigns object IDs starting after {@code lastId}. */
+  /** Creates a budget for compiling a script or building the libraries. */
   public LuaBudget(int lastId) {
+    this(lastId, COMPILATION_STEPS);
+  }
+
+  /** Creates a budget that assigns object IDs starting after {@code lastId}. */
+  public LuaBudget(int lastId, long maxSteps) {
+    this.maxSteps = maxSteps;
+    this.stepsLeft = maxSteps;
     this.firstId = lastId + 1;
     this.lastId = lastId;
   }
@@ -56,28 +55,8 @@ public final class LuaBudget {
   public void chargeSteps(long steps) {
     stepsLeft -= steps;
     if (stepsLeft < 0) {
-      grantSteps();
+      throw new ScriptLimitException(Resource.STEPS, maxSteps + " steps");
     }
-  }
-
-  /**
-   * Lets the step limit grow with the size of the script's data. The supplier is called only when
-   * the current limit is reached.
-   */
-  public void growStepsWith(LongSupplier data) {
-    dataBytes = data;
-  }
-
-  private void grantSteps() {
-    long extraSteps =
-        Math.min(MAX_STEPS, STEPS_PER_DATA_BYTE * dataBytes.getAsLong()) - grantedSteps;
-    // Fail unless the grant leaves many steps. Each grant measures all of the script's data, so a
-    // script that kept earning a few more steps would take quadratic time.
-    if (stepsLeft + extraSteps < BASE_STEPS / 10) {
-      throw new ScriptLimitException(Resource.STEPS, grantedSteps + " steps");
-    }
-    grantedSteps += extraSteps;
-    stepsLeft += extraSteps;
   }
 
   /**
@@ -104,6 +83,11 @@ public final class LuaBudget {
     chargeBytesScanned(Math.max(0, size));
   }
 
+  /** Ends the charge for memory that Java has used since the last instruction of the script. */
+  public void release(long size) {
+    bytes -= size;
+  }
+
   /** Reports the memory use as it grows. The script ends if the predicate returns false. */
   public void reserveWith(LongPredicate tryReserve) {
     reserve = tryReserve;
@@ -124,7 +108,6 @@ public final class LuaBudget {
 
   public void capRemainingSteps(long steps) {
     stepsLeft = Math.min(stepsLeft, steps);
-    dataBytes = () -> 0;
   }
 
   boolean shouldMeasureMemory() {

@@ -96,8 +96,8 @@ public final class LuaCompiler {
       throw new UncheckedIOException(e);
     } catch (RuntimeException | StackOverflowError e) {
       // LuaJ can overflow the stack, because it recurses once per target of an assignment without
-      // any limit. An overflow is charged a quarter of the steps that a script starts with.
-      budget.chargeSteps(e instanceof StackOverflowError ? LuaBudget.BASE_STEPS / 4 : 1000);
+      // any limit.
+      budget.chargeSteps(e instanceof StackOverflowError ? LuaBudget.COMPILATION_STEPS / 4 : 1000);
       int found = Arrays.binarySearch(starts, input.position - 1);
       int last = found < 0 ? -found - 2 : found;
       throw last < 0 || last >= tokens.size()

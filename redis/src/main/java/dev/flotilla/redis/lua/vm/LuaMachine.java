@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public class LuaMachine {
   /** The maximum depth of the Lua call stack. */
-  public static final int MAX_DEPTH = 10_000;
+  public static final int MAX_DEPTH = 20_000;
 
   /**
    * The maximum depth of the calls that use the Java stack: metamethods, and calls through pcall,

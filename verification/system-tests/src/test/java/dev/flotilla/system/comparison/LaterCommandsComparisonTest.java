@@ -2,14 +2,17 @@ package dev.flotilla.system.comparison;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.redis.command.MissingCommands;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -88,6 +91,52 @@ class LaterCommandsComparisonTest {
           writers.assertAgreed(SEED);
           assertThat(writers.succeeded).containsAll(names);
         }
+      }
+    }
+  }
+
+  @Test
+  void whatIsMissingIsListedAndSaysSo(@TempDir Path directory) throws IOException {
+    try (ReferenceRedis reference = ReferenceRedis.redis8(directory);
+        ServerPair pair = new ServerPair(reference.port(), port, 2)) {
+      Set<String> theirs = documented(pair.redis.call("COMMAND", "DOCS"));
+      Set<String> ours = documented(pair.ours.call("COMMAND", "DOCS"));
+      ours.add("CLIENT KILL SLAVE"); // accepted as the old word for REPLICA
+      List<String> missing =
+          theirs.stream()
+              .filter(name -> !ours.contains(name))
+              .filter(name -> !name.contains(" ") || ours.contains(name.replaceFirst(" \\S*$", "")))
+              .toList();
+
+      assertThat(missing)
+          .containsExactlyInAnyOrderElementsOf(
+              Stream.concat(MissingCommands.COMMANDS.stream(), MissingCommands.OPTIONS.stream())
+                  .toList());
+      for (String name : MissingCommands.COMMANDS) {
+        assertThat(pair.ours.call(name.split(" ")).text()).contains("not supported");
+      }
+    }
+  }
+
+  /** Returns each command and subcommand of COMMAND DOCS, alone and with each of its keywords. */
+  private static Set<String> documented(Frame docs) {
+    Set<String> names = new TreeSet<>();
+    for (int i = 0; i < docs.items().size(); i += 2) {
+      String name = docs.items().get(i).text().replace('|', ' ').toUpperCase(Locale.ROOT);
+      names.add(name);
+      addKeywords(name, docs.items().get(i + 1), names);
+    }
+    return names;
+  }
+
+  private static void addKeywords(String command, Frame fields, Set<String> names) {
+    for (int i = 0; i < fields.items().size(); i += 2) {
+      Frame value = fields.items().get(i + 1);
+      switch (fields.items().get(i).text()) {
+        case "token" -> names.add(command + " " + value.text().toUpperCase(Locale.ROOT));
+        case "arguments" -> value.items().forEach(item -> addKeywords(command, item, names));
+        case "subcommands" -> names.addAll(documented(value));
+        default -> {}
       }
     }
   }
