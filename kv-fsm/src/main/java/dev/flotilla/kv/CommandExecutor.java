@@ -282,7 +282,8 @@ final class CommandExecutor {
     if (problem != null) {
       return new Refused(problem);
     }
-    if (command.getPut().getKeepParts() || command.getPut().getEditsCount() > 0) {
+    if ((command.getPut().getKeepParts() || command.getPut().getEditsCount() > 0)
+        && !command.getPut().hasUpload()) {
       return new Refused("only a transaction can keep or edit parts");
     }
     int slot = Slots.of(key.toByteArray());

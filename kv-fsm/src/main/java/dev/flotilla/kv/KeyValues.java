@@ -10,6 +10,7 @@ import dev.flotilla.kv.operation.KeyState;
 import dev.flotilla.kv.operation.KeyWrite;
 import dev.flotilla.kv.quota.QuotaLedger;
 import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.DataRecord.PartsId;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.MarkTable;
 import dev.flotilla.kv.record.RecordStore;
@@ -18,6 +19,7 @@ import dev.flotilla.kv.txn.StepChecks;
 import dev.flotilla.kv.txn.TxnGroup;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.QuotaRule;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -55,14 +57,20 @@ final class KeyValues implements TxnGroup {
       return evaluation.result();
     }
     QuotaRule fullQuota = state.quotas().fullQuotaFor(command, key);
-    if (fullQuota != null && addsBytes(key, before, evaluation.write())) {
+    if (fullQuota != null
+        && (addsBytes(key, before, evaluation.write())
+            || (command.getPut().hasUpload() && evaluation.write() != null))) {
       state.quotas().countRefusals(fullQuota.getPrefix(), 1);
       return KeyResult.overQuota(fullQuota.getPrefix());
     }
+    if (command.getPut().hasUpload() && evaluation.write() != null) {
+      evaluation = upload(command.getPut(), slot, before, evaluation);
+    }
+    KeyWrite write = evaluation.write();
     if (command.getNote().isEmpty() || evaluation.result().code() != KeyResult.Code.OK) {
-      store(slot, key, before, evaluation.write());
+      store(slot, key, before, write);
     } else {
-      withNote(key, command.getNote(), () -> store(slot, key, before, evaluation.write()));
+      withNote(key, command.getNote(), () -> store(slot, key, before, write));
     }
     return evaluation.result();
   }
@@ -73,6 +81,27 @@ final class KeyValues implements TxnGroup {
         || marks.makeRoom(records, state.slotTable().ownedCount(), state::serves)) {
       marks.put(records, slot, name, nextRevision, state.clockMillis());
     }
+  }
+
+  /** Stores the parts of an upload's step. Only the last step writes the key. */
+  private Evaluation upload(Put put, int slot, KeyState before, Evaluation whole) {
+    PartsId id = new PartsId(put.getUpload() == 0 ? before.nextRevision() : put.getUpload(), 0);
+    boolean exists = before.live() != null;
+    if (put.getUpload() == 0) {
+      raiseRevision(slot);
+      records.parts().beginUpload(slot, id, put.getKey());
+    } else if (!records.parts().renewUpload(slot, id, put.getKey())) {
+      return new Evaluation(null, new KeyResult(KeyResult.Code.CONDITION_FAILED, 0, exists));
+    }
+    records.parts().edit(slot, id, put.getEditsList());
+    if (put.getValue().isEmpty()) {
+      return new Evaluation(null, new KeyResult(KeyResult.Code.OK, id.revision(), exists));
+    }
+    records.parts().finishUpload(slot, id);
+    KeyWrite write = Objects.requireNonNull(whole.write());
+    DataRecord root = Objects.requireNonNull(write.record()).withParts(id);
+    return new Evaluation(
+        new KeyWrite(root, write.slotRevision(), write.notifiesWatchers()), whole.result());
   }
 
   private static boolean addsBytes(byte[] key, KeyState before, @Nullable KeyWrite write) {

@@ -164,13 +164,12 @@ public final class CallFormat {
   }
 
   private static boolean hasUnknownFields(Object value) {
-    if (value instanceof Command op
-        && op.hasPut()
-        && !op.getPut().hasCondition()
-        && op.getPut().getEditsCount() == 0) {
-      // A fast path for puts without nested messages: an import sends millions, and the generic
-      // traversal uses reflection.
-      return !op.getUnknownFields().isEmpty() || !op.getPut().getUnknownFields().isEmpty();
+    if (value instanceof Command op && op.hasPut() && op.getPut().getEditsCount() == 0) {
+      // A fast path for puts without edits: an import sends millions, and the generic traversal
+      // uses reflection.
+      return !op.getUnknownFields().isEmpty()
+          || !op.getPut().getUnknownFields().isEmpty()
+          || !op.getPut().getCondition().getUnknownFields().isEmpty();
     }
     if (value instanceof List<?> repeated) {
       return repeated.stream().anyMatch(CallFormat::hasUnknownFields);

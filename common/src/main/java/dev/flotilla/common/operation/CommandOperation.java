@@ -43,6 +43,11 @@ public enum CommandOperation implements Operation<Command> {
     }
 
     @Override
+    public int level(Command command) {
+      return command.getPut().hasUpload() ? Levels.V0_8 : Levels.MINIMUM;
+    }
+
+    @Override
     public int budgetBytes(Command command) {
       return bytes(command);
     }
@@ -327,7 +332,7 @@ public enum CommandOperation implements Operation<Command> {
    * the batch's response is stored for retries and must stay small.
    */
   public final boolean isAllowedInBatch(Command command) {
-    return singleKey && !returnsValue(command);
+    return singleKey && !returnsValue(command) && !command.getPut().hasUpload();
   }
 
   /** Returns whether the operation itself writes a key, and not through nested commands. */

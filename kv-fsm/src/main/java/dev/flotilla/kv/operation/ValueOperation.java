@@ -3,6 +3,7 @@ package dev.flotilla.kv.operation;
 import dev.flotilla.common.expiry.FieldExpiry;
 import dev.flotilla.common.expiry.TimeAhead;
 import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.kv.operation.KeyResult.Code;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.proto.kv.v1.Command;
@@ -60,6 +61,9 @@ enum ValueOperation implements KeyOperation {
         fingerprint.add(put.getTypeValue()).add(put.getExpiresAtMillis()).add(put.getKeepParts());
         put.getEditsList().forEach(edit -> addEdit(edit, fingerprint));
       }
+      if (put.hasUpload()) {
+        fingerprint.add(false).add(put.getUpload());
+      }
     }
 
     @Override
@@ -69,7 +73,8 @@ enum ValueOperation implements KeyOperation {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
       }
       DataRecord current = key.live();
-      if (put.getKeepParts() && current != null && current.type() != put.getType()) {
+      boolean keepsParts = put.getKeepParts() && !put.hasUpload();
+      if (keepsParts && current != null && current.type() != put.getType()) {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
       }
       long aheadMillis = put.getUnixTime() ? command.getAheadMillis() : 0;
@@ -85,7 +90,7 @@ enum ValueOperation implements KeyOperation {
                   ? put.getValue()
                   : fields.shiftedBy(aheadMillis).replaceIn(put.getValue()),
               put.getType(),
-              put.getKeepParts(),
+              keepsParts,
               expiresAtMillis,
               put.getRestoredRevision());
       return new Evaluation(
@@ -138,6 +143,9 @@ enum ValueOperation implements KeyOperation {
     if (put.getType() == ValueType.UNRECOGNIZED) {
       return "this version does not know the type";
     }
+    if (put.hasUpload() && !isValidUploadStep(put)) {
+      return "a step of an upload keeps its parts, and adds a limited number of whole ones";
+    }
     if (put.getType() == ValueType.VALUE_TYPE_STRING) {
       return usesParts(put) ? "a string has no parts" : null;
     }
@@ -151,6 +159,19 @@ enum ValueOperation implements KeyOperation {
       }
     }
     return null;
+  }
+
+  private static boolean isValidUploadStep(Put put) {
+    int maxPartBytes = TxnLimits.maxPartBytes(TxnLimits.MAX_BYTES);
+    return put.getKeepParts()
+        && put.getEditsCount() <= TxnLimits.MAX_PARTS
+        && put.getEditsList().stream().mapToLong(CommandOperation::bytesOf).sum()
+            <= TxnLimits.MAX_BYTES
+        && put.getEditsList().stream()
+            .allMatch(edit ->
+                edit.getNumber() > 0
+                    && edit.hasContent()
+                    && edit.getContent().size() <= maxPartBytes);
   }
 
   private static void addEdit(PartEdit edit, CommandFingerprint fingerprint) {

@@ -33,6 +33,8 @@ public final class PartStore {
   /** A new part counts as at least this large, because it may be a page that fills up later. */
   private static final int MIN_NEW_PART_BYTES = 2 << 10;
 
+  private static final long UPLOAD_IDLE_MILLIS = 120_000;
+
   private final ReplicatedState state;
   private final RecordStore records;
   private int partsLeft;
@@ -116,6 +118,40 @@ public final class PartStore {
     records.replace(KeyCodec.part(slot, staged, part.getNumber()), record, null);
     records.replace(key, before, part.getContent().isEmpty() ? null : record);
     return record.valueBytes() + (before == null ? 0 : before.valueBytes());
+  }
+
+  /**
+   * Starts to collect parts that no key has yet. They are garbage that is not due yet, so the sweep
+   * deletes them if the client disappears. Part 0 names their key, so that nobody can take them for
+   * another. It is also the first part that the sweep deletes, and so shows that all are there.
+   */
+  public void beginUpload(int slot, PartsId id, ByteString key) {
+    records.replace(KeyCodec.part(slot, id, 0), null, PartRecord.of(key));
+    records.replace(KeyCodec.garbage(slot, id), null, uploadDeadline());
+  }
+
+  /** Postpones the deletion of an upload's parts. Returns false if the key has no such upload. */
+  public boolean renewUpload(int slot, PartsId id, ByteString key) {
+    byte[] garbageKey = KeyCodec.garbage(slot, id);
+    byte[] garbage = state.get(garbageKey);
+    if (garbage == null || !key.equals(get(slot, id, 0))) {
+      return false;
+    }
+    records.replace(garbageKey, GarbageRecord.parse(garbage), uploadDeadline());
+    return true;
+  }
+
+  /** Keeps an upload's parts for good. The caller must give them to the key. */
+  public void finishUpload(int slot, PartsId id) {
+    byte[] garbageKey = KeyCodec.garbage(slot, id);
+    records.replace(
+        garbageKey, GarbageRecord.parse(Objects.requireNonNull(state.get(garbageKey))), null);
+    byte[] nameKey = KeyCodec.part(slot, id, 0);
+    records.replace(nameKey, stored(nameKey), null);
+  }
+
+  private GarbageRecord uploadDeadline() {
+    return new GarbageRecord(state.clockMillis() + UPLOAD_IDLE_MILLIS, 0);
   }
 
   /** Schedules the parts for deletion by the sweep. */

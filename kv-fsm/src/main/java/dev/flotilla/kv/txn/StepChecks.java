@@ -187,7 +187,9 @@ public final class StepChecks {
   /** Checks the rules that apply to an operation only within a transaction. */
   static @Nullable String validate(Command command, Keep keep) {
     CommandOperation operation = CommandOperation.of(command);
-    if (!operation.isAllowedInTransaction() || command.hasMarkAbsent()) {
+    if (!operation.isAllowedInTransaction()
+        || command.hasMarkAbsent()
+        || command.getPut().hasUpload()) {
       return "a transaction cannot hold this operation";
     }
     // KEEP_NOTHING marks a read-only transaction.

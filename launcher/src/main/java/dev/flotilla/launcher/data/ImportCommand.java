@@ -25,6 +25,7 @@ import dev.flotilla.transfer.cluster.StoreTarget;
 import dev.flotilla.transfer.file.InputFile;
 import dev.flotilla.transfer.file.ScratchFiles;
 import dev.flotilla.transfer.jsonl.JsonSource;
+import dev.flotilla.transfer.jsonl.RepeatedKeys;
 import dev.flotilla.transfer.live.DirectReads;
 import dev.flotilla.transfer.live.DirectWrites;
 import dev.flotilla.transfer.rdb.AppendOnlyFiles;
@@ -53,9 +54,12 @@ import picocli.CommandLine.Parameters;
     description = {
       "Imports an export or an RDB file, or copies keys from etcd or Redis.",
       "",
+      "A key that this cluster has with another value is kept and reported, unless --overwrite is",
+      "given. Exit code 0 means that every key has arrived or was equal. Repeating an import is safe.",
+      "",
       "From an export: restores each key's value, revision and remaining TTL, and skips expired",
-      "keys. Repeating an import is safe; existing keys then get newer revisions. An incomplete",
-      "export is refused. The lines of flotilla scan --values -o json are also accepted.",
+      "keys. A bad line or an incomplete export is refused before anything is written.",
+      "The lines of flotilla scan --values -o json are also accepted.",
       "Redis collections keep their type, elements and expiry. The input may be gzipped.",
       "",
       "From an RDB file of Redis or Valkey: verifies its checksum, imports its keys and functions, and",
@@ -89,13 +93,16 @@ public final class ImportCommand implements Callable<Integer> {
       description = "An export or an RDB file. Reads standard input if omitted or -.")
   private @Nullable Path file;
 
-  @Option(names = "--if-absent", description = "Skips existing keys, and reports them.")
+  @Option(
+      names = "--if-absent",
+      description =
+          "Accepts that existing keys keep their values: they are reported, but are no failure.")
   private boolean ifAbsent;
 
   @Option(
       names = "--partial",
       description =
-          "Accepts an incomplete export, empty input, or the base file of an AOF directory.")
+          "Writes without checking the input first, and accepts an incomplete export, empty input, or the base file of an AOF directory.")
   private boolean partial;
 
   @Mixin private CopyOptions copy = new CopyOptions();
@@ -118,6 +125,9 @@ public final class ImportCommand implements Callable<Integer> {
     }
     if (etcd == null && copy.isAnySet()) {
       throw CommandFailure.usage("--to, --prefix, --once and --prune need --etcd or --redis.", "");
+    }
+    if (ifAbsent && copy.overwrite()) {
+      throw CommandFailure.usage("--if-absent and --overwrite contradict each other.", "");
     }
     return etcd == null ? importFile() : copyEtcd(etcd);
   }
@@ -147,15 +157,28 @@ public final class ImportCommand implements Callable<Integer> {
         RdbSource.check(input, options.progress(terminal, "checked"));
         source = new RdbSource(input, partial, System::currentTimeMillis, report);
       } else {
-        JsonSource.check(input, options.progress(terminal, "checked"));
-        source = new JsonSource(input, partial, System::currentTimeMillis, report, warnings::add);
+        RepeatedKeys repeated =
+            partial
+                ? null
+                : JsonSource.check(
+                    input, System::currentTimeMillis, options.progress(terminal, "checked"));
+        JsonSource lines =
+            new JsonSource(input, partial, System::currentTimeMillis, report, warnings::add);
+        if (repeated != null && !ifAbsent && !copy.overwrite()) {
+          lines.skipSuperseded(repeated);
+        }
+        source = lines;
       }
-      StoreTarget target = storeTarget(options.bulkConnection(client), report);
+      StoreTarget target = storeTarget(options.bulkConnection(client), !copy.overwrite(), report);
       Copier.copy(
           source,
           new CopyWarnings(options.client()).withQuotaCheck(target, report),
           options.progress(terminal, "imported"));
       options.print(terminal, report.document("notImported"), report.summary("written"));
+      if (report.total(CopyOutcome.KEPT) > 0 && !ifAbsent) {
+        report.printNotice(
+            "Add --overwrite to replace the kept keys, or --if-absent to keep them.");
+      }
       return report.isComplete() ? ExitCode.DONE : ExitCode.FAILED;
     }
   }
@@ -173,7 +196,7 @@ public final class ImportCommand implements Callable<Integer> {
 
   private int copyRedis() throws InterruptedException {
     if (!redis.hasSource()) {
-      throw CommandFailure.usage("--overwrite and the options for a Redis need --redis.", "");
+      throw CommandFailure.usage("The options for a Redis need --redis.", "");
     }
     if (file != null || ifAbsent || partial || etcd != null) {
       throw CommandFailure.usage("--redis takes no file, --if-absent, --partial or --etcd.", "");
@@ -190,16 +213,18 @@ public final class ImportCommand implements Callable<Integer> {
       if (explicitUrl == null) {
         new CopyWarnings(options.client()).redisQuotaWarnings().forEach(terminal::printErr);
         redis.useDirectAccess(
-            new DirectWrites(report -> storeTarget(exchange, report)), new DirectReads(exchange));
+            new DirectWrites(report -> storeTarget(exchange, /* keepsExisting= */ false, report)),
+            new DirectReads(exchange));
       }
       return redis.run(copy, target, terminal, options.json(), StopSignals::install);
     }
   }
 
-  private StoreTarget storeTarget(StoreConnection cluster, CopyReport report) {
+  private static StoreTarget storeTarget(
+      StoreConnection cluster, boolean keepsExisting, CopyReport report) {
     return new StoreTarget(
         cluster,
-        ifAbsent,
+        keepsExisting,
         new SplittableRandom(new SecureRandom().nextLong()),
         ScratchFiles.ofSystem(),
         report);

@@ -8,8 +8,12 @@ import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.transfer.CopyReport;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -19,6 +23,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Implements {@code flotilla scan}, which lists the keys with a prefix or in a range. */
 @Command(
@@ -28,16 +33,17 @@ import tools.jackson.databind.JsonNode;
       "A key that exists throughout is listed once. The list is not a point-in-time snapshot.",
       "",
       "Binary keys and keys with control characters are shown in Base64, after base64:.",
-      "A Redis collection shows its type and its bytes as flotilla du counts them, and has no value.",
+      "A Redis collection shows its type and its bytes as flotilla du counts them, and has no value,",
+      "so with --values the exit code is then 1.",
       "With -o json, each key is printed unmodified, one document per line."
     },
     footer = {
-      "  flotilla scan                          the first 1000",
+      "  flotilla scan                          the first 1000, on a terminal",
       "  flotilla scan user/ --limit 20",
       "  flotilla scan user/ --keys-only        one key per line, for scripts",
       "  flotilla scan log/ --from log/2026-12  from this key on",
-      "  flotilla scan user/ --values -o json   values of more than 64 KiB are omitted",
-      "  flotilla scan -o json --limit 100000"
+      "  flotilla scan user/ --values -o json   with the values",
+      "  flotilla scan -o json > keys.jsonl     all keys"
     })
 public final class ScanCommand implements Callable<Integer> {
   /** The balancer's maximum page size, and the number of rows formatted as one table. */
@@ -48,8 +54,8 @@ public final class ScanCommand implements Callable<Integer> {
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "Maximum number of keys to list. Default: 1000.")
-  private long limit = PAGE_SIZE;
+      description = "Maximum number of keys to list. Default: 1000 on a terminal, otherwise all.")
+  private @Nullable Long givenLimit;
 
   @Option(names = "--from", paramLabel = "KEY", description = "The first key to list.")
   private String from = "";
@@ -70,16 +76,24 @@ public final class ScanCommand implements Callable<Integer> {
   private String prefix = "";
 
   private final Terminal terminal;
+  private final CopyReport report;
   private final List<JsonNode> rows = new ArrayList<>();
   private boolean headerPrinted;
+  private long limit;
   private long printed;
 
   public ScanCommand(Terminal terminal) {
     this.terminal = terminal;
+    // Only --values can leave something out, and it needs -o json.
+    this.report =
+        new CopyReport(
+            "not listed", line -> terminal.printErr(Json.text(Json.object("warning", line))));
   }
 
   @Override
   public Integer call() {
+    long defaultLimit = terminal.isInteractive() ? PAGE_SIZE : Long.MAX_VALUE;
+    limit = givenLimit == null ? defaultLimit : givenLimit;
     if (limit < 1) {
       throw CommandFailure.usage("--limit must be 1 or more, found " + limit, "");
     }
@@ -93,7 +107,7 @@ public final class ScanCommand implements Callable<Integer> {
     } else if (printed == 0) {
       PatternHint.print(prefix, terminal, options);
     }
-    return ExitCode.DONE;
+    return report.isComplete() ? ExitCode.DONE : ExitCode.FAILED;
   }
 
   /** Prints pages as they arrive. Returns whether more keys follow. */
@@ -115,8 +129,10 @@ public final class ScanCommand implements Callable<Integer> {
         if (printed == limit) {
           return true;
         }
-        print(key);
-        printed++;
+        if (!values || keysOnly || addValue(api, (ObjectNode) key)) {
+          print(key);
+          printed++;
+        }
       }
       String next = page.path("cursor").asString("");
       if (next.isEmpty() || terminal.out().checkError()) {
@@ -129,6 +145,42 @@ public final class ScanCommand implements Callable<Integer> {
       }
       cursor = next;
     }
+  }
+
+  /** Reads a value that was too large for its page. Returns false if the key is gone by now. */
+  private boolean addValue(HttpApi api, ObjectNode key) {
+    if (key.has("value") || key.has("value_base64")) {
+      return true;
+    }
+    byte[] name =
+        key.has("key_base64")
+            ? Base64.getDecoder().decode(key.path("key_base64").asString(""))
+            : key.path("key").asString("").getBytes(StandardCharsets.UTF_8);
+    HttpApi.Response read =
+        key.has("type")
+            ? null
+            : api.send("GET", "/v1/kv/" + HexFormat.of().withPrefix("%").formatHex(name));
+    if (read == null || read.isCollection()) {
+      report.omit("the value of " + displayName(key), "only flotilla export can print it");
+      return true;
+    }
+    if (read.isAbsent()) {
+      return false;
+    }
+    byte[] value = read.orFail(displayName(key)).body();
+    OneLine.utf8(value)
+        .ifPresentOrElse(
+            text -> key.put("value", text),
+            () -> key.put("value_base64", Base64.getEncoder().encodeToString(value)));
+    if (!read.revision().equals(key.path("revision").asString(""))) {
+      key.put("revision", read.revision()).put("size", value.length).remove("expires_at_millis");
+      if (!read.expiresIn().isEmpty()) {
+        key.put(
+            "expires_at_millis",
+            System.currentTimeMillis() + Long.parseLong(read.expiresIn().replace("ms", "")));
+      }
+    }
+    return true;
   }
 
   private void print(JsonNode key) {

@@ -25,6 +25,17 @@ public final class CopyOptions {
       description = "Deletes this cluster's keys with the prefix that the source does not have.")
   private boolean prune;
 
+  @Option(
+      names = "--overwrite",
+      description = "Replaces this cluster's keys and function libraries that have the same name.")
+  private boolean overwrite;
+
+  /** Returns whether values that this cluster had before the copy may be replaced. */
+  public boolean overwrite() {
+    return overwrite || prune;
+  }
+
+  /** Returns whether an option is set that a file import does not take. */
   public boolean isAnySet() {
     return to != null || prefix != null || once || prune;
   }

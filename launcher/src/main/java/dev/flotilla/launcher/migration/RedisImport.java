@@ -51,12 +51,6 @@ public final class RedisImport {
   private boolean shard;
 
   @Option(
-      names = "--overwrite",
-      description =
-          "Allows copying from Redis into databases that are not empty, and overwrites keys with the same name.")
-  private boolean overwrite;
-
-  @Option(
       names = "--compare-all",
       description = "Compares all keys after the writers stop, and not only the latest changes.")
   private boolean comparesAll;
@@ -91,7 +85,6 @@ public final class RedisImport {
         || comparesAll
         || notifies
         || assumesNone
-        || overwrite
         || url != null
         || redisOptions.isAnySet();
   }
@@ -116,7 +109,7 @@ public final class RedisImport {
         RedisMigration migration =
             new RedisMigration(
                 new RedisMigration.Settings(
-                    overwrite, options.prune(), options.once(), comparesAll),
+                    options.overwrite(), options.prune(), options.once(), comparesAll),
                 host)) {
       CopyTarget target = checkDestination(port);
       seed.raiseMaxBulkStringBytes(target.maxValueBytes());

@@ -56,7 +56,8 @@ record TerminalMigrationHost(Terminal terminal, boolean json, Supplier<StopSigna
 
   @Override
   public void beginWriting() {
-    terminal.setInterruptNotice("Some keys may be copied. To begin again, add --overwrite.");
+    terminal.setInterruptNotice(
+        "Some keys may be copied. Repeat the command, with --overwrite if the source has changed.");
   }
 
   @Override

@@ -21,6 +21,7 @@ import dev.flotilla.transfer.KeySource;
 import dev.flotilla.transfer.SourceItem;
 import dev.flotilla.transfer.SourceKey;
 import dev.flotilla.transfer.TransferException;
+import dev.flotilla.transfer.cluster.LocalReads;
 import dev.flotilla.transfer.cluster.StoredLibraries;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -68,10 +69,7 @@ public final class BackupKeySource implements KeySource {
       if (stored == null) {
         return null;
       }
-      SourceKey key =
-          stored.record().isLive(selection.atMillis) && shouldCopy(stored, selection.prefix)
-              ? convert(stored)
-              : null;
+      SourceKey key = stored.record().isLive(selection.atMillis) ? convert(stored) : null;
       if (key != null) {
         return key;
       }
@@ -97,7 +95,7 @@ public final class BackupKeySource implements KeySource {
    */
   private static boolean shouldCopy(BackupKeys.Key key, ByteString prefix) {
     return !RedisKeys.ROOT.startsWith(prefix)
-        || !RedisKeys.isInternal(key.name())
+        || !RedisKeys.isReserved(key.name())
         || key.name().equals(StoredLibraries.KEY);
   }
 
@@ -108,7 +106,10 @@ public final class BackupKeySource implements KeySource {
     long nowMillis = clockMillis.getAsLong();
     long shift = selection.shiftTtl ? Math.max(0, nowMillis - selection.atMillis) : 0;
     long expiry = record.keyExpiryMillis() == 0 ? 0 : record.keyExpiryMillis() + shift;
-    if (record.isCollection() && record.value().equals(StoredCollection.IMPORT_PLACEHOLDER)) {
+    if (!shouldCopy(stored, selection.prefix)) {
+      report.count(CopyOutcome.INTERNAL);
+    } else if (record.isCollection()
+        && record.value().equals(StoredCollection.IMPORT_PLACEHOLDER)) {
       report.omit(SourceKey.describe(stored.name()), "it was being imported at that time");
     } else if (!record.isLive(nowMillis - shift)) {
       report.count(CopyOutcome.EXPIRED);
@@ -178,11 +179,8 @@ public final class BackupKeySource implements KeySource {
   /** Answers a read of the key from the backup, as the cluster would. */
   private KvAnswer executeRead(BackupKeys.Key key, KvRequest request) {
     DataRecord root = key.record();
-    return LocalReads.response(
-        LocalReads.operationOf(request).getRead(),
-        root.type(),
-        root.value(),
-        number -> keys.part(key.name(), root, number));
+    return LocalReads.of(root.type(), root.value(), number -> keys.part(key.name(), root, number))
+        .apply(request);
   }
 
   @Override

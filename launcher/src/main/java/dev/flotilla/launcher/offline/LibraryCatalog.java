@@ -11,7 +11,9 @@ import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.redis.dump.DumpException;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.cluster.LocalReads;
 import dev.flotilla.transfer.cluster.StoredLibraries;
 import java.util.Map;
 import java.util.TreeMap;
@@ -29,9 +31,10 @@ final class LibraryCatalog {
    */
   void add(ByteString code, CopyReport report) {
     try {
-      if (libraries.load(code, /* keepsExisting= */ true)) {
+      CopyOutcome outcome = libraries.load(code, /* keepsExisting= */ true);
+      if (outcome == CopyOutcome.COPIED) {
         report.countLibrary();
-      } else if (!libraries.sources().contains(code)) {
+      } else if (outcome == CopyOutcome.KEPT) {
         libraries.load(code, /* keepsExisting= */ false);
         report.omit(
             "an earlier version of " + StoredLibraries.describe(code),
@@ -49,11 +52,11 @@ final class LibraryCatalog {
     if (operation.hasRead()) {
       return root == null
           ? LocalReads.response(Status.STATUS_NOT_FOUND)
-          : LocalReads.response(
-              operation.getRead(),
-              root.getType(),
-              root.getValue(),
-              number -> parts.getOrDefault(number, ByteString.EMPTY));
+          : LocalReads.of(
+                  root.getType(),
+                  root.getValue(),
+                  number -> parts.getOrDefault(number, ByteString.EMPTY))
+              .apply(request);
     }
     root = operation.getPut();
     if (!root.getKeepParts()) {

@@ -21,7 +21,6 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.offline.BackupKeySource;
 import dev.flotilla.launcher.offline.CountingTarget;
-import dev.flotilla.launcher.offline.DryRunTarget;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.env.AtomicFile;
 import dev.flotilla.raft.fsm.StateStorageException;
@@ -70,7 +69,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Copies a prefix or a database from a backup into the running cluster or a file.",
       "",
-      "It needs no second cluster. Existing keys are reported and left unchanged.",
+      "It needs no second cluster. Existing keys stay unchanged, and are reported if they differ.",
       "Keys that have expired since are skipped. If the command is interrupted, repeat it.",
       "",
       "Exit code 3 if the backup has no such key at that time, and 1 if a key could not be copied."
@@ -198,20 +197,19 @@ public final class UndeleteCommand implements Callable<Integer> {
   private CopyReport write(
       Function<CopyReport, KeySource> sources, StoreConnection cluster, ScratchFiles scratch)
       throws InterruptedException {
+    RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
     if (dryRun || overwrite) {
       CopyReport dryRunReport = newReport();
-      Copier.copy(
-          sources.apply(dryRunReport),
-          new DryRunTarget(cluster, dryRunReport),
-          options.progress(terminal, "checked"));
-      overwritten = overwrite ? dryRunReport.total(CopyOutcome.KEPT) : 0;
+      StoreTarget trial =
+          new StoreTarget(cluster, !overwrite, random, scratch, dryRunReport).asDryRun();
+      Copier.copy(sources.apply(dryRunReport), trial, options.progress(terminal, "checked"));
+      overwritten = trial.overwritten();
       if (dryRun) {
         return dryRunReport;
       }
     }
     terminal.setInterruptNotice("Some keys may be written. Repeat the command with the same time.");
     CopyReport report = newReport();
-    RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
     KeyTarget target = new StoreTarget(cluster, !overwrite, random, scratch, report);
     return copy(sources, new CopyWarnings(options.client()).withQuotaCheck(target, report), report);
   }
@@ -321,35 +319,14 @@ public final class UndeleteCommand implements Callable<Integer> {
   }
 
   private void print(CopyReport report) {
-    // A dry run counts every existing key as kept, even those that --overwrite would replace.
-    long kept = overwrite ? 0 : report.total(CopyOutcome.KEPT);
-    long written = report.total(CopyOutcome.COPIED) + report.total(CopyOutcome.KEPT) - kept;
-    jsonOutput.putAll(
-        Json.object(
-            "dryRun",
-            dryRun,
-            "written",
-            written,
-            "overwritten",
-            overwritten,
-            "kept",
-            kept,
-            "expired",
-            report.total(CopyOutcome.EXPIRED),
-            "libraries",
-            report.libraries(),
-            "notCopied",
-            report.failures()));
+    jsonOutput.putAll(Json.object("dryRun", dryRun, "overwritten", overwritten));
+    jsonOutput.putAll(report.document("notCopied"));
     List<String> lines = new ArrayList<>();
     lines.add(
-        "%,d keys %s".formatted(written, dryRun ? "would be written" : "written")
-            + CopyReport.formatCount(overwritten, "of them over existing keys")
-            + CopyReport.formatCount(kept, "kept as they were")
-            + CopyReport.formatCount(report.total(CopyOutcome.EXPIRED), "expired since")
-            + CopyReport.formatCount(
-                report.libraries(), report.libraries() == 1 ? "library" : "libraries")
-            + CopyReport.formatCount(report.failures(), "not copied"));
-    if (kept > 0) {
+        report.summary(
+            (dryRun ? "would be written" : "written")
+                + CopyReport.formatCount(overwritten, "of them over existing keys")));
+    if (report.total(CopyOutcome.KEPT) > 0) {
       lines.add(
           "For the old values of the kept keys, use --into-database, --into-prefix or --overwrite.");
     }

@@ -26,6 +26,7 @@ public final class CopyRig implements AutoCloseable {
 
   final Path clusterFile;
   public final int port;
+  final int httpPort;
   private final Path temp;
   private final InJvmCluster cluster;
   private final List<RedisProcess> servers = new ArrayList<>();
@@ -38,6 +39,7 @@ public final class CopyRig implements AutoCloseable {
     var config = builder.write();
     clusterFile = builder.file();
     port = config.balancer().redis().listen().port();
+    httpPort = config.balancer().advertise().port();
     cluster = ClusterBuilder.inThisJvm(config).awaitReady();
   }
 

@@ -117,8 +117,14 @@ class ImportCommandTest {
         .isBetween(Duration.ofMinutes(30), Duration.ofHours(1));
 
     targetClient.put("sheet/text", "newer");
-    assertThat(imported(file, "--if-absent")).startsWith("0 keys written, 3 kept as they were");
+    CommandRun plain = new CommandRun();
+    assertThat(plain.run("import", file.toString(), "--cluster", target.balancer)).isOne();
+    assertThat(plain.err()).contains("exists already: sheet/text", "--overwrite");
+    assertThat(imported(file, "--if-absent"))
+        .startsWith("0 keys written, 2 equal, 1 expired, 1 kept as they were");
     assertThat(targetClient.get("sheet/text").orElseThrow().text()).isEqualTo("newer");
+    assertThat(imported(file, "--overwrite")).startsWith("3 keys written");
+    assertThat(targetClient.get("sheet/text").orElseThrow().text()).startsWith("one");
   }
 
   @Test
@@ -197,6 +203,6 @@ class ImportCommandTest {
     assertThat(run.run("import", file.toString(), "--cluster", target.balancer))
         .isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).startsWith("error: Line 2 is not JSON, or was cut off");
-    assertThat(targetClient.get("cut/a")).isPresent();
+    assertThat(targetClient.get("cut/a")).isEmpty();
   }
 }

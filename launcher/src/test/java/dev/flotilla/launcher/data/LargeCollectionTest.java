@@ -129,7 +129,7 @@ final class LargeCollectionTest {
     for (List<String> words :
         List.of(
             rig.withCluster("export"),
-            rig.withCluster("import", "" + lines),
+            rig.withCluster("import", "--overwrite", "" + lines),
             rig.withCluster("import", "" + redis.dump),
             rig.withCluster("import", "--redis", redis.url(), "--once", "--overwrite"))) {
       List<String> command = new ArrayList<>(CopyRig.program());

@@ -232,7 +232,7 @@ final class RedisRoundTripTest {
     assertThat(here.call("PFCOUNT visitors")).isEqualTo(":2");
     assertThat(here.call("FCALL charge 0")).isEqualTo(":7");
     assertThat(rig.run(DONE, "import", "" + redis.dump, "--if-absent").out())
-        .startsWith("0 keys written, 524 kept");
+        .startsWith("0 keys written, 524 equal, 1 library");
     rig.run(DONE, "set", "config/colour", "green");
     script(here, "return 'a script is the port\\'s own'");
     CommandRun export = rig.run(DONE, "export", "--format", "rdb");
@@ -313,7 +313,7 @@ final class RedisRoundTripTest {
   }
 
   @Test
-  void aDamagedFileWritesNothingAndALongPipeOnlyWholeKeys() throws Exception {
+  void aDamagedFileOrPipeWritesNothingAndPartialOnlyWholeKeys() throws Exception {
     write(source, "CONFIG SET rdbcompression no list-compress-depth 0", "SET first 1", "SELECT 1");
     script(source, "for i = 1, 20 do redis.call('rpush', 'long', string.rep('x', 900000)) end");
     byte[] whole = Files.readAllBytes(saved());
@@ -327,9 +327,10 @@ final class RedisRoundTripTest {
     assertThat(rig.run(FAILED, "import", "" + file(flipped)).err()).contains("checksum is wrong");
     assertThat(rig.run(FAILED, "import", "" + pipe(Arrays.copyOf(packed, packed.length - 3))).err())
         .contains("it is cut off", "Nothing was written");
+    assertThat(rig.run(FAILED, "import", "" + pipe(cut)).err()).contains("Nothing was written");
     assertThat(here.call("DBSIZE")).isEqualTo(":0");
 
-    assertThat(rig.run(FAILED, "import", "" + pipe(cut)).err())
+    assertThat(rig.run(FAILED, "import", "--partial", "" + pipe(cut)).err())
         .contains("it is cut off", "1 keys were written");
     assertThat(here.call("GET first")).isEqualTo("$1 1");
     write(here, "SELECT 1");

@@ -66,6 +66,27 @@ class ScanCommandTest {
   }
 
   @Test
+  void aScanIntoAFileHasNoDefaultLimit() {
+    keys(1_001);
+    assertThat(scan("-o", "json")).isEqualTo(ExitCode.DONE);
+    assertThat(run.outLines()).hasSize(1_001);
+  }
+
+  @Test
+  void aValueThatItsPageLacksIsReadOrReported() {
+    balancer.put("large", "hello");
+    String page = "{'keys':[{'key':'large','revision':1,'size':5},{'key':'gone','size':1}%s]}";
+    balancer.answerNext("GET", 200, page.formatted("").replace('\'', '"'));
+    assertThat(scan("--values", "-o", "json")).as(run::err).isEqualTo(ExitCode.DONE);
+    assertThat(run.outLines()).singleElement().asString().contains("\"value\":\"hello\"");
+
+    balancer.answerNext(
+        "GET", 200, page.formatted(",{'key':'h','type':'hash'}").replace('\'', '"'));
+    assertThat(scan("--values", "-o", "json")).isEqualTo(ExitCode.FAILED);
+    assertThat(run.err()).contains("the value of h");
+  }
+
+  @Test
   void aLimitThatIsJustEnoughLeavesNothingOut() {
     keys(10);
     balancer.pageKeys = 4;

@@ -382,7 +382,7 @@ final class RedisImportTest {
       List<RespKey> keys =
           RespKey.open(from, RedisLink.command("events"), clock, FieldExpiryReader.IGNORED);
       write("XADD events 2-0 n late");
-      assertThat(RespTarget.copy(0, keys, new RespWriter(into, 100, true, clock))).isEmpty();
+      assertThat(RespTarget.copy(0, keys, new RespWriter(into, 100, clock))).isEmpty();
     }
     assertThat(target.call("XLEN events")).isEqualTo(":150");
   }

@@ -47,6 +47,30 @@ public final class RedisProcess implements AutoCloseable {
     }
   }
 
+  private RedisProcess(Process process, int port, Path dump) {
+    this.process = process;
+    this.port = port;
+    this.dump = dump;
+  }
+
+  /** Starts a Kvrocks, which saves no RDB file. */
+  public static RedisProcess kvrocks(String program, Path parent, int port) throws IOException {
+    Path folder = Files.createTempDirectory(parent, "kvrocks");
+    List<String> settings = List.of("bind 127.0.0.1", "port " + port, "dir " + folder);
+    Process process =
+        new ProcessBuilder(program, "-c", "" + Files.write(folder.resolve("conf"), settings))
+            .redirectErrorStream(true)
+            .redirectOutput(folder.resolve("log").toFile())
+            .start();
+    RedisProcess server = new RedisProcess(process, port, folder.resolve("dump.rdb"));
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(server::connect, _ -> true)
+        .close();
+    return server;
+  }
+
   public String url() {
     return "redis://127.0.0.1:" + port;
   }

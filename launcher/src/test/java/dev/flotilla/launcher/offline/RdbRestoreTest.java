@@ -163,6 +163,18 @@ final class RdbRestoreTest {
   }
 
   @Test
+  void whatABackupOfRedisLeavesIsNoAppendOnlyLog() throws IOException {
+    rdb("dump.rdb", key(0, "k", 0));
+    Files.createDirectory(temp.resolve("appendonlydir"));
+    Files.writeString(
+        Files.createDirectory(temp.resolve("backupdir")).resolve("appendonly.aof.manifest"),
+        "file appendonly.aof.1.incr.aof seq 1 type i\n");
+
+    assertThat(restore(false)).as(run::err).isEqualTo(ExitCode.DONE);
+    assertThat(run.err()).doesNotContain("append-only");
+  }
+
+  @Test
   void aNamedFileThatIsOlderThanTheAppendOnlyFileGetsAWarning() throws IOException {
     Path dump = rdb("dump.rdb", key(0, "k", 0));
     Path log = Files.writeString(temp.resolve("appendonly.aof"), "*2\r\n$6\r\nSELECT\r\n");

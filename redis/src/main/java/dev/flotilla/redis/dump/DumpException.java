@@ -20,7 +20,7 @@ public final class DumpException extends RuntimeException {
   }
 
   /** Creates an exception from the response to a failed single-operation request. */
-  DumpException(KvAnswer answer) {
+  public DumpException(KvAnswer answer) {
     super(Refusals.reason(cause(answer)));
     this.isClusterFailure = !isTooLarge(answer);
   }

@@ -118,6 +118,11 @@ public final class ValueEncoder implements AutoCloseable {
         .iterator();
   }
 
+  /** Returns a page of the finished value, or no bytes if there is none with that number. */
+  public ByteString part(long number) {
+    return number < pages.end() ? pages.get((int) number) : ByteString.EMPTY;
+  }
+
   private void insertBuffered(@Nullable CollectionHeader header) {
     // An insertion keeps every page that it changes in memory. A large tree is therefore filled in
     // small chunks, sorted so that each chunk changes adjacent pages.

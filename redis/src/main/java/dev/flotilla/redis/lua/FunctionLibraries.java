@@ -12,6 +12,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compiles and stores Redis function libraries in the {@link FunctionCatalog}, for the FUNCTION
@@ -43,9 +44,10 @@ public final class FunctionLibraries {
         .toList();
   }
 
-  /** Returns whether a library exists with the name that the given source text declares. */
-  public static boolean containsLibrary(KeyView view, ByteString key, ByteString text) {
-    return FunctionCatalog.open(view, key).source(LibrarySource.of(text).name()) != null;
+  /** Returns the source of the library with the name that the text declares, or null. */
+  public static @Nullable ByteString libraryNamedLike(
+      KeyView view, ByteString key, ByteString text) {
+    return FunctionCatalog.open(view, key).source(LibrarySource.of(text).name());
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.flotilla.redis.view;
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.range.KeyInterval;
 import java.util.Arrays;
+import java.util.regex.Pattern;
 
 /**
  * Maps Redis keys to the cluster's stored keys. Key {@code k} of database {@code n} is stored as
@@ -20,6 +21,11 @@ public final class RedisKeys {
 
   /** The maximum size of a key, including its prefix. */
   public static final int MAX_KEY_BYTES = 4 << 10;
+
+  /** The names of all internal keys, relative to {@link #ROOT}. Each new kind must match. */
+  private static final Pattern RESERVED =
+      Pattern.compile(
+          "(?s)clock|flush|flush-waiting|functions|(cursors|messages|script[a-z-]*|settings|shards|subscribers)/.*|\\{.*");
 
   private static final ByteString[] DATABASE_PREFIXES = new ByteString[CommandContext.DATABASES];
 
@@ -47,6 +53,15 @@ public final class RedisKeys {
   /** Returns whether a stored key holds internal state, such as pub/sub messages or functions. */
   public static boolean isInternal(ByteString stored) {
     return stored.startsWith(ROOT) && !ALL_DATABASES.contains(stored);
+  }
+
+  /**
+   * Returns whether a stored key is one that Flotilla itself keeps, or has kept in an earlier
+   * release. Copies leave those out. Users of HTTP may have other keys below {@link #ROOT}.
+   */
+  public static boolean isReserved(ByteString stored) {
+    return isInternal(stored)
+        && RESERVED.matcher(stored.substring(ROOT.size()).toStringUtf8()).matches();
   }
 
   /** Returns the stored key for a key of a database. */

@@ -25,6 +25,7 @@ import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests chunked reading and writing of collections, interleaved with commands on a real engine. */
 class DumpTest {
@@ -48,6 +50,7 @@ class DumpTest {
   private final RedisFixture redis = new RedisFixture();
   @TempDir private Path temp;
   private long edits;
+  private boolean hasUploads = true;
   private Runnable beforeRequest = () -> {};
 
   private static ByteString bytes(String text) {
@@ -56,8 +59,12 @@ class DumpTest {
 
   private KvAnswer send(KvRequest request) {
     beforeRequest.run();
-    edits +=
-        request instanceof KvRequest.Txn txn ? txn.ops().getFirst().getPut().getEditsCount() : 0;
+    if (request instanceof KvRequest.Write write && write.message().getPut().hasUpload()) {
+      if (!hasUploads) {
+        return KvAnswer.Failed.notApplied(0, 0, KvAnswer.FailureCode.UNAVAILABLE, "needs level 9");
+      }
+      edits += write.message().getPut().getEditsCount();
+    }
     CompletableFuture<KvAnswer> answer =
         redis.balancer().router.execute(request, CallOptions.DEFAULT);
     redis.loop.runUntil(answer::isDone);
@@ -309,35 +316,95 @@ class DumpTest {
   }
 
   @Test
-  void aWriterStopsAtAKeyThatExistsOrHasChanged() {
+  void aWriterStopsAtAKeyThatExistsOrAppears() {
     List<Element> all = elements(KeyType.LIST, 30, 100_000);
     duringUpload(() -> redis.run("SET k other"));
 
-    assertThatThrownBy(() -> writeIfAbsent(all)).hasMessageContaining("replaced during its import");
+    assertThat(writeIfAbsent(all)).isFalse();
     assertThat(writeIfAbsent(all)).isFalse();
     assertThat(redis.run("GET k")).isEqualTo(Reply.bulk("other"));
   }
 
-  @Test
-  void aKilledWriterLeavesNothingReadableAndItsRepetitionFinishes() {
-    List<Element> all = elements(KeyType.LIST, 30, 100_000);
+  private void killDuringUpload(Runnable write) {
+    int[] requests = {0};
     duringUpload(() -> {
-      throw new IllegalStateException("killed");
+      if (++requests[0] == 2) {
+        throw new IllegalStateException("killed");
+      }
     });
-    assertThatThrownBy(() -> writeIfAbsent(all)).hasMessage("killed");
+    assertThatThrownBy(write::run).hasMessage("killed");
     beforeRequest = () -> {};
+  }
+
+  private void letUploadsExpire() {
+    redis.advance(Duration.ofMinutes(3));
+    for (int i = 0; i < 100 && redis.storedParts() > 0; i++) {
+      redis.run("SET {redis/0/k}sweep 1");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"DEL k", "SET k old", "RPUSH k a b c", "HSET k f v"})
+  void aKilledWriterLeavesTheKeyAsItWasAndItsRepetitionFinishes(String old) {
+    redis.run(old);
+    Reply before = redis.run("DUMP k");
+    List<Element> all = elements(KeyType.LIST, 30, 100_000);
+
+    killDuringUpload(() -> write(KeyType.LIST, all));
+
+    assertThat(redis.run("DUMP k")).isEqualTo(before);
+    letUploadsExpire();
+    assertThat(redis.storedParts()).isZero();
+    assertThat(write(KeyType.LIST, all)).isTrue();
+    letUploadsExpire();
+    assertSame(KeyType.LIST, rest(reader()), all);
+    assertThat(redis.run("TTL k")).isEqualTo(Reply.integer(-1));
+  }
+
+  @Test
+  void anUploadWhosePagesHaveExpiredReplacesNothing() {
+    redis.run("SET k old");
+    duringUpload(this::letUploadsExpire);
+
+    assertThatThrownBy(() -> write(KeyType.LIST, elements(KeyType.LIST, 30, 100_000)))
+        .hasMessageContaining("idle");
+    assertThat(redis.run("GET k")).isEqualTo(Reply.bulk("old"));
+  }
+
+  @Test
+  void anUploadCannotBeFinishedUnderAnotherKeyOrTwice() {
+    Put.Builder step =
+        Put.newBuilder().setKey(KEY).setType(KeyType.LIST.storedType()).setKeepParts(true);
+    KvAnswer started = send(new KvRequest.Write(Command.newBuilder().setPut(step.setUpload(0))));
+    step.setUpload(((KvAnswer.Written) started).revision()).setValue(bytes("root"));
+
+    assertThat(
+            Stream.of(bytes("{redis/0/k}other"), KEY, KEY)
+                .map(key -> Command.newBuilder().setPut(step.setKey(key)))
+                .map(put -> send(new KvRequest.Write(put)) instanceof KvAnswer.Written))
+        .containsExactly(false, true, false);
+  }
+
+  @Test
+  void aClusterWithoutUploadsGetsOnlyAbsentKeys() {
+    hasUploads = false;
+    List<Element> all = elements(KeyType.LIST, 30, 100_000);
+    killDuringUpload(() -> writeIfAbsent(all));
 
     for (String command : List.of("LLEN k", "RPUSH k x", "LPOP k")) {
       assertThat(redis.run(command)).isEqualTo(Reply.error("LOADING the key is being imported"));
     }
     assertThat(redis.run("TTL k")).isEqualTo(Reply.integer(120));
     assertThat(writeIfAbsent(all)).isTrue();
+    assertThatThrownBy(() -> write(KeyType.SET, elements(KeyType.SET, 30, 100_000)))
+        .hasMessageContaining("finalize");
     assertSame(KeyType.LIST, rest(reader()), all);
     assertThat(redis.run("TTL k")).isEqualTo(Reply.integer(-1));
   }
 
   @Test
-  void aDiscardedCollectionLeavesNoPart() {
+  void aDiscardedCollectionLeavesNoPartInAClusterWithoutUploads() {
+    hasUploads = false;
     duringUpload(() -> {
       beforeRequest = () -> {};
       throw new DumpException("refused");

@@ -95,9 +95,11 @@ public final class CopyReport {
   public String summary(String verb) {
     StringBuilder line =
         new StringBuilder("%,d keys %s".formatted(total(CopyOutcome.COPIED), verb));
-    line.append(formatCount(libraries, libraries == 1 ? "library" : "libraries"));
     for (CopyOutcome outcome : EnumSet.complementOf(EnumSet.of(CopyOutcome.COPIED))) {
       line.append(formatCount(total(outcome), label(outcome)));
+      if (outcome == CopyOutcome.EXPIRED) {
+        line.append(formatCount(libraries, libraries == 1 ? "library" : "libraries"));
+      }
     }
     return line.toString();
   }

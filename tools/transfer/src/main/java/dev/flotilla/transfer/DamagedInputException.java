@@ -21,7 +21,7 @@ public final class DamagedInputException extends RuntimeException {
     this.advice = advice;
   }
 
-  TransferException toTransferException() {
+  public TransferException toTransferException() {
     return TransferException.failed(String.valueOf(getMessage()), advice.get(), this);
   }
 }

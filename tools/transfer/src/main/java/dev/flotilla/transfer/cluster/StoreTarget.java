@@ -24,8 +24,9 @@ import java.io.UncheckedIOException;
 import java.util.random.RandomGenerator;
 
 /**
- * Writes imported keys into a running cluster. Each key is written atomically, including a
- * collection's parts. A {@link DumpException} means that a value could not be encoded or written.
+ * Writes the keys of a copy into a running cluster. A key is replaced whole or not at all, and only
+ * if the caller asks for that. Of the cluster's internal keys, only the function libraries are
+ * written, and they are merged by name.
  */
 public final class StoreTarget implements KeyTarget {
   /** The total page size above which a collection is uploaded in several requests. */
@@ -37,8 +38,11 @@ public final class StoreTarget implements KeyTarget {
   private final ScratchFiles scratch;
   private final CopyReport report;
   private final WritePipeline writes;
+  private final ExistingKeys existing;
+  private boolean isDryRun;
+  private long overwritten;
 
-  /** Creates a target. With {@code keepsExisting}, existing keys are reported and unchanged. */
+  /** Creates a target. With {@code keepsExisting}, existing keys are only compared. */
   public StoreTarget(
       StoreConnection cluster,
       boolean keepsExisting,
@@ -51,10 +55,26 @@ public final class StoreTarget implements KeyTarget {
     this.scratch = scratch;
     this.report = report;
     this.writes = new WritePipeline(cluster, this::onResponse);
+    this.existing = new ExistingKeys(cluster, new Comparisons());
+  }
+
+  /** Makes the target report what it would do, and write nothing. */
+  public StoreTarget asDryRun() {
+    isDryRun = true;
+    return this;
+  }
+
+  /** Returns the number of existing keys that a dry run would have replaced. */
+  public long overwritten() {
+    return overwritten;
   }
 
   @Override
   public void write(SourceKey key) {
+    if (RedisKeys.isReserved(key.name()) && !key.name().equals(StoredLibraries.KEY)) {
+      report.count(CopyOutcome.INTERNAL);
+      return;
+    }
     Put.Builder put = Put.newBuilder().setKey(key.name());
     if (keepsExisting) {
       put.setCondition(Conditions.ABSENT);
@@ -63,10 +83,15 @@ public final class StoreTarget implements KeyTarget {
     // Only the Redis port can read a large value, so other keys keep the limit of one record.
     ValueSizes sizes =
         key.name().startsWith(RedisKeys.ROOT) ? ValueSizes.STANDARD : ValueSizes.INLINE;
+    boolean hasLibraries = key.name().equals(StoredLibraries.KEY);
     if (key.type() == KeyType.STRING) {
+      if (hasLibraries) {
+        report.omit(key.describe(), "that name is reserved for function libraries");
+        return;
+      }
       key.value().read(string -> put.setValue(((Element.Value) string).value()));
       if (put.getValue().size() <= sizes.inlineBytes() || !sizes.allowsLargeValues()) {
-        writes.add(key, put.setRestoredRevision(key.revision()));
+        send(key, put.setRestoredRevision(key.revision()));
         return;
       }
     }
@@ -77,7 +102,13 @@ public final class StoreTarget implements KeyTarget {
       }
       put.setValue(value.finish(key.type() == KeyType.STRING ? null : key.value().read(value::add)))
           .setType(value.type().storedType());
-      writeCollection(key, put, value);
+      if (hasLibraries) {
+        new StoredLibraries(LocalReads.of(put.getType(), put.getValue(), value::part))
+            .sources()
+            .forEach(this::writeLibrary);
+      } else {
+        writeCollection(key, put, value);
+      }
     } catch (DumpException e) {
       flush();
       onFailure(key, String.valueOf(e.getMessage()), !e.isClusterFailure());
@@ -88,21 +119,29 @@ public final class StoreTarget implements KeyTarget {
 
   private void writeCollection(SourceKey key, Put.Builder put, ValueEncoder value) {
     if (value.partBytes() == 0) {
-      writes.add(key, put.setRestoredRevision(key.revision()));
+      send(key, put.setRestoredRevision(key.revision()));
     } else if (value.partBytes() <= MAX_SINGLE_REQUEST_BYTES) {
       value.parts().forEachRemaining(put::addEdits);
-      writes.add(key, put);
+      send(key, put);
     } else {
       flush();
-      if (CollectionWriter.write(cluster::call, put.build(), value.parts())) {
+      if (!isDryRun && CollectionWriter.write(cluster::call, put.build(), value.parts())) {
         report.count(CopyOutcome.COPIED);
       } else {
-        report.keep(key.describe());
+        existing.compare(key, put.build(), value::part);
       }
     }
   }
 
-  private void onResponse(SourceKey key, KvAnswer answer) {
+  private void send(SourceKey key, Put.Builder put) {
+    if (isDryRun) {
+      existing.add(key, put.build());
+    } else {
+      writes.add(key, put);
+    }
+  }
+
+  private void onResponse(SourceKey key, Put put, KvAnswer answer) {
     KvAnswer cause = DumpException.cause(answer);
     switch (answer.outcome()) {
       case APPLIED -> report.count(CopyOutcome.COPIED);
@@ -110,7 +149,7 @@ public final class StoreTarget implements KeyTarget {
           throw abortException(key, "may or may not have been written: " + Refusals.reason(cause));
       case NOT_APPLIED -> {
         if (cause instanceof KvAnswer.ConditionFailed) {
-          report.keep(key.describe());
+          existing.add(key, put);
         } else {
           onFailure(key, Refusals.reason(cause), DumpException.isTooLarge(answer));
         }
@@ -118,46 +157,75 @@ public final class StoreTarget implements KeyTarget {
     }
   }
 
-  /**
-   * Reports a key as omitted, or aborts the import. A key from a text file always aborts the
-   * import, because the operator can correct its line.
-   */
+  private final class Comparisons implements ExistingKeys.Listener {
+    @Override
+    public void onCompared(SourceKey key, ExistingKeys.Result result) {
+      if (result == ExistingKeys.Result.EXPIRED) {
+        report.count(CopyOutcome.EXPIRED);
+      } else if (result == ExistingKeys.Result.ABSENT && !isDryRun) {
+        report.omit(key.describe(), "it existed here, but vanished at once; repeat the command");
+      } else if (result == ExistingKeys.Result.ABSENT) {
+        report.count(CopyOutcome.COPIED);
+      } else if (!keepsExisting) {
+        overwritten++;
+        report.count(CopyOutcome.COPIED);
+        report.printNotice("exists already: " + key.describe());
+      } else if (result == ExistingKeys.Result.EQUAL) {
+        report.count(CopyOutcome.EQUAL);
+      } else {
+        report.keep(key.describe());
+      }
+    }
+
+    @Override
+    public void onUnreadable(SourceKey key, DumpException cause) {
+      if (cause.isClusterFailure()) {
+        throw abortException(key, "could not be compared: " + cause.getMessage());
+      }
+      report.add(
+          CopyOutcome.UNKNOWN,
+          key.describe(),
+          "the existing key cannot be compared, because " + cause.getMessage());
+    }
+  }
+
   private void onFailure(SourceKey key, String reason, boolean concernsOnlyThisKey) {
-    if (!concernsOnlyThisKey || key.line() > 0) {
+    if (!concernsOnlyThisKey) {
       throw abortException(key, "was not written: " + reason);
     }
-    report.omit(key.describe(), reason);
+    report.omit(key.describe() + (key.line() > 0 ? " of line " + key.line() : ""), reason);
   }
 
   private TransferException abortException(SourceKey key, String outcome) {
-    boolean hasLine = key.line() > 0;
-    String written =
-        hasLine
-            ? "All lines before %d are written.".formatted(key.line())
-            : "At least %,d keys were written.".formatted(report.total(CopyOutcome.COPIED));
     return TransferException.failed(
-        "The key %s %s.".formatted(hasLine ? "of line " + key.line() : key.describe(), outcome),
-        written + " The same command may run again.");
+        "The key %s %s."
+            .formatted(key.line() > 0 ? "of line " + key.line() : key.describe(), outcome),
+        isDryRun
+            ? "Nothing was changed."
+            : "At least %,d keys were written. The same command may run again."
+                .formatted(report.total(CopyOutcome.COPIED)));
   }
 
-  /** Loads a library of Redis functions. */
   @Override
   public void writeLibrary(ByteString code) {
-    String library = StoredLibraries.describe(code);
+    StoredLibraries libraries = new StoredLibraries(cluster::call);
     try {
-      if (new StoredLibraries(cluster::call).load(code, keepsExisting)) {
-        report.countLibrary();
+      if ((isDryRun ? libraries.predict(code, keepsExisting) : libraries.load(code, keepsExisting))
+          == CopyOutcome.KEPT) {
+        report.keep(StoredLibraries.describe(code));
       } else {
-        report.printNotice("exists already: " + library);
+        report.countLibrary();
       }
     } catch (DumpException e) {
-      report.omit(library, OneLine.printable(String.valueOf(e.getMessage())));
+      report.omit(
+          StoredLibraries.describe(code), OneLine.printable(String.valueOf(e.getMessage())));
     }
   }
 
   @Override
   public void flush() {
     writes.flush();
+    existing.flush();
   }
 
   @Override

@@ -5,7 +5,9 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.redis.dump.RemoteSteps;
 import dev.flotilla.redis.lua.FunctionLibraries;
+import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.transfer.CopyOutcome;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.function.Function;
@@ -40,23 +42,36 @@ public final class StoredLibraries {
     return RemoteSteps.run(cluster, random, KEY, view -> FunctionLibraries.sources(view, KEY));
   }
 
-  /** Stores a library, or returns false if {@code keepsExisting} is set and its name exists. */
-  public boolean load(ByteString source, boolean keepsExisting) {
+  /**
+   * Stores a library, unless the cluster has the same one, or {@code keepsExisting} is set and it
+   * has another with that name.
+   */
+  public CopyOutcome load(ByteString source, boolean keepsExisting) {
     return RemoteSteps.run(
         cluster,
         random,
         KEY,
         view -> {
-          if (keepsExisting && FunctionLibraries.containsLibrary(view, KEY, source)) {
-            return false;
+          CopyOutcome outcome = outcomeOfLoading(view, source, keepsExisting);
+          if (outcome == CopyOutcome.COPIED) {
+            compiler.replace(view, KEY, source);
           }
-          compiler.replace(view, KEY, source);
-          return true;
+          return outcome;
         });
   }
 
-  public boolean hasLibraryWithSameName(ByteString source) {
+  /** Returns what {@link #load} would do. */
+  CopyOutcome predict(ByteString source, boolean keepsExisting) {
     return RemoteSteps.run(
-        cluster, random, KEY, view -> FunctionLibraries.containsLibrary(view, KEY, source));
+        cluster, random, KEY, view -> outcomeOfLoading(view, source, keepsExisting));
+  }
+
+  private static CopyOutcome outcomeOfLoading(
+      KeyView view, ByteString source, boolean keepsExisting) {
+    ByteString existing = FunctionLibraries.libraryNamedLike(view, KEY, source);
+    if (source.equals(existing)) {
+      return CopyOutcome.EQUAL;
+    }
+    return existing != null && keepsExisting ? CopyOutcome.KEPT : CopyOutcome.COPIED;
   }
 }

@@ -21,7 +21,6 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +35,10 @@ final class WritePipeline {
   private static final int BATCH_KEYS = 1_000;
   private static final int BATCH_BYTES = 1 << 20;
   private static final int MAX_BATCHES_IN_FLIGHT = 4;
+
+  interface ResponseHandler {
+    void accept(SourceKey key, Put put, KvAnswer answer);
+  }
 
   private static final class Write {
     final SourceKey key;
@@ -66,13 +69,13 @@ final class WritePipeline {
 
   private final StoreConnection cluster;
 
-  private final BiConsumer<SourceKey, KvAnswer> responseHandler;
+  private final ResponseHandler responseHandler;
   private final Queue<List<Write>> inFlight = new ArrayDeque<>();
   private final Set<ByteString> pendingKeys = new HashSet<>();
   private List<Write> batch = new ArrayList<>();
   private long batchBytes;
 
-  WritePipeline(StoreConnection cluster, BiConsumer<SourceKey, KvAnswer> responseHandler) {
+  WritePipeline(StoreConnection cluster, ResponseHandler responseHandler) {
     this.cluster = cluster;
     this.responseHandler = responseHandler;
   }
@@ -149,7 +152,7 @@ final class WritePipeline {
     try {
       for (Write write : sent) {
         pendingKeys.remove(write.key.name());
-        responseHandler.accept(write.key, write.await());
+        responseHandler.accept(write.key, write.command.getPut(), write.await());
       }
     } catch (TransferException e) {
       // Wait for the writes in flight, so that none can overwrite a key after the import has failed

@@ -12,6 +12,7 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
+import java.io.UncheckedIOException;
 import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Files;
@@ -49,7 +50,7 @@ public final class InputFile implements Closeable {
    *
    * @param file the path, or null or {@code -} for standard input
    * @param readTwice whether the input should be readable twice, so that it can be validated first.
-   *     This works for a regular file, and for a stream of up to 16 MiB
+   *     A stream of more than 16 MiB is then copied to a temporary file
    */
   public static InputFile open(
       @Nullable Path file, Supplier<InputStream> standardInput, boolean readTwice)
@@ -66,22 +67,34 @@ public final class InputFile implements Closeable {
       // Rewind a channel instead of reopening the file. The path may be /dev/stdin, which on some
       // systems reopens at the current position rather than at the start.
       SeekableByteChannel channel = Files.newByteChannel(file);
-      long start = channel.position();
-      return new InputFile(
-          channel,
-          () -> Channels.newInputStream(channel.position(start)),
-          /* isRepeatable= */ true,
-          size);
+      return repeatable(channel, channel.position());
     }
     byte[] start = in.readNBytes(MAX_BUFFERED_BYTES);
-    return start.length < MAX_BUFFERED_BYTES
-        ? new InputFile(
-            in, () -> new ByteArrayInputStream(start), /* isRepeatable= */ true, start.length)
-        : new InputFile(
-            in,
-            () -> new SequenceInputStream(new ByteArrayInputStream(start), in),
-            /* isRepeatable= */ false,
-            0);
+    if (start.length < MAX_BUFFERED_BYTES) {
+      return new InputFile(
+          in, () -> new ByteArrayInputStream(start), /* isRepeatable= */ true, start.length);
+    }
+    ScratchFiles scratch = ScratchFiles.ofSystem();
+    try (in) {
+      SeekableByteChannel copy = scratch.get();
+      new SequenceInputStream(new ByteArrayInputStream(start), in)
+          .transferTo(Channels.newOutputStream(copy));
+      return repeatable(copy, 0);
+    } catch (IOException | UncheckedIOException e) {
+      throw TransferException.failed(
+          "The input cannot be stored in %s for its check: %s."
+              .formatted(scratch.directory(), e.getMessage()),
+          "Nothing was written. Set TMPDIR to a folder with room for it, or import a file.",
+          e);
+    }
+  }
+
+  private static InputFile repeatable(SeekableByteChannel channel, long start) throws IOException {
+    return new InputFile(
+        channel,
+        () -> Channels.newInputStream(channel.position(start)),
+        /* isRepeatable= */ true,
+        channel.size());
   }
 
   private static InputStream openFile(Path file) {
@@ -108,6 +121,11 @@ public final class InputFile implements Closeable {
   /** Returns whether {@link #content} may be called more than once. */
   public boolean isRepeatable() {
     return isRepeatable;
+  }
+
+  /** Returns the number of bytes before decompression, or 0 if it is unknown. */
+  public long size() {
+    return size;
   }
 
   public boolean isRdb() {

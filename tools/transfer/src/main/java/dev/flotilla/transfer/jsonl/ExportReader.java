@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PushbackReader;
 import java.util.Optional;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -116,20 +115,8 @@ final class ExportReader {
         : markers.problem();
   }
 
-  /** Reads a whole input, and returns why it is not a complete export, if that is known. */
-  static Optional<String> incompleteReason(InputStream in, LongConsumer linesRead) {
-    try {
-      ExportReader reader = new ExportReader(in);
-      try {
-        while (reader.next().isPresent()) {
-          linesRead.accept(reader.line());
-        }
-        return reader.incompleteReason();
-      } catch (UnreadableException e) {
-        return Optional.ofNullable(e.getMessage()).filter(_ -> reader.markers.sawMarkers());
-      }
-    } catch (UnreadableException e) {
-      return Optional.empty(); // the import reports this error later
-    }
+  /** Returns whether the input so far came from {@code flotilla export}. */
+  boolean sawMarkers() {
+    return markers.sawMarkers();
   }
 }

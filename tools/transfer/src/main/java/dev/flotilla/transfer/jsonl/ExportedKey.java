@@ -45,8 +45,7 @@ record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expires
     ObjectNode line = LineFields.normalize(json, FIELDS);
     byte[] key = LineFields.bytes(line, "key");
     if (line.has("size") && !line.has("value") && !line.has("value_base64")) {
-      throw new IllegalArgumentException(
-          "it has no value; a scan lists values only with --values, and only up to 64 KiB");
+      throw new IllegalArgumentException("it has no value; a scan lists values only with --values");
     }
     return new ExportedKey(
         key,

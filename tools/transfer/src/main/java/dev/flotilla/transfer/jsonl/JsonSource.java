@@ -2,19 +2,26 @@ package dev.flotilla.transfer.jsonl;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.dump.ValueEncoder;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyProgress;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.DamagedInputException;
 import dev.flotilla.transfer.KeySource;
+import dev.flotilla.transfer.SourceItem;
 import dev.flotilla.transfer.SourceKey;
 import dev.flotilla.transfer.TransferException;
 import dev.flotilla.transfer.file.InputFile;
+import dev.flotilla.transfer.file.ScratchFiles;
+import java.io.UncheckedIOException;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -31,6 +38,8 @@ public final class JsonSource implements KeySource {
   private static final String PARTIAL_ADVICE =
       " Export again, or accept a part of an export with --partial.";
 
+  private static final long MAX_REVISION = (1L << 53) - 1;
+
   private final InputFile input;
   private final ExportReader reader;
   private final boolean allowPartial;
@@ -43,6 +52,7 @@ public final class JsonSource implements KeySource {
   /** The most recent line of a collection that continues on further lines, otherwise null. */
   private @Nullable ExportedChunk unfinished;
 
+  private @Nullable RepeatedKeys repeated;
   private int firstLine;
 
   /** The pieces of a large element that have been read so far, joined. */
@@ -66,21 +76,61 @@ public final class JsonSource implements KeySource {
     }
   }
 
-  /** Refuses an incomplete export before anything is written, if the input can be read twice. */
-  public static void check(InputFile input, CopyProgress progress) {
-    Optional<String> problem =
-        input.isRepeatable()
-            ? ExportReader.incompleteReason(
-                input.content(), lines -> progress.update(lines, input.fractionRead()))
-            : Optional.empty();
-    if (problem.isPresent()) {
-      throw TransferException.failed(
-          incompleteMessage(problem.get()), "Nothing was written." + PARTIAL_ADVICE);
+  /**
+   * Reads the whole input, so that a bad line or an incomplete export is refused before anything is
+   * written. The input must be readable twice.
+   */
+  public static RepeatedKeys check(InputFile input, LongSupplier clock, CopyProgress progress) {
+    JsonSource source =
+        new JsonSource(input, /* allowPartial= */ false, clock, CopyReport.silent(), (_, _) -> {});
+    RepeatedKeys repeated = new RepeatedKeys(input.size());
+    try {
+      long keys = 0;
+      for (SourceItem item = source.next(); item != null; item = source.next()) {
+        if (item instanceof SourceKey key) {
+          source.checkValue(key);
+          repeated.add(key);
+          progress.update(++keys, input.fractionRead());
+        }
+      }
+    } catch (DamagedInputException e) {
+      throw e.toTransferException();
+    }
+    return repeated;
+  }
+
+  private void checkValue(SourceKey key) {
+    try {
+      if (key.name().isEmpty()) {
+        throw new DumpException("its name is empty");
+      }
+      if (key.revision() < 0 || (key.type() == KeyType.STRING && key.revision() > MAX_REVISION)) {
+        throw new DumpException("its revision is out of range");
+      }
+      if (key.type() == KeyType.STREAM) {
+        // Only the elements of a stream can contradict each other.
+        try (ValueEncoder value =
+            new ValueEncoder(key.type(), new SplittableRandom(0), ScratchFiles.ofSystem())) {
+          value.allow(ValueSizes.STANDARD);
+          var _ = value.finish(key.value().read(value::add));
+        }
+      } else if (key.type() != KeyType.STRING) {
+        boolean[] isEmpty = {true};
+        key.value().read(_ -> isEmpty[0] = false);
+        if (isEmpty[0]) {
+          throw new DumpException("it has no elements");
+        }
+      }
+    } catch (DumpException e) {
+      throw damaged("The key of line %d is invalid: %s".formatted(key.line(), e.getMessage()), e);
+    } catch (UncheckedIOException e) {
+      throw ScratchFiles.ofSystem().failure(key, e);
     }
   }
 
-  private static String incompleteMessage(String problem) {
-    return "The export is incomplete: " + problem + ".";
+  /** Makes the source return only the last of a key's repetitions. */
+  public void skipSuperseded(RepeatedKeys keys) {
+    repeated = keys;
   }
 
   @Override
@@ -101,10 +151,11 @@ public final class JsonSource implements KeySource {
       SourceKey key =
           parse(() ->
               ExportedChunk.isChunk(line) ? parseCollection(line, now) : parseString(line, now));
-      if (key.expiresAtMillis() == 0 || key.expiresAtMillis() > now) {
+      if (key.expiresAtMillis() != 0 && key.expiresAtMillis() <= now) {
+        report.count(CopyOutcome.EXPIRED);
+      } else if (repeated == null || !repeated.isSuperseded(key)) {
         return key;
       }
-      report.count(CopyOutcome.EXPIRED);
     }
   }
 
@@ -162,6 +213,9 @@ public final class JsonSource implements KeySource {
       if (line == null && previous.continued()) {
         throw damaged("The input ends within a value of the key of line " + firstLine, null);
       } else if (line == null) {
+        report.printNotice(
+            "warning: the input ends within the collection of line %d, which lacks its last elements"
+                .formatted(firstLine));
         break;
       }
       ExportedChunk chunk =
@@ -202,18 +256,26 @@ public final class JsonSource implements KeySource {
         }
       }
     } catch (ExportReader.UnreadableException e) {
-      throw damaged(String.valueOf(e.getMessage()), e);
+      throw reader.sawMarkers() && !allowPartial
+          ? incomplete(String.valueOf(e.getMessage()), e)
+          : damaged(String.valueOf(e.getMessage()), e);
     }
     Optional<String> problem = reader.incompleteReason();
     if (problem.isPresent() && !allowPartial) {
-      throw new DamagedInputException(
-          incompleteMessage(problem.get()),
-          () ->
-              "Its %,d keys are written.".formatted(report.total(CopyOutcome.COPIED))
-                  + PARTIAL_ADVICE,
-          null);
+      throw incomplete(problem.get(), null);
     }
     return null;
+  }
+
+  private DamagedInputException incomplete(String problem, @Nullable Exception cause) {
+    return new DamagedInputException(
+        "The export is incomplete: " + problem + ".", () -> writtenSoFar() + PARTIAL_ADVICE, cause);
+  }
+
+  private String writtenSoFar() {
+    return report.total(CopyOutcome.COPIED) == 0
+        ? "Nothing was written."
+        : "All whole keys before are written.";
   }
 
   private <T> T parse(Supplier<T> parser) {
@@ -227,12 +289,6 @@ public final class JsonSource implements KeySource {
 
   private DamagedInputException damaged(String problem, @Nullable Exception cause) {
     return new DamagedInputException(
-        problem + ".",
-        () ->
-            (report.total(CopyOutcome.COPIED) + report.total(CopyOutcome.KEPT) == 0
-                    ? "Nothing was written."
-                    : "All whole keys before are written.")
-                + " Fix the input and run the command again.",
-        cause);
+        problem + ".", () -> writtenSoFar() + " Fix the input and run the command again.", cause);
   }
 }

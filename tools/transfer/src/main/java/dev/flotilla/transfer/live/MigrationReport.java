@@ -1,6 +1,7 @@
 package dev.flotilla.transfer.live;
 
 import dev.flotilla.common.text.OneLine;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -24,14 +25,14 @@ public final class MigrationReport {
   private final List<Map<String, Object>> examples = new ArrayList<>();
   private final List<Map<String, Object>> keptKeys = new ArrayList<>();
   private final Map<String, Object> jsonResult = new LinkedHashMap<>();
-  private boolean isEqual;
+  private final CopyReport account = CopyReport.silent();
 
   MigrationReport(MigrationHost host) {
     this.host = host;
   }
 
   public boolean isEqual() {
-    return isEqual;
+    return account.isComplete();
   }
 
   /** Returns the result for {@code -o json}. */
@@ -115,11 +116,13 @@ public final class MigrationReport {
     long omitted = outcome.sum(Findings::omittedKeys);
     long targetOnlyKeys = outcome.sum(Findings::targetOnlyCount);
     boolean mayEvict = outcome.any(shard -> shard.mayEvict);
-    isEqual =
-        omitted == 0
-            && blockers.isEmpty()
-            && !outcome.isStillWritten()
-            && (hadKeys || targetOnlyKeys == 0);
+    account.count(CopyOutcome.EQUAL, Math.max(0, outcome.keys() - omitted));
+    account.count(CopyOutcome.LEFT_OUT, omitted);
+    account.count(CopyOutcome.UNKNOWN, blockers.size());
+    // A key that only the target has was deleted at the source after it was copied.
+    account.count(
+        CopyOutcome.CHANGED, (outcome.isStillWritten() ? 1 : 0) + (hadKeys ? 0 : targetOnlyKeys));
+    boolean isEqual = isEqual();
     host.printLine(
         "%s %,d keys compared%s%s%s%s."
             .formatted(

@@ -143,21 +143,31 @@ public final class RedisMigration implements AutoCloseable {
                 "note: all keys will be compared after the writers stop, because " + reason + "."));
   }
 
-  /** Returns whether the target already has keys, and throws if the settings forbid that. */
+  /**
+   * Returns whether the target may have keys that did not come from the source, and throws if the
+   * settings forbid that. Keys that equal the source's are allowed, so that a copy can be repeated.
+   */
   private boolean checkTarget() throws InterruptedException {
+    boolean overwrites = settings.overwrites() || settings.prunes();
     for (ChangeReplicator shard : shards) {
-      CopyTarget target = shard.copy.target;
-      for (int database : shard.copy.scope.databasesBelow(target.databases())) {
-        // The visitor stops the scan as soon as it gets a key, and a stopped scan returns -1. Any
-        // other result thus means that there are no keys.
-        if (shard.copy.scan(target.server(), database, _ -> false) >= 0) {
+      ShardCopy copy = shard.copy;
+      CopyTarget target = copy.target;
+      for (int database : copy.scope.databasesBelow(target.databases())) {
+        ShardCopy.BatchVisitor areAllowed =
+            keys ->
+                !overwrites
+                    && copy.withRetries(() -> copy.source.databases(copy.initialState))
+                        .contains(database)
+                    && copy.findDiffering(database, keys).isEmpty();
+        // A scan that its visitor has stopped returns -1.
+        if (copy.scan(target.server(), database, areAllowed) >= 0) {
           continue;
         }
-        if (settings.overwrites() || settings.prunes()) {
+        if (overwrites) {
           return true;
         }
         throw TransferException.failed(
-            "%s has keys in database %d already."
+            "%s has keys in database %d already, which differ from the source's."
                 .formatted(target.isFlotilla() ? "This cluster" : target.server(), database),
             "--overwrite replaces those that the source has too. --prune also deletes the others.");
       }

@@ -15,6 +15,7 @@ import dev.flotilla.transfer.resp.RespKey;
 import dev.flotilla.transfer.resp.RespTarget;
 import dev.flotilla.transfer.resp.RespWriter;
 import dev.flotilla.transfer.resp.TargetClock;
+import dev.flotilla.transfer.resp.TemporaryKeys;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -399,8 +400,7 @@ public final class ShardCopy implements AutoCloseable {
   }
 
   private RespWriter writer(int database, TargetClock clock) {
-    return new RespWriter(
-        target.server().inDatabase(database), target.maxValueBytes(), target.isFlotilla(), clock);
+    return new RespWriter(target.server().inDatabase(database), target.maxValueBytes(), clock);
   }
 
   /** Scans a database. Returns the number of keys returned, or -1 if the visitor stopped it. */
@@ -419,7 +419,13 @@ public final class ShardCopy implements AutoCloseable {
       List<ByteString> all = RedisReplies.strings(RedisReplies.item(page, 1));
       seen += all.size();
       hasSeenKeyOutsidePrefix |= listsAll && !all.stream().allMatch(scope::includesName);
-      if (!inBatches(all.stream().filter(scope::includesName).toList(), visitor)) {
+      boolean isTarget = server.equals(target.server());
+      List<ByteString> names =
+          all.stream()
+              .filter(
+                  name -> scope.includesName(name) && !(isTarget && TemporaryKeys.includes(name)))
+              .toList();
+      if (!inBatches(names, visitor)) {
         return -1;
       }
       // Kvrocks may use a key as the cursor, so its bytes must stay unchanged.

@@ -41,10 +41,8 @@ public final class AppendOnlyFiles {
 
   private static Stream<Path> findAll(Path directory) {
     return list(directory).stream()
-        .filter(entry ->
-            Files.isDirectory(entry)
-                ? entry.endsWith("appendonlydir") || hasManifest(entry)
-                : isAppendOnly(entry));
+        .filter(
+            entry -> Files.isDirectory(entry) ? isAppendOnlyDirectory(entry) : isAppendOnly(entry));
   }
 
   private static boolean mayBeNewer(Path found, Path rdb) {
@@ -58,6 +56,16 @@ public final class AppendOnlyFiles {
     } catch (IOException e) {
       return true; // a running Redis deletes files when it rewrites them
     }
+  }
+
+  /**
+   * Redis 8.10 writes a BACKUP as append-only files into {@code backupdir}, but never loads them by
+   * itself. If append-only files are off, the backup can leave their usual directory empty.
+   */
+  private static boolean isAppendOnlyDirectory(Path directory) {
+    return directory.endsWith("appendonlydir")
+        ? !Files.isReadable(directory) || !list(directory).isEmpty()
+        : !directory.endsWith("backupdir") && hasManifest(directory);
   }
 
   private static boolean hasManifest(Path directory) {

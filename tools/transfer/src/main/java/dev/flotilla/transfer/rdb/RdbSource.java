@@ -184,9 +184,10 @@ public final class RdbSource implements KeySource {
 
   private void reportModule(String type) {
     if (modules.size() < MAX_REPORTED_MODULES && modules.add(type)) {
-      report.printNotice(
-          "warning: what the module of the type %s keeps beside keys, such as search indexes, is not imported"
-              .formatted(type));
+      report.omit(
+          "what the module of the type %s keeps beside keys, such as search indexes"
+              .formatted(type),
+          "there are no modules here");
     }
   }
 
@@ -204,11 +205,11 @@ public final class RdbSource implements KeySource {
             report.printNotice(
                 "note: the file is from a Redis Cluster, so each master's file is needed");
         case KEY_METADATA ->
-            report.printNotice(
-                "warning: the metadata that modules have attached to keys is not imported");
+            report.omit(
+                "the metadata that modules have attached to keys", "there are no modules here");
         case MEMBER_EXPIRY ->
             report.omit("the expiry times of single members", "here these members do not expire");
-        case SEARCH_INDEX -> report.printNotice("warning: search indexes are not imported");
+        case SEARCH_INDEX -> report.omit("the search indexes", "there is no search here");
       }
     }
   }

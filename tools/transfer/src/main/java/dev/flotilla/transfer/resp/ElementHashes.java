@@ -13,7 +13,7 @@ import java.util.Arrays;
  * A compact set of 64-bit hashes of a Redis collection's elements, stored as a sorted array. All
  * hashes must be added and then sorted before any lookup.
  */
-final class ElementHashes {
+public final class ElementHashes {
   private static final Hasher64 HASHER = Hashing.komihash5_0();
   private static final ByteString HYPERLOGLOG = ByteString.copyFromUtf8("HYLL");
   private static final int PIECE_BYTES = 64 << 10;
@@ -33,7 +33,7 @@ final class ElementHashes {
    * Hashes the properties of an element that a copy preserves, which excludes the timestamps in
    * consumer groups. The {@code position} is its index if its order matters, or otherwise 0.
    */
-  static long hash(KeyType type, Element element, long position) {
+  public static long hash(KeyType type, Element element, long position) {
     HashStream64 hash = HASHER.hashStream().putLong(position);
     switch (element) {
       case Element.Value(ByteString value) ->

@@ -16,6 +16,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Writes keys to the target server of a live migration: translates their changes into Redis
@@ -36,7 +37,6 @@ public final class RespWriter {
 
   private final RedisLink target;
   private final int maxValueBytes;
-  private final boolean isFlotilla;
 
   private final TargetClock clock;
 
@@ -57,16 +57,16 @@ public final class RespWriter {
 
   private int expiringFieldCount;
   private long pipelineBytes;
+  private boolean isInTransaction;
 
   /** The name of the last queued command if more elements can be appended to it, or empty. */
   private String openCommand = "";
 
   private long commandBytes;
 
-  public RespWriter(RedisLink target, int maxValueBytes, boolean isFlotilla, TargetClock clock) {
+  public RespWriter(RedisLink target, int maxValueBytes, TargetClock clock) {
     this.target = target;
     this.maxValueBytes = maxValueBytes;
-    this.isFlotilla = isFlotilla;
     this.clock = clock;
   }
 
@@ -75,14 +75,37 @@ public final class RespWriter {
     return failures;
   }
 
+  /** Queues the writes to one key as a MULTI, which is never split between two pipelines. */
+  void inTransaction(ByteString key, Runnable writes) {
+    if (failures.containsKey(key)) {
+      return;
+    }
+    send(key, "MULTI");
+    isInTransaction = true;
+    writes.run();
+    enqueueFieldExpiry();
+    isInTransaction = false;
+    commands.add(command(failures.containsKey(key) ? "DISCARD" : "EXEC"));
+    keys.add(key);
+    openCommand = "";
+    flushIfLarge(pipelineBytes);
+  }
+
+  /** Deletes a key even if a write to it has failed. */
+  void discard(ByteString key) {
+    commands.add(command("DEL", key));
+    keys.add(key);
+    openCommand = "";
+  }
+
   void setString(ByteString key, ByteString value, long expiresAtMillis) {
     checkSize(key, value);
-    // SET with PXAT costs Flotilla one write instead of two. Redis before 6.2 lacks PXAT.
-    if (expiresAtMillis != 0 && isFlotilla && clock.hasServerTime()) {
+    if (expiresAtMillis == 0) {
+      send(key, "SET", key, value);
+    } else if (clock.hasServerTime()) {
       send(key, "SET", key, value, "PXAT", expiresAtMillis);
     } else {
-      send(key, "SET", key, value);
-      expire(key, expiresAtMillis);
+      send(key, "SET", key, value, "PX", Math.max(1, expiresAtMillis - clock.getAsLong()));
     }
     flushIfLarge(value.size());
   }
@@ -276,18 +299,21 @@ public final class RespWriter {
   }
 
   void flush() {
+    if (isInTransaction) {
+      return;
+    }
     enqueueFieldExpiry();
     List<Reply> replies = target.pipeline(commands);
+    List<ByteString> damaged = new ArrayList<>();
     for (int i = 0; i < replies.size(); i++) {
-      if (replies.get(i) instanceof Reply.Failure failure) {
-        String text = text(failure);
-        if (failure.isError("NOPERM")
-            || failure.isError("READONLY")
-            || failure.isError("MISCONF")) {
-          throw new RefusalException(target + " answered " + text).with(Cause.of(failure));
-        }
-        if (!failure.isError("BUSYGROUP")) {
-          failures.putIfAbsent(keys.get(i), text);
+      if (!(replies.get(i) instanceof Reply.Array results)) {
+        var _ = recordIfFailed(keys.get(i), replies.get(i));
+        continue;
+      }
+      for (Reply result : results.items()) {
+        if (recordIfFailed(keys.get(i), result)) {
+          damaged.add(keys.get(i));
+          break;
         }
       }
     }
@@ -295,5 +321,20 @@ public final class RespWriter {
     keys.clear();
     openCommand = "";
     pipelineBytes = 0;
+    // EXEC does not roll back, and a part of a value could pass for a valid copy.
+    if (!damaged.isEmpty()) {
+      var _ = target.callForEachKey("DEL", damaged);
+    }
+  }
+
+  private boolean recordIfFailed(ByteString key, Reply reply) {
+    if (!(reply instanceof Reply.Failure failure) || failure.isError("BUSYGROUP")) {
+      return false;
+    }
+    if (Stream.of("NOPERM", "READONLY", "MISCONF", "OOM").anyMatch(failure::isError)) {
+      throw new RefusalException(target + " answered " + text(failure)).with(Cause.of(failure));
+    }
+    failures.putIfAbsent(key, text(failure));
+    return true;
   }
 }

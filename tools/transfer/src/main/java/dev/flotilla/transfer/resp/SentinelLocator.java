@@ -52,7 +52,7 @@ public record SentinelLocator(
 
   private Vote query(RedisLink sentinel) {
     Map<String, Reply> master = RedisReplies.fields(sentinel.call("SENTINEL", "MASTER", name));
-    if (sentinel.tryCall("SENTINEL", "CKQUORUM", name).isError("NOQUORUM")) {
+    if (!hasQuorum(sentinel, master)) {
       throw new OutageException(sentinel + " has no quorum", null).with(Cause.NO_QUORUM);
     }
     String host = text(master, "ip");
@@ -64,6 +64,27 @@ public record SentinelLocator(
         login.withHost(host, (int) port),
         number(master, "config-epoch"),
         text(master, "flags").contains("failover_in_progress"));
+  }
+
+  /** Counts as CKQUORUM does if the user may not run it, as in the Sentinel manual's example. */
+  private boolean hasQuorum(RedisLink sentinel, Map<String, Reply> master) {
+    Reply verdict = sentinel.tryCall("SENTINEL", "CKQUORUM", name);
+    if (!(verdict instanceof Reply.Failure) || verdict.isError("NOQUORUM")) {
+      return !(verdict instanceof Reply.Failure);
+    }
+    long quorum = number(master, "quorum");
+    if (quorum == 0
+        || !(sentinel.tryCall("SENTINEL", "SENTINELS", name) instanceof Reply.Array others)) {
+      throw new RefusalException(
+          "the quorum of %s cannot be checked, which needs +sentinel|ckquorum: %s"
+              .formatted(sentinel, RedisReplies.text(verdict)));
+    }
+    long usable =
+        1
+            + others.items().stream()
+                .filter(other -> !text(RedisReplies.fields(other), "flags").contains("_down"))
+                .count();
+    return usable >= quorum && 2 * usable > others.items().size() + 1;
   }
 
   private static String text(Map<String, Reply> fields, String field) {

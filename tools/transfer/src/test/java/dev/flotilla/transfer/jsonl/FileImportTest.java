@@ -3,8 +3,11 @@ package dev.flotilla.transfer.jsonl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.transfer.Copier;
 import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyProgress;
@@ -48,6 +51,7 @@ class FileImportTest {
 
   private Function<KvRequest, KvAnswer> answers = _ -> APPLIED;
   private boolean isDirect = true;
+  private boolean skipsSuperseded;
   private final List<KvRequest> sent = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
 
@@ -78,14 +82,19 @@ class FileImportTest {
       RdbSource.check(input, CopyProgress.silent());
       source = new RdbSource(input, partial, clock, report);
     } else {
-      JsonSource.check(input, CopyProgress.silent());
-      source =
+      RepeatedKeys repeated =
+          partial ? null : JsonSource.check(input, clock, CopyProgress.silent());
+      JsonSource lines =
           new JsonSource(
               input,
               partial,
               clock,
               report,
               (line, text) -> warnings.add("Line " + line + ": " + text));
+      if (repeated != null && skipsSuperseded) {
+        lines.skipSuperseded(repeated);
+      }
+      source = lines;
     }
     Copier.copy(
         source,
@@ -131,10 +140,11 @@ class FileImportTest {
 
   @Test
   @Tag("slow")
-  void aLongStreamIsFoundIncompleteAtItsEnd() throws Exception {
+  void aLongStreamIsCheckedBeforeAnythingIsWritten() throws Exception {
     String part = export(20, 1 << 20).lines().limit(19).collect(Collectors.joining("\n"));
     assertThatThrownBy(() -> written(part)).hasMessageStartingWith("The export is incomplete");
-    assertThat(sent).hasSize(19);
+    assertThat(sent).isEmpty();
+    assertThat(written(export(20, 1 << 20))).isEqualTo(20);
   }
 
   @Test
@@ -184,12 +194,13 @@ class FileImportTest {
           {"key":"a","value":NaN}                     | NaN is not a number that JSON allows
           {"op":"put","key":"a","value":"b"}          | flotilla batch --json
           {"ops":[]}                                  | flotilla batch --json
-          {"key":"a","size":70000}                    | only up to 64 KiB
+          {"key":"a","size":70000}                    | only with --values
           [{"key":"a","value":"b"}]                   | begins a JSON array
           {"key":"a" "value":"b"}                     | (line 2, column 12)
           """)
   void aBadLineIsRefusedWithItsCause(String line, String cause) {
-    assertThatThrownBy(() -> written("\n" + line)).hasMessageContainingAll("Line 2", cause);
+    assertThatThrownBy(() -> written("{\"key\":\"good\",\"value\":\"\"}\n" + line))
+        .hasMessageContainingAll("Line 2", cause);
     assertThat(sent).isEmpty();
   }
 
@@ -249,21 +260,61 @@ class FileImportTest {
   }
 
   @Test
-  void aRefusedKeyWasNotWritten() {
-    KvAnswer refused =
-        KvAnswer.Failed.notApplied(1, 1, KvAnswer.FailureCode.TOO_LARGE, "too large");
-    assertThatThrownBy(() -> importOneKey(refused))
-        .hasMessage("The key of line 1 was not written: too large.");
+  void aKeyAboveTheClustersLimitIsLeftOutWithItsLine() throws Exception {
+    importOneKey(KvAnswer.Failed.notApplied(1, 1, KvAnswer.FailureCode.TOO_LARGE, "too large"));
+    assertThat(warnings).containsExactly("not imported: a of line 1: too large");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{'key':'','value':'v'}",
+        "{'key':'a','value':'v','revision':-1}",
+        "{'key':'a','type':'list','elements':[]}",
+        "{'key':'a','type':'stream','elements':[{'id':'5-0','fields':[{'field':'f','value':''}]}],'last_id':'1-0'}"
+      })
+  void aKeyThatNoClusterTakesIsFoundBeforeAnythingIsWritten(String line) {
+    assertThatThrownBy(() -> written(export(1, 1) + line.replace('\'', '"')))
+        .message()
+        .containsIgnoringCase("line 2");
+    assertThat(sent).isEmpty();
+  }
+
+  @Test
+  void onlyTheLastLineOfAKeyIsWritten() throws Exception {
+    skipsSuperseded = true;
+    assertThat(written(export(3, 1) + export(2, 2))).isEqualTo(3);
+    assertThat(sent)
+        .map(request -> ((KvRequest.Write) request).message().getPut())
+        .map(put -> put.getKey().concat(put.getValue()).toStringUtf8())
+        .containsExactly("cv", "avv", "bvv");
+  }
+
+  @Test
+  void internalKeysStayOutButOtherKeysBelowTheirPrefixDoNot() throws Exception {
+    String line = "{\"key\":\"redis/%s\",\"value\":\"\"}";
+    assertThat(
+            written(
+                line.repeat(6)
+                    .formatted(
+                        "{pubsub}#0",
+                        "clock",
+                        "scripts/generation",
+                        "settings/notify-keyspace-events",
+                        "shards/1",
+                        "host")))
+        .isOne();
+    assertThat(sent).singleElement().asString().contains("redis/host");
   }
 
   /** Only the Redis port could read it as a large string, and that cannot reach the key. */
   @Test
-  void aLargeValueOutsideTheRedisDatabasesIsRefused() {
+  void aLargeValueOutsideTheRedisDatabasesIsRefused() throws Exception {
     KvAnswer refused =
         KvAnswer.Failed.notApplied(1, 1, KvAnswer.FailureCode.TOO_LARGE, "too large");
     answers = request -> request instanceof KvRequest.Write ? refused : APPLIED;
-    assertThatThrownBy(() -> written(export(1, (4 << 20) + 1)))
-        .hasMessageEndingWith("was not written: too large.");
+    assertThat(written(export(1, (4 << 20) + 1))).isZero();
+    assertThat(warnings).singleElement().asString().endsWith("too large");
     assertThat(sent).hasSize(1);
   }
 
@@ -323,7 +374,7 @@ class FileImportTest {
     "aof-preamble, append-only",
     "slot-info, each master's file",
     "keydb-subexpire-key, not imported: the expiry",
-    "search-index, search indexes"
+    "search-index, not imported: the search indexes"
   })
   void dataThatAFileHasBesideItsKeysIsNamed(String field, String message) throws Exception {
     assertThat(written(rdb(aux(field, "1")), false)).isOne();
@@ -339,14 +390,22 @@ class FileImportTest {
   @ValueSource(booleans = {true, false})
   void aKeyThatExistsIsNamedAndCostsItsNeighboursNothing(boolean direct) throws Exception {
     isDirect = direct;
+    CommandResult empty = CommandResult.newBuilder().setStatus(Status.STATUS_OK).build();
+    CommandResult other = empty.toBuilder().setValue(ByteString.copyFromUtf8("other")).build();
     answers =
-        request ->
-            request.toString().contains("queue") ? new KvAnswer.ConditionFailed(1, 1, 7) : APPLIED;
+        request -> {
+          if (!request.isWrite()) {
+            return new KvAnswer.Committed(1, 1, List.of(other, empty));
+          }
+          return request.toString().matches("(?s).*(queue|same).*")
+              ? new KvAnswer.ConditionFailed(1, 1, 7)
+              : APPLIED;
+        };
     String line = "{\"key\":\"redis/2/%s\",\"value\":\"\"}";
 
-    assertThat(written(line.repeat(3).formatted("a", "queue", "b"))).isEqualTo(2);
+    assertThat(written(line.repeat(4).formatted("a", "queue", "same", "b"))).isEqualTo(2);
     assertThat(warnings).containsExactly("exists already: queue in database 2");
-    assertThat(sent).hasSize(direct ? 3 : 4);
+    assertThat(sent).hasSize(direct ? 5 : 6);
   }
 
   private static String hashWith(String... deadlines) {

@@ -52,6 +52,33 @@ final class SentinelLocatorTest {
     }
   }
 
+  /** Returns a Sentinel that refuses CKQUORUM, and gives this reply for its peers. */
+  private static ScriptedRedis restricted(int quorum, String peers) throws IOException {
+    return new ScriptedRedis(command -> {
+      if (command.contains("CKQUORUM")) {
+        return "-NOPERM no permission\r\n";
+      }
+      return command.contains("SENTINELS")
+          ? peers
+          : ScriptedRedis.array("ip", "host", "port", "1", "quorum", "" + quorum);
+    });
+  }
+
+  @Test
+  void aQuorumIsCountedIfItCannotBeAskedForAndNeverAssumed() throws IOException {
+    String up = ScriptedRedis.array("flags", "sentinel");
+    String down = ScriptedRedis.array("flags", "s_down,sentinel");
+    try (ScriptedRedis healthy = restricted(2, "*2\r\n" + up + down);
+        ScriptedRedis alone = restricted(2, "*0\r\n");
+        ScriptedRedis minority = restricted(1, "*2\r\n" + down + down);
+        ScriptedRedis silent = restricted(1, "-NOPERM no permission\r\n")) {
+      assertThat(locate(healthy)).isEqualTo("host");
+      assertThatThrownBy(() -> locate(alone)).hasMessageContaining("no quorum");
+      assertThatThrownBy(() -> locate(minority)).hasMessageContaining("no quorum");
+      assertThatThrownBy(() -> locate(silent)).hasMessageContaining("cannot be checked");
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {

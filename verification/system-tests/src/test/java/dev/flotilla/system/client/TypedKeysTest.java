@@ -241,7 +241,7 @@ final class TypedKeysTest {
     run(ExitCode.DONE, "expire", "shop/cli", "1h");
     assertThat(run(ExitCode.DONE, "ttl", "shop/cli").out()).matches("3[56]\\d{5}ms\\s+");
     List<String> scanned =
-        run(ExitCode.DONE, "scan", "shop/cli", "--values", "-o", "json").outLines();
+        run(ExitCode.FAILED, "scan", "shop/cli", "--values", "-o", "json").outLines();
     assertThat(load(ExitCode.FAILED, scanned).err()).contains("a hash needs elements");
     run(ExitCode.DONE, "delete", "--prefix", "shop/cli");
     run(ExitCode.NOT_FOUND, "get", "shop/cli");
@@ -315,7 +315,7 @@ final class TypedKeysTest {
                 line("shop/last/b", "'type':'set'," + numbers(1_500)),
                 line("shop/last/c", HASH + ",'expires_at_millis':0")));
 
-    assertThat(run.out()).startsWith("4 keys written, 1 expired");
+    assertThat(run.out()).startsWith("2 keys written, 1 expired");
     assertThat(ann.scan("shop/last/").map(StoredKey::type)).containsExactly("string", "set");
   }
 

@@ -1,4 +1,4 @@
-package dev.flotilla.launcher.offline;
+package dev.flotilla.transfer.cluster;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -11,25 +11,32 @@ import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.StoredPart;
 import dev.flotilla.proto.kv.v1.ValueType;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 
 /**
  * Serves reads of a Redis collection from local data, with the responses that a running group would
  * give. The group id and Raft term of each response are 0.
  */
-final class LocalReads {
+public final class LocalReads {
   private LocalReads() {}
 
   /** Returns the read in a request, which must be a transaction with one operation. */
-  static Command operationOf(KvRequest request) {
+  public static Command operationOf(KvRequest request) {
     return ((KvRequest.Txn) request).ops().getFirst();
+  }
+
+  /** Returns a stand-in for a cluster that has one key with this value. */
+  public static Function<KvRequest, KvAnswer> of(
+      ValueType type, ByteString root, LongFunction<ByteString> parts) {
+    return request -> response(operationOf(request).getRead(), type, root, parts);
   }
 
   /**
    * Builds the response to a read. Enforces the cluster's response size limit, so that the reader
    * requests fewer parts at a time if they are large.
    */
-  static KvAnswer response(
+  private static KvAnswer response(
       Read read, ValueType type, ByteString root, LongFunction<ByteString> parts) {
     CommandResult.Builder result =
         CommandResult.newBuilder().setStatus(Status.STATUS_OK).setType(type).setValue(root);
@@ -46,7 +53,7 @@ final class LocalReads {
     return new KvAnswer.Committed(0, 0, List.of(result.build()));
   }
 
-  static KvAnswer response(Status status) {
+  public static KvAnswer response(Status status) {
     return new KvAnswer.Committed(
         0, 0, List.of(CommandResult.newBuilder().setStatus(status).build()));
   }
