@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * Executes one {@link JobBatch} with optimistic concurrency control. Each attempt reads the keys,
  * runs the jobs and commits, and failed attempts are retried until the deadline. A run that needs
  * an unread record is discarded, and repeated after another round of reads. A job that exceeds the
- * limits of one transaction becomes a {@link LargeJob}; all others are called ordinary.
+ * limits of one transaction, or a MULTI or script that lists keys, becomes a {@link LargeJob}; all
+ * others are called ordinary.
  */
 public final class BatchProcessor {
   /** The number of read rounds after which complete jobs stop waiting for the rest. */
@@ -293,6 +294,9 @@ public final class BatchProcessor {
       attempt();
     } else if (workspace.isTooLarge() && size() > 1) {
       attemptFirstJobs(Math.max(1, run.jobsRun - 1));
+    } else if (!workspace.unlockedRanges.isEmpty()) {
+      LockedRanges.add(batch.jobs().getFirst(), workspace.unlockedRanges, /* widens= */ false);
+      runAsLargeJob();
     } else if (workspace.isTooLarge() && (!workspace.isDiscarded() || ++oversizedRuns > 1)) {
       runAsLargeJob();
     } else if (workspace.isDiscarded()) {

@@ -2,6 +2,7 @@ package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.proto.kv.v1.KeyPattern;
 import dev.flotilla.redis.job.ExecutionTier;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobSource;
@@ -69,6 +70,9 @@ final class BatchWorkspace {
   // The lookups of existing and of absent keys, as Redis's INFO counts them.
   int keyspaceHits;
   int keyspaceMisses;
+
+  /** The keys that the running job has tried to list without a range lock on them. */
+  final Set<KeyPattern> unlockedRanges = new LinkedHashSet<>(0);
 
   private final @Nullable BatchReader reader;
 
@@ -173,7 +177,10 @@ final class BatchWorkspace {
 
   /** Returns whether the jobs together exceed the limits of one commit. */
   boolean isTooLarge() {
-    return needsLargeJob || writes.hasOverflowed() || usedKeys > TxnLimits.MAX_OPS;
+    return needsLargeJob
+        || (lockingReader == null && !unlockedRanges.isEmpty())
+        || writes.hasOverflowed()
+        || usedKeys > TxnLimits.MAX_OPS;
   }
 
   void beginJob(Job next) {
@@ -223,6 +230,17 @@ final class BatchWorkspace {
   /** Discards this run, because the running job needs a page, a key listing or the clock. */
   void recordMiss() {
     missedPage = true;
+    completeJobs = isDiscarded() ? completeJobs : job - 1;
+  }
+
+  /**
+   * Discards this run, because the running job needs a range lock. After another miss the job acts
+   * on guessed data, so what it lists then is not locked.
+   */
+  void recordUnlockedListing(KeyPattern keys) {
+    if (!isDiscarded() || !unlockedRanges.isEmpty()) {
+      unlockedRanges.add(keys);
+    }
     completeJobs = isDiscarded() ? completeJobs : job - 1;
   }
 

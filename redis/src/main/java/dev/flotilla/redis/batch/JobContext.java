@@ -387,7 +387,7 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   @Override
   public DatabaseKeys keyspace(int database) {
-    return new ListedKeys(access, workspace, database);
+    return new ListedKeys(job, access, workspace, database);
   }
 
   @Override

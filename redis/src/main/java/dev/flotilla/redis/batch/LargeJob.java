@@ -30,11 +30,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes a {@link Job} that is too big for an optimistic transaction, using two-phase locking
- * instead ({@link LargeAttempt}). Each round locks and reads the keys and pages known to be needed
- * and then runs the job, until a run finds none missing. Once started, the job continues even if
- * its client disconnects, because the job of a client that always times out first could otherwise
- * never complete.
+ * Executes a {@link Job} that is too big for an optimistic transaction or lists keys, using
+ * two-phase locking instead ({@link LargeAttempt}). Each round locks and reads the keys and pages
+ * known to be needed and then runs the job, until a run finds none missing. Once started, the job
+ * continues even if its client disconnects, because the job of a client that always times out first
+ * could otherwise never complete.
  */
 public final class LargeJob {
   /**
@@ -53,6 +53,15 @@ public final class LargeJob {
    * an overloaded balancer finishes.
    */
   private static final int FIRST_LEASE_MILLIS = 5_000;
+
+  /** A job with a range lock has less, so that a dead balancer delays others by at most 5 s. */
+  private static final int FIRST_LEASE_WITH_RANGES_MILLIS = 3_000;
+
+  /** The restarts for further listings after which the range lock is widened. */
+  private static final int MAX_EXACT_RESTARTS = 2;
+
+  /** A job that has read no more than this commits soon enough to store its scripts. */
+  private static final long MAX_BYTES_TO_STORE_SCRIPTS = 1 << 20;
 
   private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final Logger LOG = LoggerFactory.getLogger(LargeJob.class);
@@ -74,6 +83,7 @@ public final class LargeJob {
   private boolean publishes;
 
   private int aborts;
+  private int restarts;
 
   public LargeJob(BatchContext context, JobBatch batch) {
     this.context = context;
@@ -82,9 +92,6 @@ public final class LargeJob {
     this.startMillis = context.wallMillis();
     this.startNanos = context.nanoTime();
     job.tier = ExecutionTier.LONG_WORKER;
-    // Do not store the job's scripts for EVALSHA. Storing one writes a list of scripts that all
-    // clients share, which would stay locked until this long job ends.
-    job.skipsScriptStorage |= job.runsScript;
   }
 
   /** Runs the job, and returns a future that completes when the job has its result. */
@@ -135,7 +142,8 @@ public final class LargeJob {
             context.largeJobOptions.recordsPerLogEntry(),
             Slots.of(publishes || job.keys.isEmpty() ? MessageLog.HEAD : job.keys.getFirst()),
             startMillis,
-            (FIRST_LEASE_MILLIS << aborts)
+            ((job.lockedRanges.isEmpty() ? FIRST_LEASE_MILLIS : FIRST_LEASE_WITH_RANGES_MILLIS)
+                    << aborts)
                 + (int)
                     TimeUnit.NANOSECONDS.toMillis(
                         ClusterTimeouts.latencyAllowanceNanos(context.router)));
@@ -165,8 +173,12 @@ public final class LargeJob {
     }
 
     private CompletableFuture<?> execute(LockingReader reader) {
-      return attempt
-          .begin()
+      if (!job.keys.isEmpty()) {
+        var _ = attempt.begin(); // The first key lock waits for it.
+      }
+      return (job.lockedRanges.isEmpty()
+              ? attempt.begin()
+              : attempt.lockRanges(job.lockedRanges, aborts))
           .thenCompose(_ -> LoopFutures.repeat(context.environment.loop(), () -> round(reader)))
           .thenCompose(_ -> commit(reader));
     }
@@ -186,6 +198,12 @@ public final class LargeJob {
           .thenCompose(_ -> {
             enterPhase(LatencyPhase.COMPUTING);
             fullQuotas = context.fullQuotas.mergeWith(fullQuotas);
+            // Storing a script for EVALSHA writes a list of scripts that all clients share, which
+            // would stay locked until a long job ends.
+            job.skipsScriptStorage |=
+                job.runsScript
+                    && (job.lockedRanges.isEmpty()
+                        || reader.heapBytes() > MAX_BYTES_TO_STORE_SCRIPTS);
             boolean waitsForPages = job.isMultiOrScript() && rounds >= ROUNDS_BEFORE_WAITING;
             boolean waitsForKeys = waitsForPages && unproductiveRounds >= 2 * ROUNDS_BEFORE_WAITING;
             BatchWorkspace workspace =
@@ -217,6 +235,10 @@ public final class LargeJob {
       // A page that changed between reads means that the key was no longer locked.
       if (run.sawStalePage) {
         throw AttemptFailure.locksLost();
+      }
+      if (!run.workspace.unlockedRanges.isEmpty()) {
+        LockedRanges.add(job, run.workspace.unlockedRanges, ++restarts > MAX_EXACT_RESTARTS);
+        throw new AttemptFailure(AttemptFailure.Kind.RESTARTED, "it lists further keys");
       }
       if (!run.workspace.isDiscarded()) {
         LargeCommit writes = new LargeCommit(attempt, run);
@@ -265,7 +287,15 @@ public final class LargeJob {
   /** Sets the error reply for the case that no attempt follows, and returns whether to retry. */
   private boolean onAttemptFailure(AttemptFailure attemptFailure) {
     Reply error = EngineErrors.of(attemptFailure.failed());
-    job.setReply(error, CommandOutcome.ofUnexecuted(error));
+    boolean isDown =
+        !job.lockedRanges.isEmpty()
+            && EngineErrors.isGroupDown(attemptFailure.failed())
+            && !attemptFailure.failed().isDiskFull();
+    job.setReply(error, isDown ? CommandOutcome.GROUP_DOWN : CommandOutcome.ofUnexecuted(error));
+    if (attemptFailure.failed().isDiskFull() && job.runsScript && !job.skipsScriptStorage) {
+      job.skipsScriptStorage = true;
+      return true;
+    }
     ByteString quota = FullQuotas.rejectingQuota(attemptFailure.failed());
     if (quota != null && fullQuotas.get(quota) != QuotaState.OVERFULL) {
       fullQuotas = context.fullQuotas.recordRejection(quota, fullQuotas);
@@ -274,6 +304,7 @@ public final class LargeJob {
     return switch (attemptFailure.kind()) {
       // An older transaction holds a lock (wait-die).
       case YIELDED -> ageNanos() < LargeAttempt.MAX_LOCK_WAIT_NANOS;
+      case RESTARTED -> true;
       case ABORTED -> aborts++ < MAX_ABORTS;
       case TIMED_OUT, REFUSED -> false;
     };

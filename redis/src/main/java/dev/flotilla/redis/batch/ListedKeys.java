@@ -2,6 +2,7 @@ package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.range.KeyPatterns;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.listing.DatabaseListing.Query;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lists and counts the keys of one Redis database for a running {@link Job}, with its batch's
  * uncommitted writes applied on top. A missing listing is requested, and the run is discarded.
+ *
+ * <p>A MULTI or script lists only under the range lock of its {@link LargeJob}. A single command's
+ * listing takes a lock of its own, if it must be one instant.
  */
 final class ListedKeys implements DatabaseKeys {
   private static final ByteString MATCH_ALL = ByteString.copyFromUtf8("*");
@@ -33,13 +37,20 @@ final class ListedKeys implements DatabaseKeys {
   /** The pages of a SCAN for which a script restarts. It waits for the later ones on a thread. */
   private static final int MAX_RESTARTED_PAGES = 3;
 
+  private final Job job;
+  private final boolean needsJobLock;
+  private final boolean mayTakeLock;
   private final JobAccess access;
 
   private final BatchWorkspace workspace;
 
   private final int database;
 
-  ListedKeys(JobAccess access, BatchWorkspace workspace, int database) {
+  ListedKeys(Job job, JobAccess access, BatchWorkspace workspace, int database) {
+    boolean hasRangeLocks = workspace.context.listing.hasRangeLocks();
+    this.job = job;
+    this.needsJobLock = hasRangeLocks && job.isMultiOrScript();
+    this.mayTakeLock = hasRangeLocks && !job.isMultiOrScript();
     this.access = access;
     this.workspace = workspace;
     this.database = database;
@@ -57,7 +68,8 @@ final class ListedKeys implements DatabaseKeys {
             limit,
             /* countOnly= */ false,
             null,
-            maxBytes());
+            maxBytes(),
+            /* takesLock= */ false);
     DatabaseListing.Result listed = fetchListing(query, /* write= */ false);
     return new Page(listed.cursor(), names(query, listed));
   }
@@ -71,6 +83,16 @@ final class ListedKeys implements DatabaseKeys {
   /** Returns the first keys with the prefix in byte order, starting at {@code from}. */
   @Override
   public List<ByteString> first(ByteString prefix, ByteString from, int limit) {
+    return first(prefix, from, limit, /* takesLock= */ false);
+  }
+
+  @Override
+  public @Nullable ByteString any() {
+    List<ByteString> found = first(ByteString.EMPTY, ByteString.EMPTY, 1, mayTakeLock);
+    return found.isEmpty() ? null : found.getFirst();
+  }
+
+  private List<ByteString> first(ByteString prefix, ByteString from, int limit, boolean takesLock) {
     ByteString base = RedisKeys.prefix(database);
     KeyInterval rest =
         KeyInterval.ofPrefix(base.concat(prefix))
@@ -88,9 +110,10 @@ final class ListedKeys implements DatabaseKeys {
               pageSize,
               /* countOnly= */ false,
               rest,
-              maxBytes());
+              maxBytes(),
+              takesLock);
       DatabaseListing.Result listed = fetchListing(query, /* write= */ false);
-      if (workspace.reads.listing(query) == null) {
+      if (lacksLock(query) || workspace.reads.listing(query) == null) {
         throw NotReadYet.INSTANCE;
       }
       found.addAll(names(query, listed));
@@ -128,7 +151,8 @@ final class ListedKeys implements DatabaseKeys {
         Long.MAX_VALUE,
         countOnly,
         null,
-        maxBytes());
+        maxBytes(),
+        mayTakeLock);
   }
 
   /** Returns the size limit of a listing. A large job is bounded only by its memory limit. */
@@ -140,8 +164,18 @@ final class ListedKeys implements DatabaseKeys {
     return new DatabaseView(workspace, RedisKeys.prefix(database), access);
   }
 
+  private boolean lacksLock(Query query) {
+    return needsJobLock
+        && (workspace.lockingReader == null
+            || !KeyPatterns.covers(job.lockedRanges, query.lockedKeys()));
+  }
+
   private DatabaseListing.Result fetchListing(Query query, boolean write) {
     access.checkAccess(query.range(), write);
+    if (lacksLock(query)) {
+      workspace.recordUnlockedListing(query.lockedKeys());
+      return new DatabaseListing.Result(query.range());
+    }
     if (query.cursor() != 0
         && ++access.continuedScans >= MAX_RESTARTED_PAGES
         && workspace.reads.listing(query) == null) {

@@ -81,7 +81,7 @@ public final class RedisEngine {
     this.inputLimits = InputLimits.forJobMemory(environment.memory().plan().commandBytes());
     this.events = events;
     TaskLoop tasks = new TaskLoop(environment.loop(), environment.router());
-    listing = new DatabaseListing(router, environment.router(), environment.loop());
+    listing = new DatabaseListing(router, environment);
     blockedClients = new Waiters(environment.watches(), tasks, RedisKeys.ALL_DATABASES);
     broker =
         new Broker(

@@ -2,6 +2,7 @@ package dev.flotilla.redis.job;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.PhaseTimer;
+import dev.flotilla.proto.kv.v1.KeyPattern;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.memory.JobMemory;
@@ -69,6 +70,9 @@ public final class Job {
 
   /** The memory of this job while it runs as a large job, and otherwise null. */
   public @Nullable JobMemory largeMemory;
+
+  /** The keys that a MULTI or script is known to list, which it locks as a large job. */
+  public List<KeyPattern> lockedRanges = List.of();
 
   /** The result of the latest run. */
   public JobResult result;

@@ -20,11 +20,7 @@ import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.DatabaseKeys;
 import java.util.List;
 
-/**
- * Registers and implements the Redis commands that list, count or flush the keys of a database. A
- * listing is not a snapshot: it may miss a key that another client creates concurrently, even
- * inside a MULTI or a script.
- */
+/** Registers and implements the Redis commands that list, count or flush the keys of a database. */
 public final class ListingCommands {
   /**
    * The minimum COUNT of SCAN. The key at which each numeric cursor resumes is stored in the
@@ -57,10 +53,7 @@ public final class ListingCommands {
         .runs(ListingCommands::keys);
     api.define("RANDOMKEY", "Returns a random key of the database.")
         .traits(READONLY, BARRIER)
-        .runs((context, _) ->
-            Reply.bulk(
-                new RandomKey(context.keyspace(context.database())::first, context.random())
-                    .pick()));
+        .runs(ListingCommands::randomKey);
     api.group(CommandGroup.SERVER);
     api.define("DBSIZE", "Counts the keys of the database.")
         .traits(READONLY, FAST, BARRIER)
@@ -103,13 +96,21 @@ public final class ListingCommands {
         context.keyspace(context.database()).matching(Arguments.pattern(arguments.get(1))));
   }
 
+  /** A key that was found did exist, but the search can miss one that is being renamed. */
+  private static Reply randomKey(CommandContext context, List<ByteString> arguments) {
+    DatabaseKeys keys = context.keyspace(context.database());
+    ByteString picked = new RandomKey(keys::first, context.random()).pick();
+    return Reply.bulk(picked != null ? picked : keys.any());
+  }
+
   private static Reply dbsize(CommandContext context, List<ByteString> arguments) {
     return Reply.integer(context.keyspace(context.database()).count());
   }
 
   /**
-   * Implements FLUSHDB and FLUSHALL inside a MULTI or a script. Elsewhere the connection's handler
-   * runs the registered {@code SessionAction} instead, which deletes any number of keys.
+   * Implements FLUSHDB and FLUSHALL inside a MULTI or a script. Elsewhere, and for a MULTI with
+   * nothing else, the connection's handler runs the registered {@code SessionAction} instead, which
+   * deletes any number of keys.
    */
   private static Reply flush(boolean all, CommandContext context, List<ByteString> arguments) {
     context.checkMassDeletionAllowed(all ? "flushall" : "flushdb");

@@ -41,6 +41,7 @@ public final class LaneScheduler {
   private final Committer committer;
 
   private final LargeJobQueue largeJobs;
+  private final ListingJobs listingJobs;
 
   private final RecentKeys sharedKeys = new RecentKeys(/* maxGapMillis= */ 250);
   private final List<LaneBatch> started = new ArrayList<>();
@@ -54,6 +55,7 @@ public final class LaneScheduler {
     this.lanes = new Lanes(context, keysInUse, this::startSoon);
     this.committer = new Committer(context);
     this.largeJobs = new LargeJobQueue(context);
+    this.listingJobs = new ListingJobs(context, largeJobs::add);
     context.recordCache.onSilence(() -> List.copyOf(started).forEach(LaneBatch::onSilence));
   }
 
@@ -187,8 +189,16 @@ public final class LaneScheduler {
         context,
         committer,
         batch,
-        () -> largeJobs.add(batch),
+        () -> runAsLargeJob(batch),
         subBatch -> start((LaneBatch) subBatch));
+  }
+
+  private void runAsLargeJob(LaneBatch batch) {
+    if (batch.jobs().getFirst().lockedRanges.isEmpty()) {
+      largeJobs.add(batch);
+    } else {
+      listingJobs.add(batch);
+    }
   }
 
   /** Checks all running batches for stalls, on a single timer, because few of them stall. */

@@ -16,6 +16,8 @@ public final class AttemptFailure extends RuntimeException {
     YIELDED,
     /** The lease expired, or a key changed before it was locked. Retry a few times. */
     ABORTED,
+    /** The job needs a range lock on more keys. Retry, which happens only a few times. */
+    RESTARTED,
     /** A Raft group has accepted no step for too long. Do not retry. */
     TIMED_OUT,
     /** A Raft group rejected a step, or the attempt gave up. Do not retry. */

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.large;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.coordinator.RangeLock;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.StepRequest;
 import dev.flotilla.common.operation.TxnLimits;
@@ -12,6 +13,7 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Commit;
 import dev.flotilla.proto.kv.v1.Forget;
 import dev.flotilla.proto.kv.v1.Keep;
+import dev.flotilla.proto.kv.v1.KeyPattern;
 import dev.flotilla.proto.kv.v1.LargeStep;
 import dev.flotilla.proto.kv.v1.Part;
 import dev.flotilla.proto.kv.v1.PartEdit;
@@ -21,7 +23,9 @@ import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Snapshot;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.StoredPart;
+import dev.flotilla.redis.listing.RangeLocks;
 import dev.flotilla.redis.runtime.EngineEnvironment;
+import dev.flotilla.redis.runtime.LoopFutures;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,9 +43,9 @@ import org.jspecify.annotations.Nullable;
  * intents, headers and steps. The header in the primary slot ("anchor") holds the commit decision
  * and a lease, which the coordinator must keep renewing to retain its locks.
  *
- * <p>Call {@link #begin} first and {@link #release} last, and call each method only after the
- * previous one has completed. The futures complete on the engine loop, and fail with {@link
- * AttemptFailure}.
+ * <p>Call {@link #lockRanges} first if at all, and {@link #release} last. Call each method only
+ * after the previous one has completed. The futures complete on the engine loop, and fail with
+ * {@link AttemptFailure}.
  */
 public final class LargeAttempt {
 
@@ -74,6 +78,11 @@ public final class LargeAttempt {
 
   /** The header number, or 0 if unknown, for each slot in which this attempt may have one. */
   private final Map<Integer, Long> headers = new TreeMap<>();
+
+  private @Nullable CompletableFuture<?> begun;
+
+  /** Null unless the attempt holds a range lock. */
+  private @Nullable RangeLock ranges;
 
   private @Nullable AttemptFailure lockFailure;
   private long progressNanos;
@@ -116,12 +125,54 @@ public final class LargeAttempt {
   }
 
   public CompletableFuture<?> begin() {
-    headers.put(primarySlot(), 0L);
-    return sendLeaseStep(LargeStep.Kind.KIND_BEGIN).thenRun(this::renewLater);
+    if (begun == null) {
+      headers.put(primarySlot(), 0L);
+      begun = sendLeaseStep(LargeStep.Kind.KIND_BEGIN).thenRun(this::renewLater);
+    }
+    return begun;
   }
 
-  /** Renews the lease, which succeeds only if the attempt has never lost any of its locks. */
+  /**
+   * Locks the keys that the transaction lists. An attempt has no key lock yet while it waits here,
+   * so that it cannot deadlock.
+   *
+   * @param losses how many earlier attempts have lost their locks
+   */
+  public CompletableFuture<?> lockRanges(List<KeyPattern> patterns, int losses) {
+    RangeLock lock =
+        RangeLock.forTransaction(router, environment.router(), patterns, startMillis, losses, id);
+    return RangeLocks.acquire(lock, router, environment)
+        .thenAccept(failure -> {
+          if (failure.isPresent()) {
+            throw new AttemptFailure(AttemptFailure.Kind.TIMED_OUT, failure.get());
+          }
+          ranges = lock;
+        });
+  }
+
+  /** Fails unless the attempt has never lost any of its locks, and releases its range lock. */
   public CompletableFuture<?> confirm() {
+    return CompletableFuture.allOf(
+        confirmRanges(/* keepsLock= */ false),
+        begun == null ? CompletableFuture.allOf() : begun.thenCompose(_ -> renew()));
+  }
+
+  /** Fails unless the range lock, if there is one, has lasted until now. */
+  private CompletableFuture<?> confirmRanges(boolean keepsLock) {
+    RangeLock lock = ranges;
+    if (lock == null) {
+      return CompletableFuture.allOf();
+    }
+    ranges = keepsLock ? lock : null;
+    return LoopFutures.toLoop(keepsLock ? lock.prepare() : lock.release(), environment.loop())
+        .thenAccept(wasHeld -> {
+          if (!wasHeld) {
+            throw AttemptFailure.locksLost();
+          }
+        });
+  }
+
+  private CompletableFuture<?> renew() {
     return sendLeaseStep(LargeStep.Kind.KIND_RENEW);
   }
 
@@ -144,7 +195,7 @@ public final class LargeAttempt {
                     "its transaction made no progress for five minutes");
           } else if (!isEnding) {
             var _ =
-                confirm()
+                renew()
                     .whenComplete((_, failure) -> {
                       if (failure == null) {
                         renewLater();
@@ -189,6 +240,9 @@ public final class LargeAttempt {
   private void requireLocks() {
     if (lockFailure != null) {
       throw lockFailure;
+    }
+    if (ranges != null && ranges.isLost()) {
+      throw AttemptFailure.locksLost();
     }
   }
 
@@ -244,6 +298,10 @@ public final class LargeAttempt {
   }
 
   public CompletableFuture<?> lock(List<ByteString> keys) {
+    return keys.isEmpty() ? CompletableFuture.allOf() : begin().thenCompose(_ -> sendLocks(keys));
+  }
+
+  private CompletableFuture<?> sendLocks(List<ByteString> keys) {
     progressNanos = environment.nanoTime();
     return new ProgressSteps<ByteString>() {
       @Override
@@ -377,8 +435,17 @@ public final class LargeAttempt {
     }.send(writes);
   }
 
-  /** Commits in the primary slot, with additional writes there that need no lock. */
+  /**
+   * Commits in the primary slot, with additional writes there that need no lock. Without those, the
+   * prepared intents protect everything, so the range lock ends first.
+   */
   public CompletableFuture<?> commit(List<Command> ops) {
+    return begin()
+        .thenCompose(_ -> confirmRanges(/* keepsLock= */ !ops.isEmpty()))
+        .thenCompose(_ -> sendCommit(ops));
+  }
+
+  private CompletableFuture<?> sendCommit(List<Command> ops) {
     Commit.Builder commit =
         Commit.newBuilder()
             .setAttempt(id)
@@ -430,6 +497,9 @@ public final class LargeAttempt {
     lockFailure = AttemptFailure.locksLost();
     if (mayHaveCommitted && !hasCommitted) {
       return CompletableFuture.completedFuture(false);
+    }
+    if (ranges != null) {
+      var _ = ranges.release();
     }
     return resolve()
         .thenApply(_ -> {

@@ -9,13 +9,17 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.scan.EpochRound;
 import dev.flotilla.client.routing.scan.MergingScan;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.range.KeyPatterns;
 import dev.flotilla.proto.kv.v1.CountKeyspace;
 import dev.flotilla.proto.kv.v1.DatabaseCount;
+import dev.flotilla.proto.kv.v1.KeyPattern;
 import dev.flotilla.proto.kv.v1.KeyspaceCount;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
+import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.syntax.Glob;
@@ -32,7 +36,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists, counts and deletes the keys of a Redis database across all Raft groups, for commands such
- * as SCAN, KEYS, DBSIZE and FLUSHDB. Listings proceed page by page, and are not atomic.
+ * as SCAN, KEYS, DBSIZE and FLUSHDB. A listing proceeds page by page, so it is one instant only
+ * under a range lock.
  */
 public final class DatabaseListing {
   private static final int KEYS_PER_PAGE = 1000;
@@ -65,6 +70,7 @@ public final class DatabaseListing {
    * @param within the range of stored keys to examine, in which case no cursor is stored, or null
    *     for all keys
    * @param maxBytes the memory usage at which the listing fails as too large
+   * @param takesLock whether the listing takes a range lock of its own
    */
   public record Query(
       String user,
@@ -75,7 +81,29 @@ public final class DatabaseListing {
       long limit,
       boolean countOnly,
       @Nullable KeyInterval within,
-      long maxBytes) {
+      long maxBytes,
+      boolean takesLock) {
+
+    /** Returns the keys that a range lock must cover, whatever the cursor or the type. */
+    public KeyPattern lockedKeys() {
+      Glob glob = Glob.of(pattern);
+      return KeyPatterns.of(prefix.concat(glob.literalPrefix()), glob.literalInfix());
+    }
+
+    /** Returns the query to run under its lock, which is the same for all users. */
+    Query underLock() {
+      return new Query(
+          "",
+          prefix,
+          pattern,
+          type,
+          cursor,
+          limit,
+          countOnly,
+          within,
+          maxBytes,
+          /* takesLock= */ false);
+    }
 
     /** Returns the range of stored keys that begin with the pattern's literal prefix. */
     public KeyInterval range() {
@@ -85,7 +113,7 @@ public final class DatabaseListing {
     }
 
     /** Returns whether the query asks for a whole database's size, which the counters provide. */
-    private boolean isDatabaseSize() {
+    boolean isDatabaseSize() {
       return countOnly
           && pattern.equals(MATCH_ALL)
           && type == null
@@ -119,6 +147,13 @@ public final class DatabaseListing {
 
     public Result(KeyInterval covered) {
       this.covered = covered;
+    }
+
+    static Result of(Query query, Failed failed) {
+      Result result = new Result(query.range());
+      result.failure = failed.code().retryable() ? failed : null;
+      result.error = (Reply.Failure) EngineErrors.of(failed);
+      return result;
     }
 
     /** Returns the matching keys, with their database prefix. */
@@ -176,16 +211,23 @@ public final class DatabaseListing {
   private final MergingScan scan;
 
   private final ScanCursors cursors;
+  private final LockedListings locked;
 
   private final Executor loop;
 
-  public DatabaseListing(KvService router, RouterEnvironment environment, Executor loop) {
+  public DatabaseListing(KvService router, EngineEnvironment engine) {
     this.router = router;
-    this.environment = environment;
+    this.environment = engine.router();
     this.scan = new MergingScan(router, environment.ticker(), environment.timer());
 
     this.cursors = new ScanCursors(router, environment);
-    this.loop = loop;
+    this.loop = engine.loop();
+    this.locked = new LockedListings(router, engine, this::list);
+  }
+
+  /** Returns whether the cluster's level permits range locks. Thread-safe. */
+  public boolean hasRangeLocks() {
+    return router.layout().level() >= Levels.V0_8;
   }
 
   /**
@@ -193,6 +235,9 @@ public final class DatabaseListing {
    * of the result so far, and returns false to abandon the listing.
    */
   public CompletableFuture<Result> list(Query query, LongPredicate reserveMemory) {
+    if (query.takesLock) {
+      return locked.list(query.underLock(), reserveMemory);
+    }
     Lister lister = new Lister(query, reserveMemory);
     if (query.isDatabaseSize()) {
       lister.readCounters();

@@ -14,10 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * An internal key that tells all balancers that a flush waits for key locks. A flush does not queue
- * behind a long transaction, because its own lock would block the database for as long. Overlapping
- * transactions would therefore starve it, unless the balancers pause between them. The key is only
- * a hint, so failures to read or write it are ignored.
+ * An internal key that tells all balancers that a flush or a range lock waits for key locks. A
+ * flush does not queue behind a long transaction, because its own lock would block the database for
+ * as long. Overlapping transactions would therefore starve it, unless the balancers pause between
+ * them. The key is only a hint, so failures to read or write it are ignored.
  */
 public final class WaitingFlush {
   /** A flush outwaits shorter transactions without any help. */

@@ -5,6 +5,7 @@ import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobResult;
@@ -95,7 +96,7 @@ final class CommandDispatcher {
     try {
       switch (spec.sessionHandling()) {
         case BEGIN_MULTI -> queue.complete(command, multi.begin(database));
-        case EXEC -> exec(command, multi.exec());
+        case EXEC -> exec(command, multi.isOnlyAFlush(), multi.exec());
         case DISCARD -> queue.complete(command, multi.discard());
         case UNWATCH -> queue.complete(command, multi.unwatch());
         case WATCH -> watch(command, invocation(command, spec));
@@ -103,8 +104,8 @@ final class CommandDispatcher {
           database = Arguments.database(command.arguments.get(1));
           queue.complete(command, Reply.OK);
         }
-        case FLUSH_DATABASE -> flush(command, spec, /* allDatabases= */ false);
-        case FLUSH_ALL_DATABASES -> flush(command, spec, /* allDatabases= */ true);
+        case FLUSH_DATABASE, FLUSH_ALL_DATABASES ->
+            completeAsync(command, flush(spec, command.arguments));
         default -> run(command, invocation(command, spec), mayBypassLanes);
       }
     } catch (CommandError e) {
@@ -208,10 +209,11 @@ final class CommandDispatcher {
         reply -> queue.complete(command, reply, CommandOutcome.ANSWERED.unlessTransient(reply)));
   }
 
-  private void flush(PendingCommand command, CommandSpec spec, boolean allDatabases) {
+  private CompletableFuture<Reply> flush(CommandSpec spec, List<ByteString> arguments) {
     checkMassDeletion(spec);
+    boolean allDatabases = spec.sessionHandling() == SessionAction.FLUSH_ALL_DATABASES;
     List<KeyInterval> ranges = new ArrayList<>();
-    for (int number : Arguments.flushedDatabases(allDatabases, command.arguments, database)) {
+    for (int number : Arguments.flushedDatabases(allDatabases, arguments, database)) {
       KeyInterval range = KeyInterval.ofPrefix(RedisKeys.prefix(number));
       if (!permissions.get().mayWrite(range)) {
         connection.onDenied(range.start(), /* write= */ true);
@@ -220,14 +222,11 @@ final class CommandDispatcher {
       ranges.add(range);
     }
     if (!permissions.get().auditMassDeletion(Arguments.describeFlush(allDatabases, database))) {
-      completeAsync(
-          command,
-          CompletableFuture.completedFuture(
-              Reply.error("TRYAGAIN the audit log cannot be written")));
-      return;
+      return CompletableFuture.completedFuture(
+          Reply.error("TRYAGAIN the audit log cannot be written"));
     }
     queue.pipeline.recordKeyAccess();
-    completeAsync(command, context.callOnEngine(() -> context.listing().delete(ranges)));
+    return context.callOnEngine(() -> context.listing().delete(ranges));
   }
 
   // ---- blocking commands ----
@@ -296,10 +295,14 @@ final class CommandDispatcher {
     }
   }
 
-  private void exec(PendingCommand command, MultiState.Exec exec) {
+  private void exec(PendingCommand command, boolean isOnlyAFlush, MultiState.Exec exec) {
     Reply abort = exec.abortReply();
     if (abort != null) {
       queue.complete(command, abort);
+      return;
+    }
+    if (isOnlyAFlush) {
+      execFlush(command, exec.queue().commands().getFirst());
       return;
     }
     KeyPermissions current = permissions.get();
@@ -320,6 +323,18 @@ final class CommandDispatcher {
         };
     send(
         command, new Job(source, calls, database, exec.watched(), context.link().onLoop(onResult)));
+  }
+
+  /** Libraries wrap pipelines in a MULTI, which need not make their flush list the keys. */
+  private void execFlush(PendingCommand command, Invocation call) {
+    try {
+      completeAsync(
+          command,
+          flush(call.spec(), call.arguments())
+              .thenApply(reply -> reply instanceof Reply.Failure ? reply : Reply.array(reply)));
+    } catch (CommandError e) {
+      queue.complete(command, Reply.array(e.reply()));
+    }
   }
 
   /** Runs a local command after the MULTI has committed. */

@@ -54,6 +54,17 @@ final class MultiState {
     return !watched.isEmpty();
   }
 
+  /** Returns whether EXEC would run nothing but one FLUSHDB or FLUSHALL, unconditionally. */
+  boolean isOnlyAFlush() {
+    return queue != null
+        && watched.isEmpty()
+        && queue.commands().size() == 1
+        && switch (queue.commands().getFirst().spec().sessionHandling()) {
+          case FLUSH_DATABASE, FLUSH_ALL_DATABASES -> true;
+          default -> false;
+        };
+  }
+
   long heapBytes() {
     return (queue == null ? 0 : queue.bytes()) + watched.heapBytes();
   }

@@ -3,6 +3,7 @@ package dev.flotilla.redis.session;
 import dev.flotilla.common.admission.Presence;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.pubsub.PubSubCommands;
 import dev.flotilla.redis.pubsub.Subscriber;
@@ -247,7 +248,8 @@ public final class RedisSession {
             && (queue.started() == 0 || dispatcher.hasUnsentReads());
     boolean local = !cached && connection.isLocal(spec);
     boolean joinsMulti = multi.isOpen() && !spec.has(CommandFlag.NOT_QUEUED_IN_MULTI);
-    boolean barrier = !joinsMulti && (local || spec.has(CommandFlag.BARRIER));
+    boolean flushes = spec.sessionHandling() == SessionAction.EXEC && multi.isOnlyAFlush();
+    boolean barrier = !joinsMulti && (local || flushes || spec.has(CommandFlag.BARRIER));
     if ((!cached && dispatcher.hasUnsentReads())
         || (barrier && !queue.mayStartAsBarrier(command))) {
       return false;

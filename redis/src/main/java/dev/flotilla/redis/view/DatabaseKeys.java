@@ -6,8 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists, counts or deletes all keys of one Redis database on behalf of a command. A listing
- * reflects the uncommitted writes of earlier commands in the batch, but is not validated at commit.
- * A listing that is not loaded yet appears empty, and the command is rerun.
+ * reflects the uncommitted writes of earlier commands in the batch. In a MULTI or script it is
+ * atomic with the rest, and otherwise each call but {@link #scan} and {@link #first} is one
+ * instant. A listing that is not loaded yet appears empty, and the command is rerun.
  */
 public interface DatabaseKeys {
   /** One page of a scan, with the cursor for the next page, or 0 if there are no more keys. */
@@ -26,6 +27,9 @@ public interface DatabaseKeys {
    * fewer if there are no more. Throws {@link NotReadYet} if the listing is not loaded yet.
    */
   List<ByteString> first(ByteString prefix, ByteString from, int limit);
+
+  /** Returns some key, or null if there is none. Throws like {@link #first}. */
+  @Nullable ByteString any();
 
   long count();
 

@@ -55,6 +55,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -94,6 +95,9 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
 
   /** Whether commands, queries and roll calls are recorded. */
   public boolean recording;
+
+  /** Receives each query and its group just before the answer. */
+  public BiConsumer<Integer, Query> beforeQuery = (_, _) -> {};
 
   /** Transforms query results, to simulate nodes of a later release. */
   public UnaryOperator<byte[]> queryResults = UnaryOperator.identity();
@@ -443,6 +447,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     if (recording) {
       queries.add(Messages.parse(Query.parser(), query));
     }
+    beforeQuery.accept(group, Objects.requireNonNull(Messages.parse(Query.parser(), query)));
     KvStateMachine machine = machines.get(group - 1);
     QueryTime time = new QueryTime(millisOf(machine), millisOf(machine), knownAheadMillis(group));
     byte[] result = queryResults.apply(machine.query(query, time));
