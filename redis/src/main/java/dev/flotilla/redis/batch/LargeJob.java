@@ -294,6 +294,7 @@ public final class LargeJob {
     job.setReply(error, isDown ? CommandOutcome.GROUP_DOWN : CommandOutcome.ofUnexecuted(error));
     if (attemptFailure.failed().isDiskFull() && job.runsScript && !job.skipsScriptStorage) {
       job.skipsScriptStorage = true;
+      job.foundDiskFull = true;
       return true;
     }
     ByteString quota = FullQuotas.rejectingQuota(attemptFailure.failed());

@@ -10,6 +10,7 @@ import dev.flotilla.proto.kv.v1.RangeStep;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineErrors;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -114,7 +115,7 @@ class AtomicListingTest {
   @ValueSource(
       strings = {
         "MULTI,FLUSHDB,EXEC",
-        "MULTI,FLUSHALL,PING,EXEC",
+        "MULTI,FLUSHALL,GET x,EXEC",
         "EVAL \"return redis.call('FLUSHDB')\" 0"
       })
   void aFlushInATransactionHalvesNoWrite(String commands) {
@@ -155,8 +156,8 @@ class AtomicListingTest {
     redis.advance(Duration.ofSeconds(3));
 
     long before = redis.now();
-    assertThat(other.pipeline("SET other 1", "GET seat:0"))
-        .containsExactly(Reply.OK, Reply.bulk("1"));
+    assertThat(other.run("SET other 1")).isEqualTo(Reply.OK);
+    assertThat(other.run("GET seat:0")).isEqualTo(Reply.bulk("1"));
     assertThat(other.run("KEYS o*")).isEqualTo(Reply.array(Reply.bulk("other")));
     assertThat(redis.now()).isEqualTo(before);
     assertThat(writer.take()).isEmpty();
@@ -186,9 +187,9 @@ class AtomicListingTest {
     groups.set(down, Trouble.DOWN);
     groups.recording = true;
 
-    assertThat(redis.run("KEYS *").isError("TRYAGAIN")).isTrue();
-    assertThat(redis.run(TAKE_SEAT.formatted("redis.call('DBSIZE') == 0", 1)).isError("TRYAGAIN"))
-        .isTrue();
+    assertThat(redis.run("KEYS *")).matches(EngineErrors::isTransient);
+    assertThat(redis.run(TAKE_SEAT.formatted("redis.call('DBSIZE') == 0", 1)))
+        .matches(EngineErrors::isTransient);
     assertThat(groups.commands).noneMatch(Command::hasRangeStep);
     assertThat(redis.run("KEYS " + tag + "*")).isEqualTo(Reply.array());
   }

@@ -2,7 +2,6 @@ package dev.flotilla.redis.listing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.engine.ReplyText;
 import dev.flotilla.redis.resp.Reply;
@@ -33,7 +32,7 @@ class ExpiredKeysListingTest {
     redis.groups.recording = true;
 
     assertThat(redis.run("DBSIZE")).isEqualTo(Reply.integer(1));
-    assertThat(redis.groups.queries).allMatch(Query::hasCount);
+    assertThat(redis.groups.queries).allMatch(query -> query.hasCount() || query.hasProbeRange());
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.flotilla.redis.listing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.redis.engine.MemoryGroups;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.resp.Reply;
@@ -25,7 +26,7 @@ class LargeListingTest {
     redis.groups.recording = true;
 
     assertThat(redis.run("KEYS *:9999")).isEqualTo(Reply.array(Reply.bulk("k:9999")));
-    assertThat(redis.groups.queries).hasSize(5 * MemoryGroups.COUNT);
+    assertThat(redis.groups.queries).filteredOn(Query::hasList).hasSize(5 * MemoryGroups.COUNT);
     assertThat(((Reply.Array) redis.run("KEYS *7")).items()).hasSize(1_500).doesNotHaveDuplicates();
     assertThat(((Reply.Array) redis.run("KEYS ?:*")).items()).hasSize(15_000);
   }

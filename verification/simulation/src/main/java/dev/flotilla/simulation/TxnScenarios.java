@@ -30,10 +30,6 @@ public final class TxnScenarios {
         // The product does not pass the following mixes yet.
         .filter(feature -> feature != Scenario.Feature.REDIS_WAITERS)
         //
-        .filter(feature -> feature != Scenario.Feature.REDIS_LISTINGS)
-        //
-        .filter(feature -> feature != Scenario.Feature.REDIS_ATOMIC_FLUSHES)
-        //
         .filter(feature -> feature != Scenario.Feature.REDIS_WATCHES)
         //
         .filter(feature -> feature != Scenario.Feature.REDIS_EXPIRY)

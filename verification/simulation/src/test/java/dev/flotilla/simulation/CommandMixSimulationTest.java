@@ -28,6 +28,7 @@ class CommandMixSimulationTest {
     SLOW_COMMITS,
     WRONG_CLOCK,
     LATE_STEPS,
+    LOST_LEASES,
     MOVES,
     CUTS;
 
@@ -38,6 +39,7 @@ class CommandMixSimulationTest {
         case SLOW_COMMITS -> ContendedRuns::slowCommits;
         case WRONG_CLOCK -> ContendedRuns::wrongClock;
         case LATE_STEPS -> ContendedRuns::lateSteps;
+        case LOST_LEASES -> ContendedRuns::lostLeases;
         case MOVES -> ContendedRuns::movesOfLocks;
         case CUTS -> ContendedRuns::cuts;
       };

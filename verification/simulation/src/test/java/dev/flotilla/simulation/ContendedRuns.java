@@ -50,6 +50,18 @@ public final class ContendedRuns {
         4_000);
   }
 
+  /** Coordinators stall for longer than the lease of a range lock, or die with one. */
+  public static Scenario lostLeases(long seed) {
+    List<Fault> faults = new ArrayList<>();
+    faults.add(fault(Kind.TXN_TROUBLE).amount(10).lasting(9_000).at(START));
+    int afterLock = TxnStep.LOCK.encode(true);
+    faults.add(fault(Kind.COORDINATOR_STALLS).amount(afterLock).lasting(1_000).at(START));
+    faults.add(fault(Kind.COORDINATOR_DIES).amount(afterLock).lasting(100).at(2_300));
+    int beforeCommit = TxnStep.LARGE_COMMIT.encode(false);
+    faults.add(fault(Kind.COORDINATOR_DIES).amount(beforeCommit).lasting(100).at(3_500));
+    return scenario(seed, 4, 4, faults, 4_500);
+  }
+
   /** Coordinators die at each step, while half of the slots move there and back. */
   public static Scenario moves(long seed) {
     List<Fault> faults = new ArrayList<>();

@@ -24,6 +24,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -101,6 +102,7 @@ final class IntentChecker {
   private final Predicate<ByteString> hasOrdinaryLock;
 
   private final Predicate<ByteString> hasFlushLock;
+  private final RangeLockChecker ranges;
 
   private final Map<HeaderId, Header> headers = new LinkedHashMap<>();
   private final Set<Grant> grants = new HashSet<>();
@@ -113,7 +115,9 @@ final class IntentChecker {
       CoverageMarks marks,
       SlotOwnership slotOwnership,
       Predicate<ByteString> hasOrdinaryLock,
-      Predicate<ByteString> hasFlushLock) {
+      Predicate<ByteString> hasFlushLock,
+      RangeLockChecker ranges) {
+    this.ranges = ranges;
     this.hasFlushLock = hasFlushLock;
     this.marks = marks;
     this.slotOwnership = slotOwnership;
@@ -122,6 +126,11 @@ final class IntentChecker {
 
   int headerCount() {
     return headers.size();
+  }
+
+  /** Returns the keys of the granted intents whose transactions may still commit. */
+  Stream<ByteString> undecidedKeys() {
+    return headers.values().stream().filter(Header::isUndecided).flatMap(it -> it.granted.stream());
   }
 
   boolean mayBeLocked(ByteString key) {
@@ -210,7 +219,8 @@ final class IntentChecker {
     boolean isFirst = !mayBeLocked(key);
     header.requested.add(key);
     if (waits) {
-      if (isFirst) {
+      // No intent queues behind a range lock either.
+      if (isFirst && !ranges.mayBeLocked(key)) {
         marks.hit(CoverageMark.INTENT_QUEUED);
         header.reserved.add(key);
       }
@@ -219,6 +229,7 @@ final class IntentChecker {
     } else if (!header.granted.contains(key)) {
       header.reserved.remove(key);
       requireUnlocked(key);
+      ranges.requireUnlocked(key, step.command().getLargeStep().getAttempt());
       header.granted.add(key);
       grants.add(new Grant(step.command().getLargeStep().getAttempt().getRandom(), key));
       header.reserved.add(key);

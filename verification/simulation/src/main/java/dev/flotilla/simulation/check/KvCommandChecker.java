@@ -70,6 +70,7 @@ public final class KvCommandChecker implements CommandChecker {
   public void onApplied(CommittedEntry entry, List<byte[]> results) {
     clockMillis = Math.max(clockMillis, entry.stampMillis());
     lastIndex = entry.index();
+    transactions.advanceClock(group, clockMillis);
     for (int i = 0; i < results.size(); i++) {
       byte[] bytes = entry.commands().get(i);
       Command command = parse(Command.parser(), bytes);
@@ -126,7 +127,7 @@ public final class KvCommandChecker implements CommandChecker {
       }
       case BATCH -> checkBatch(index, command, result);
       // The steps of two-phase commit, and of large transactions (which use two-phase locking).
-      case PREPARE, COMMIT, RESOLVE, FORGET, ABORT, LARGE_STEP, PREPARE_FLUSH ->
+      case PREPARE, COMMIT, RESOLVE, FORGET, ABORT, LARGE_STEP, PREPARE_FLUSH, RANGE_STEP ->
           transactions.checkStep(new AppliedStep(group, index, clockMillis, command, result));
       // A tick advances the group's clock, so that keys expire.
       case TICK -> marks.hit(CoverageMark.KEY_EXPIRED);

@@ -1,10 +1,13 @@
 package dev.flotilla.simulation.check;
 
+import dev.flotilla.common.range.KeyPatterns;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.StateAudit;
 import dev.flotilla.proto.kv.v1.ListUnfinished;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.RangeStep;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.UnfinishedPage;
 import dev.flotilla.raft.fsm.StateMachine;
@@ -55,6 +58,22 @@ public final class StateAudits {
     StateAudit audit = ((KvStateMachine) unwrapped).audit();
     if (!audit.indexesMatch() || audit.stateHash() != unwrapped.stateHash()) {
       throw new Violation("no part outlives its key", where + ": " + audit);
+    }
+  }
+
+  /** Probes a restored group for a range lock, through the first slot that it serves. */
+  public static void requireNoRangeLock(StateMachine group) {
+    Query.Builder probe = Query.newBuilder();
+    RangeStep.Builder step = probe.getProbeRangeBuilder().addPatterns(KeyPatterns.ALL);
+    step.getAttemptBuilder().setBallot(1);
+    Status status = Status.STATUS_WRONG_SHARD;
+    for (int slot = 0; slot < Slots.COUNT && status == Status.STATUS_WRONG_SHARD; slot++) {
+      step.getLockBuilder().setSlot(slot);
+      byte[] result = group.query(probe.build().toByteArray(), 0);
+      status = Protobufs.parse(QueryResult.parser(), result).getEvaluated().getStatus();
+    }
+    if (status == Status.STATUS_SLOT_MOVING) {
+      throw new Violation("a restore drops range locks", "a group still has one");
     }
   }
 }

@@ -37,6 +37,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Checks the two-phase commit steps of all simulated groups against an independent model of locks,
@@ -113,6 +114,7 @@ public final class TxnChecker {
 
   private final KeyHistory history;
   private final IntentChecker intents;
+  private final RangeLockChecker ranges = new RangeLockChecker();
   private final Map<LockId, Lock> locks = new HashMap<>();
 
   /** The scope of each lock in {@link #locks} that belongs to a flush. */
@@ -132,7 +134,11 @@ public final class TxnChecker {
     this.history = history;
     this.intents =
         new IntentChecker(
-            marks, slotOwnership, key -> lockedKeys.get(key) != null, this::isLockedByFlush);
+            marks,
+            slotOwnership,
+            key -> lockedKeys.get(key) != null,
+            this::isLockedByFlush,
+            ranges);
   }
 
   /**
@@ -142,13 +148,14 @@ public final class TxnChecker {
   public List<String> unfinished() {
     return lockedKeys.isEmpty()
             && flushLocks.isEmpty()
+            && ranges.preparedCount() == 0
             && decisions.isEmpty()
             && intents.headerCount() == 0
         ? List.of()
         : List.of(
-            "%d flush locks, %d decisions and %d headers are left, and locks on %s"
+            "%d flush or range locks, %d decisions and %d headers are left, and locks on %s"
                 .formatted(
-                    flushLocks.size(),
+                    flushLocks.size() + ranges.preparedCount(),
                     decisions.size(),
                     intents.headerCount(),
                     lockedKeys.keySet().stream().map(ByteString::toStringUtf8).toList()));
@@ -169,6 +176,10 @@ public final class TxnChecker {
     return List.copyOf(decidedCommits);
   }
 
+  void advanceClock(int group, long nowMillis) {
+    ranges.advanceClock(group, nowMillis);
+  }
+
   /** Checks a step that a group has applied. */
   void checkStep(AppliedStep step) {
     Command command = step.command();
@@ -180,6 +191,11 @@ public final class TxnChecker {
         switch (command.getOpCase()) {
           case PREPARE -> checkPrepare(step, command.getPrepare());
           case PREPARE_FLUSH -> checkFlushLock(step, command.getPrepareFlush());
+          case RANGE_STEP ->
+              ranges.checkStep(
+                  step,
+                  servedSlots(step),
+                  Stream.concat(lockedKeys.keySet().stream(), intents.undecidedKeys()));
           case LARGE_STEP -> intents.checkStep(step, command.getLargeStep());
           case COMMIT -> checkCommit(step, command.getCommit());
           case RESOLVE -> checkResolve(step, command.getResolve());
@@ -200,6 +216,9 @@ public final class TxnChecker {
       return;
     }
     Attempt holder = step.result().getLocked().getAttempt();
+    if (step.command().hasPrepareFlush() && ranges.hasLock(holder)) {
+      return;
+    }
     checkLockConflict(step.result().getLocked().getKey(), CoverageMark.TXN_MET_LOCK);
     intents.checkLockConflict(step);
     marks.hitIf(
@@ -210,7 +229,10 @@ public final class TxnChecker {
   void checkLockConflict(ByteString key, CoverageMark mark) {
     marks.hit(mark);
     marks.hitIf(intents.mayBeLocked(key), CoverageMark.WRITE_MET_INTENT);
-    if (!lockedKeys.containsKey(key) && !intents.mayBeLocked(key) && !isLockedByFlush(key)) {
+    if (!lockedKeys.containsKey(key)
+        && !intents.mayBeLocked(key)
+        && !isLockedByFlush(key)
+        && !ranges.mayBeLocked(key)) {
       throw new Violation(APPLIED_RULE, key.toStringUtf8() + " is still locked after its Resolve");
     }
   }
@@ -218,6 +240,7 @@ public final class TxnChecker {
   /** Checks that a non-transactional write did not execute on a locked key. */
   void checkWrite(int group, long index, ByteString key) {
     intents.requireUnlocked(key);
+    ranges.requireUnlocked(key, null);
     if (lockedKeys.containsKey(key) || isLockedByFlush(key)) {
       throw new Violation(
           UNCHANGED_RULE, "g%d at %d writes %s".formatted(group, index, key.toStringUtf8()));
@@ -263,6 +286,7 @@ public final class TxnChecker {
     for (KeyEffect key : keys) {
       requireServed(step, key.slot());
       intents.requireUnlocked(key.key());
+      ranges.requireUnlocked(key.key(), null);
       if (lockedKeys.containsKey(key.key()) || isLockedByFlush(key.key())) {
         throw step.violation(UNCHANGED_RULE, key.key().toStringUtf8() + " is locked");
       }
@@ -301,6 +325,7 @@ public final class TxnChecker {
       requireServed(step, acquired.getSlot());
       LockId lockId = new LockId(new AttemptId(prepare.getAttempt()), acquired.getSlot());
       locks.put(lockId, new Lock(step.group(), lockId, acquired.getNumber(), List.of()));
+      ranges.checkFlushLock(step, prepare.getDatabases());
       BitSet served = servedSlots(step);
       if (!served.equals(BitSet.valueOf(step.result().getValue().toByteArray()))) {
         throw step.violation(FLUSH_RULE, "it reports slots that it does not serve");
@@ -401,6 +426,7 @@ public final class TxnChecker {
     Attempt attempt = commit.getAttempt();
     if (commit.getLarge()) {
       intents.checkCommit(step, commit);
+      ranges.checkCommit(step, commit);
     } else {
       decideLocks(step, commit);
     }
@@ -439,6 +465,7 @@ public final class TxnChecker {
     AttemptId attempt = new AttemptId(resolve.getAttempt());
     for (SlotLock slotLock : resolve.getLocksList()) {
       requireServed(step, slotLock.getSlot());
+      ranges.onResolved(resolve.getAttempt(), slotLock.getSlot());
       Lock lock = locks.remove(new LockId(attempt, slotLock.getSlot()));
       if (lock == null) {
         continue;

@@ -4,6 +4,7 @@ import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.RequestOrBuilder;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.RangeStep;
 import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Protobufs;
 import java.util.EnumSet;
@@ -93,6 +94,8 @@ public enum TxnStep {
             case KIND_PREPARE -> LARGE_PREPARE;
             default -> LEASE;
           };
+      case RANGE_STEP ->
+          command.getRangeStep().getKind() == RangeStep.Kind.KIND_LOCK ? LOCK : LEASE;
       case PREPARE, PREPARE_FLUSH -> PREPARE;
       case COMMIT -> command.getCommit().getLarge() ? LARGE_COMMIT : COMMIT;
       case RESOLVE -> command.getResolve().getMaxRecords() > 0 ? LARGE_RESOLVE : RESOLVE;

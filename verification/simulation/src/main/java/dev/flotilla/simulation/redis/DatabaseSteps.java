@@ -24,6 +24,10 @@ final class DatabaseSteps {
   private static final String ADMIT_SCRIPT =
       "local^n=#redis.call('KEYS','k*')^if^n<2^then^redis.call('SET',KEYS[1],ARGV[1])^else^"
           + "redis.call('DEL',KEYS[1])^end^return^n";
+  private static final String PUBLISHING_ADMIT_SCRIPT =
+      "redis.call('PUBLISH','seats',1)^" + ADMIT_SCRIPT;
+  private static final String LIST_AND_PERSIST_SCRIPT =
+      "return^2*#redis.call('KEYS',ARGV[1])+redis.call('PERSIST',ARGV[1])";
   private static final String SCAN_SCRIPT =
       "local^c,n='0',0^repeat^local^p=redis.call('SCAN',c,'MATCH','k*')^c=p[1]^n=n+#p[2]^"
           + "until^c=='0'^return^n";
@@ -81,6 +85,7 @@ final class DatabaseSteps {
   }
 
   List<RedisStep> listings() {
+    String admit = random.nextInt(4) == 0 ? PUBLISHING_ADMIT_SCRIPT : ADMIT_SCRIPT;
     String key = anyString();
     String value = value();
     return List.of(
@@ -91,7 +96,7 @@ final class DatabaseSteps {
           case 5 -> multi(List.of(listing(), random.nextBoolean() ? set() : delete(key)));
           default ->
               write(
-                      String.join(" ", "EVAL", ADMIT_SCRIPT, "1", key, value),
+                      String.join(" ", "EVAL", admit, "1", key, value),
                       model -> {
                         int count = model.keys().size();
                         model.store(key, count < 2 ? List.of(value) : List.of());
@@ -179,6 +184,14 @@ final class DatabaseSteps {
   }
 
   RedisStep persist(String key) {
+    if (random.nextInt(3) == 0) {
+      return write(
+              String.join(" ", "EVAL", LIST_AND_PERSIST_SCRIPT, "0", key),
+              model ->
+                  (model.get(key) == null ? 0 : 2)
+                      + (model.unchanged().values().remove(key) ? 1 : 0))
+          .using(List.of(key));
+    }
     RedisStep persist =
         write("PERSIST " + key, model -> model.unchanged().values().remove(key) ? 1 : 0);
     return random.nextBoolean() ? persist : multi(List.of(set(), persist));

@@ -11,7 +11,7 @@ import java.util.Map;
  * Commit or lease renewal, either of which proves that it still held its locks.
  */
 final class LockConfirmations {
-  /** The attempts since none was running. Two overlap when one is stalled at a silent group. */
+  /** The attempts since none was running. They overlap if one is stalled, or lists keys. */
   private final Map<Long, Boolean> isConfirmed = new HashMap<>();
 
   private int ended;
@@ -23,8 +23,12 @@ final class LockConfirmations {
     } else if (step.getKind() == LargeStep.Kind.KIND_RENEW) {
       isConfirmed.replace(step.getAttempt().getRandom(), true);
     } else if (command.hasLargeStep() && step.getKind() == LargeStep.Kind.KIND_BEGIN) {
-      isConfirmed.putIfAbsent(step.getAttempt().getRandom(), true);
+      onStart(step.getAttempt());
     }
+  }
+
+  void onStart(Attempt attempt) {
+    isConfirmed.putIfAbsent(attempt.getRandom(), true);
   }
 
   void onRead(Attempt owner) {

@@ -384,6 +384,7 @@ public final class RedisWorkload {
         check(groups, "restored from the cut that began at " + beganNanos, beganNanos, endedNanos);
     world.coverage().hitIf(!withParts.isEmpty(), CoverageMark.PARTS_RESTORED);
     flushClients.checkRestored(groups, beganNanos, endedNanos);
+    groups.forEach(StateAudits::requireNoRangeLock);
   }
 
   /**

@@ -209,7 +209,12 @@ final class SimulatedRedisPort {
     if (step.isWrite()) {
       confirmations.onCommand(Protobufs.parse(Command.parser(), step.body()));
     } else {
-      var read = Protobufs.parse(Query.parser(), step.body()).getSnapshot();
+      Query query = Protobufs.parse(Query.parser(), step.body());
+      // Only the range lock of a single command has a pause factor.
+      if (query.hasProbeRange() && query.getProbeRange().getPauseFactor() == 0) {
+        confirmations.onStart(query.getProbeRange().getAttempt());
+      }
+      var read = query.getSnapshot();
       if (!read.hasOwner()) {
         return; // a probe belongs to no transaction
       }

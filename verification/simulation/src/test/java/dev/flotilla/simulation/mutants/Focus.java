@@ -320,6 +320,42 @@ enum Focus {
   /** Cuts are taken while Redis commands commit. */
   CUT_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.cuts(seed)))),
 
+  /** Clients at two balancers list and change the same few keys. */
+  LISTINGS(
+      new Script(
+          seed -> ContendedRuns.ofMix(Scenario.Feature.REDIS_LISTINGS, ContendedRuns.busy(seed)))),
+
+  /** The same while steps are late, so that the leases of range locks end. */
+  LATE_LISTINGS(
+      new Script(seed ->
+          ContendedRuns.ofMix(Scenario.Feature.REDIS_LISTINGS, ContendedRuns.lostLeases(seed)))),
+
+  /** The same while most commands run as large jobs. */
+  LARGE_LISTINGS(
+      new Script(seed ->
+          ContendedRuns.ofMix(Scenario.Feature.REDIS_LISTINGS, ContendedRuns.busy(seed))
+              .with(Scenario.Feature.LARGE_TRANSACTIONS))),
+
+  /** The same while slots move. */
+  MOVING_LISTINGS(
+      new Script(
+          seed -> ContendedRuns.ofMix(Scenario.Feature.REDIS_LISTINGS, ContendedRuns.moves(seed)))),
+
+  /** The same while cuts are taken and restored. */
+  CUT_LISTINGS(
+      new Script(
+          seed -> ContendedRuns.ofMix(Scenario.Feature.REDIS_LISTINGS, ContendedRuns.cuts(seed)))),
+
+  /** Flushes run alone, in MULTIs and in scripts. */
+  FLUSHES_IN_SCRIPTS(
+      new Script(seed ->
+          ContendedRuns.ofMix(Scenario.Feature.REDIS_ATOMIC_FLUSHES, ContendedRuns.busy(seed)))),
+
+  /** Scripts list keys that are about to expire, and keep them. */
+  EXPIRING_LISTINGS(
+      new Script(seed ->
+          ContendedRuns.ofMix(Scenario.Feature.REDIS_EXPIRY, ContendedRuns.slowCommits(seed)))),
+
   /** Pipelines at two balancers write and read the same few keys. */
   MIXED_PIPELINES(
       new Script(

@@ -102,8 +102,8 @@ final class IntentMutants {
         late("large-begin-comes-last", "the primary lock is stored just before the Commit")
             .edit(
                 "LargeAttempt",
-                "return sendLeaseStep(LargeStep.Kind.KIND_BEGIN).thenRun(this::renewLater);",
-                "return CompletableFuture.allOf(); } public CompletableFuture<?> beginLate() { headers.put(primarySlot(), 0L); return sendLeaseStep(LargeStep.Kind.KIND_BEGIN);")
+                "public CompletableFuture<?> begin() {",
+                "public CompletableFuture<?> begin() { headers.put(primarySlot(), 0L); return CompletableFuture.allOf(); } public CompletableFuture<?> beginLate() {")
             .edit(
                 "LargeCommit",
                 "attempt.commit(messages)",

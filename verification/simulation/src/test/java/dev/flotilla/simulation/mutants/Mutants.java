@@ -28,6 +28,7 @@ final class Mutants {
             QuotaMutants.all(),
             KeyCountMutants.all(),
             FlushMutants.all(),
+            RangeMutants.all(),
             CacheMutants.all(),
             SiteMutants.all(),
             IntentMutants.all(),

@@ -148,10 +148,7 @@ final class TxnMutants {
   private static List<Mutant> ofReadsAndWrites() {
     return List.of(
         busy("write-ignores-locks", "writes_respect_locks", "a plain write changes a locked key")
-            .edit(
-                "CommandExecutor",
-                "lock == null ? new Accepted(slot, key) : new Locked(lock);",
-                "new Accepted(slot, key);"),
+            .edit("CommandExecutor", "return new Locked(lock);", "return new Accepted(slot, key);"),
         late("read-ignores-locks", "reads_respect_locks", "a read misses a committed write")
             .edit(
                 "QueryExecutor",
