@@ -16,10 +16,29 @@ import org.jspecify.annotations.Nullable;
  * @param expiresAtMillis the expiry time, or 0 if the key does not expire
  * @param revision the key's revision, or 0 if the source has no revisions
  * @param line the number of the key's first line in a text file, or 0 for other sources
+ * @param isExpiryRelative whether the expiry counts from now, so that an earlier run of the same
+ *     copy has given the key an earlier one
  */
 public record SourceKey(
-    ByteString name, KeyType type, long expiresAtMillis, long revision, int line, Value value)
+    ByteString name,
+    KeyType type,
+    long expiresAtMillis,
+    long revision,
+    int line,
+    Value value,
+    boolean isExpiryRelative)
     implements SourceItem {
+
+  public SourceKey(
+      ByteString name, KeyType type, long expiresAtMillis, long revision, int line, Value value) {
+    this(name, type, expiresAtMillis, revision, line, value, /* isExpiryRelative= */ false);
+  }
+
+  public SourceKey withRelativeExpiry() {
+    return new SourceKey(
+        name, type, expiresAtMillis, revision, line, value, /* isExpiryRelative= */ true);
+  }
+
   /** A value that is streamed, because it may not fit in memory. A string is one element. */
   public interface Value {
     /**
@@ -48,7 +67,8 @@ public record SourceKey(
         expiresAtMillis,
         revision,
         line,
-        elements -> value.read(elements.andThen(observer)));
+        elements -> value.read(elements.andThen(observer)),
+        isExpiryRelative);
   }
 
   /** Returns the key's name for messages, with a Redis key's database instead of its prefix. */

@@ -114,7 +114,10 @@ final class ExistingKeys {
         CollectionReader.open(
                 cluster::call, put.getKey(), new KvAnswer.Committed(0, 0, List.of(found)))
             .orElseThrow();
-    boolean isEqual = stored.expiresAtMillis() == put.getExpiresAtMillis();
+    boolean isEqual =
+        candidate.key.isExpiryRelative()
+            ? stored.expiresAtMillis() != 0 && stored.expiresAtMillis() <= put.getExpiresAtMillis()
+            : stored.expiresAtMillis() == put.getExpiresAtMillis();
     if (put.getType() == ValueType.VALUE_TYPE_STRING && found.getType() == put.getType()) {
       isEqual &= found.getValue().equals(put.getValue());
     } else if (isEqual) {

@@ -154,7 +154,7 @@ public final class JsonSource implements KeySource {
       if (key.expiresAtMillis() != 0 && key.expiresAtMillis() <= now) {
         report.count(CopyOutcome.EXPIRED);
       } else if (repeated == null || !repeated.isSuperseded(key)) {
-        return key;
+        return line.has("ttl") ? key.withRelativeExpiry() : key;
       }
     }
   }

@@ -80,7 +80,9 @@ public final class RedisMigration implements AutoCloseable {
       missingFeatures(firstShard().scope.isUnfiltered())
           .forEach(missing -> host.printProblem("warning: cannot copy " + missing));
     }
+    shards.forEach(shard -> shard.copy.mayHaveOwnValues = hadKeys);
     report.jsonResult().put("copied", copyAll());
+    shards.forEach(shard -> shard.copy.mayHaveOwnValues = false);
     if (!settings.once()) {
       loop.follow(
           host.installStopHandler(),

@@ -72,6 +72,12 @@ public final class ShardCopy implements AutoCloseable {
   /** Spares {@link #writeDelta} from reading the target's long lists again. */
   final ListHashCache listHashCache = new ListHashCache();
 
+  /**
+   * Whether a key may still have the value that the target had before. An interrupted delta would
+   * leave a mix of that and the source's, so keys are only replaced whole.
+   */
+  boolean mayHaveOwnValues;
+
   private final MigrationHost host;
 
   private BiConsumer<Integer, RespKey> readListener = (_, _) -> {};
@@ -233,6 +239,9 @@ public final class ShardCopy implements AutoCloseable {
   /** Writes only the elements of a collection that differ in the target, by {@link DeltaSync}. */
   DeltaSync.Result writeDelta(DatabaseKey key, boolean keepsOldEntries)
       throws InterruptedException {
+    if (mayHaveOwnValues) {
+      return DeltaSync.Result.FAILED;
+    }
     long outagesBefore = outages;
     return withRetries(() -> {
       TargetClock clock = clockOf(target.server());

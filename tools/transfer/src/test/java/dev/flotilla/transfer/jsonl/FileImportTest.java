@@ -408,6 +408,29 @@ class FileImportTest {
     assertThat(sent).hasSize(direct ? 5 : 6);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "ttl, 1h, 1800000000005, 0",
+    "ttl, 1h, 0, 1",
+    "ttl, 1h, 1900000000000, 1",
+    "expires_at_millis, 1800000000009, 1800000000009, 0",
+    "expires_at_millis, 1800000000009, 1800000000005, 1"
+  })
+  void anExistingKeyIsEqualOnlyWithTheExpiryThatItsLineCouldHaveGivenIt(
+      String field, String value, long stored, int kept) throws Exception {
+    CommandResult found =
+        CommandResult.newBuilder().setStatus(Status.STATUS_OK).setExpiresAtMillis(stored).build();
+    answers =
+        request ->
+            request.isWrite()
+                ? new KvAnswer.ConditionFailed(1, 1, 7)
+                : new KvAnswer.Committed(1, 1, List.of(found));
+
+    written("{\"key\":\"a\",\"value\":\"\",\"%s\":\"%s\"}".formatted(field, value));
+
+    assertThat(warnings).hasSize(kept);
+  }
+
   private static String hashWith(String... deadlines) {
     return Stream.of(deadlines)
         .map(at -> "{\"field\":\"f%s\",\"value\":\"v\",\"expires_at_millis\":%s}".formatted(at, at))

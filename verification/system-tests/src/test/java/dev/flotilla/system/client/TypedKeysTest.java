@@ -280,7 +280,8 @@ final class TypedKeysTest {
     assertThat(load(ExitCode.DONE, first.stream().sorted().toList()).out())
         .startsWith("6 keys written");
     assertThat(withoutRevisions(export("shop/all/"))).isEqualTo(withoutRevisions(first));
-    assertThat(load(ExitCode.DONE, first).out()).startsWith("6 keys written");
+    assertThat(load(ExitCode.DONE, first).out()).startsWith("0 keys written, 6 equal");
+    assertThat(load(ExitCode.DONE, first, "--overwrite").out()).startsWith("6 keys written");
     assertThat(load(ExitCode.DONE, first, "--if-absent").out())
         .startsWith("0 keys written, 6 kept");
     assertThat(withoutRevisions(export("shop/all/"))).isEqualTo(withoutRevisions(first));
