@@ -122,6 +122,35 @@ final class KvrocksSourceTest {
     assertSame("GET \u00c8999", "PEXPIRETIME session", "GETBIT seen 100", "BITCOUNT seen");
   }
 
+  /** Kvrocks walks to a rank, so its cost would grow with the square of a sorted set's size. */
+  @Test
+  void aLargeSortedSetIsNotReadByRank() throws IOException {
+    startKvrocks();
+    script(source, "for i = 1, 9000 do redis.call('zadd', 'ranks', i % 3, 'p' .. i) end");
+
+    copy(DONE);
+
+    assertThat(source.call("INFO commandstats")).containsPattern("cmdstat_zrange:calls=[1-4],");
+    assertSame("ZRANGE ranks 0 -1 WITHSCORES");
+  }
+
+  /** A page that ends with such a name gives a cursor that Kvrocks itself would misread. */
+  @Test
+  void namesThatLookLikeCursorsArrive() throws IOException {
+    startKvrocks("redis-cursor-compatible no");
+    script(
+        source,
+        """
+        for i = 1, 300 do redis.call('sadd', 'set', '_' .. i) end
+        for i = 1, 99 do redis.call('hset', 'hash', '-' .. i, i, 'a' .. i, i) end
+        redis.call('hset', 'hash', '0', 0)
+        """);
+
+    copy(DONE);
+
+    assertSame("SCARD set", "HLEN hash");
+  }
+
   @Test
   void consumerGroupsArriveWithTheirPendingEntries() throws IOException {
     startKvrocks();

@@ -5,10 +5,10 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.transfer.resp.DeltaSync;
 import dev.flotilla.transfer.resp.FieldExpiryReader;
+import dev.flotilla.transfer.resp.KeyScan;
 import dev.flotilla.transfer.resp.ListSync;
 import dev.flotilla.transfer.resp.RedisEndpoint;
 import dev.flotilla.transfer.resp.RedisLink;
-import dev.flotilla.transfer.resp.RedisReplies;
 import dev.flotilla.transfer.resp.RedisServerException;
 import dev.flotilla.transfer.resp.RefusalException;
 import dev.flotilla.transfer.resp.RespKey;
@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -415,35 +416,32 @@ public final class ShardCopy implements AutoCloseable {
   /** Scans a database. Returns the number of keys returned, or -1 if the visitor stopped it. */
   long scan(RedisEndpoint server, int database, BatchVisitor visitor) throws InterruptedException {
     long seen = 0;
-    ByteString start = ByteString.copyFromUtf8("0");
-    ByteString cursor = start;
-    do {
-      boolean listsAll =
-          target.isFlotilla() && server.equals(source.server) && !hasSeenKeyOutsidePrefix;
-      // Redis may return slightly more keys than COUNT, and they should still fit in one batch.
-      Object[] scan = {
-        "SCAN", cursor, "MATCH", listsAll ? "*" : scope.pattern(), "COUNT", MAX_BATCH_KEYS - 20
-      };
-      Reply page = withRetries(() -> server.inDatabase(database).call(scan));
-      List<ByteString> all = RedisReplies.strings(RedisReplies.item(page, 1));
-      seen += all.size();
-      hasSeenKeyOutsidePrefix |= listsAll && !all.stream().allMatch(scope::includesName);
-      boolean isTarget = server.equals(target.server());
-      List<ByteString> names =
-          all.stream()
-              .filter(
-                  name -> scope.includesName(name) && !(isTarget && TemporaryKeys.includes(name)))
-              .toList();
-      if (!inBatches(names, visitor)) {
-        return -1;
+    boolean isTarget = server.equals(target.server());
+    BooleanSupplier listsAll =
+        () -> target.isFlotilla() && server.equals(source.server) && !hasSeenKeyOutsidePrefix;
+    KeyScan.Scanner scanner =
+        (cursor, count) -> {
+          String pattern = listsAll.getAsBoolean() ? "*" : scope.pattern();
+          return withRetries(() ->
+              server.inDatabase(database).call("SCAN", cursor, "MATCH", pattern, "COUNT", count));
+        };
+    // Redis may return slightly more keys than COUNT, and they should still fit in one batch.
+    try (KeyScan scan =
+        withRetries(() -> new KeyScan(server.inDatabase(database), MAX_BATCH_KEYS - 20, scanner))) {
+      for (List<ByteString> all = scan.next(); all != null; all = scan.next()) {
+        seen += all.size();
+        hasSeenKeyOutsidePrefix |=
+            listsAll.getAsBoolean() && !all.stream().allMatch(scope::includesName);
+        List<ByteString> names =
+            all.stream()
+                .filter(
+                    name -> scope.includesName(name) && !(isTarget && TemporaryKeys.includes(name)))
+                .toList();
+        if (!inBatches(names, visitor)) {
+          return -1;
+        }
       }
-      // Kvrocks may use a key as the cursor, so its bytes must stay unchanged.
-      Reply next = RedisReplies.item(page, 0);
-      cursor =
-          next instanceof Reply.Bulk bulk
-              ? bulk.value()
-              : ByteString.copyFromUtf8(RedisReplies.text(next));
-    } while (!cursor.equals(start));
+    }
     return seen;
   }
 

@@ -35,15 +35,18 @@ record ElementPage(List<Element> elements, @Nullable String next) {
       case STRING, LARGE_STRING, UNKNOWN -> command("GET", key);
       case LIST -> command("LRANGE", key, from, Long.parseLong(from) + count - 1);
       case ZSET -> command("ZRANGE", key, from, Long.parseLong(from) + count - 1, "WITHSCORES");
-      case SET -> command("SSCAN", key, cursor(from), "COUNT", count);
-      case HASH -> command("HSCAN", key, cursor(from), "COUNT", count);
+      case SET, HASH -> scan(type, key, ByteString.copyFrom(from, ISO_8859_1), count);
       case STREAM -> command("XRANGE", key, from, lastId, "COUNT", count);
     };
   }
 
-  /** Restores a cursor's bytes. Kvrocks may use the last name of a page, which can be binary. */
-  private static ByteString cursor(String from) {
-    return ByteString.copyFrom(from, ISO_8859_1);
+  static List<ByteString> scan(KeyType type, ByteString key, ByteString cursor, int count) {
+    return command(
+        type == KeyType.SET ? "SSCAN" : type == KeyType.HASH ? "HSCAN" : "ZSCAN",
+        key,
+        cursor,
+        "COUNT",
+        count);
   }
 
   /** Parses the reply to {@link #request} with these arguments. */
@@ -55,8 +58,7 @@ record ElementPage(List<Element> elements, @Nullable String next) {
               null);
       case LIST -> fromRange(values(reply), from, count);
       case ZSET -> fromRange(pairs(reply, ElementPage::scored), from, count);
-      case SET -> fromScan(values(item(reply, 1)), reply);
-      case HASH -> fromScan(pairs(item(reply, 1), Element.Field::new), reply);
+      case SET, HASH -> ofScan(type, reply, 0);
       case STREAM -> entries(reply, count);
     };
   }
@@ -66,9 +68,15 @@ record ElementPage(List<Element> elements, @Nullable String next) {
         elements, elements.size() < count ? null : Long.toString(Long.parseLong(from) + count));
   }
 
-  private static ElementPage fromScan(List<Element> elements, Reply reply) {
+  /** Parses the reply to {@link #scan}, without its first {@code skipped} elements. */
+  static ElementPage ofScan(KeyType type, Reply reply, int skipped) {
+    List<Element> all =
+        type == KeyType.SET
+            ? values(item(reply, 1))
+            : pairs(
+                item(reply, 1), type == KeyType.HASH ? Element.Field::new : ElementPage::scored);
     String cursor = bytes(item(reply, 0)).toString(ISO_8859_1);
-    return new ElementPage(elements, cursor.equals(START) ? null : cursor);
+    return new ElementPage(all.subList(skipped, all.size()), cursor.equals(START) ? null : cursor);
   }
 
   private static List<Element> values(Reply reply) {

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A blocking RESP2 connection for migrating keys between running servers. Replies use bounded
@@ -42,6 +43,7 @@ public final class RedisLink implements AutoCloseable {
   private final OutputStream out;
   private final ByteBuffer unsent = ByteBuffer.allocate(BUFFER_BYTES);
   private volatile boolean isBroken;
+  private @Nullable Boolean isKvrocks;
 
   /**
    * Opens a connection. A string longer than {@code maxStringBytes} is truncated to one byte over
@@ -195,6 +197,17 @@ public final class RedisLink implements AutoCloseable {
   private void drain() throws IOException {
     out.write(unsent.array(), 0, unsent.position());
     unsent.clear();
+  }
+
+  boolean isKvrocks() {
+    if (isKvrocks == null) {
+      isKvrocks = RedisReplies.infoFields(tryCall("INFO", "server")).containsKey("kvrocks_version");
+    }
+    return isKvrocks;
+  }
+
+  boolean isInCluster() {
+    return "1".equals(RedisReplies.infoFields(tryCall("INFO", "cluster")).get("cluster_enabled"));
   }
 
   public boolean isBroken() {

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -389,6 +390,12 @@ public final class RespKey {
       readList(elements);
       return;
     }
+    if ((type == KeyType.SET || type == KeyType.HASH || type == KeyType.ZSET)
+        && (firstPage == null || firstPage.elements().size() >= FIRST_PAGE_SIZE)
+        && link.isKvrocks()) {
+      scanKvrocks(type, elements);
+      return;
+    }
     String from = start;
     if (firstPage != null && ElementPage.START.equals(from)) {
       from = firstPage.next();
@@ -401,6 +408,26 @@ public final class RespKey {
         from = page.next();
       }
       count = nextCount(count, page);
+    }
+  }
+
+  /** Scans a sorted set too, because Kvrocks finds a rank by walking from the first member. */
+  private void scanKvrocks(KeyType kind, Consumer<Element> elements) {
+    KvrocksScan scan = new KvrocksScan(/* bySlot= */ false);
+    for (int usual = FIRST_PAGE_SIZE;
+        type != null && scan.cursor() instanceof ByteString cursor; ) {
+      int count = scan.count(usual);
+      ElementPage page =
+          readPage(
+              ElementPage.scan(kind, name, cursor, count),
+              count,
+              reply ->
+                  ElementPage.ofScan(
+                      kind, reply, scan.advance(reply, kind == KeyType.SET ? 1 : 2, count)));
+      if (page != null) {
+        page.elements().forEach(elements);
+      }
+      usual = page == null && scan.shrink() ? usual : nextCount(usual, page);
     }
   }
 
@@ -438,12 +465,18 @@ public final class RespKey {
 
   /** Reads one page. Returns null if the page is too large, or if the key cannot be read. */
   private @Nullable ElementPage readPage(KeyType kind, String from, int count) {
-    List<ByteString> request =
-        ElementPage.request(kind, name, from, count, stream.header().lastId());
+    return readPage(
+        ElementPage.request(kind, name, from, count, stream.header().lastId()),
+        count,
+        reply -> ElementPage.of(kind, reply, from, count));
+  }
+
+  private @Nullable ElementPage readPage(
+      List<ByteString> request, int count, Function<Reply, ElementPage> parser) {
     Reply reply =
         count == 1 ? link.tryCallForValue(request) : link.pipeline(List.of(request)).getFirst();
     if (!(reply instanceof Reply.Failure)) {
-      ElementPage page = ElementPage.of(kind, reply, from, count);
+      ElementPage page = parser.apply(reply);
       return needsFieldExpiry(page)
           ? withFieldExpiry(
               page, link.pipeline(List.of(FieldExpiryReader.request(name, page))).getFirst())
