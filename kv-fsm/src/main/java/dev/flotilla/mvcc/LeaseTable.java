@@ -6,6 +6,7 @@ import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.ReplicatedState;
+import dev.flotilla.proto.mvcc.v1.CopiedLease;
 import dev.flotilla.proto.mvcc.v1.LeaseInfo;
 import dev.flotilla.proto.mvcc.v1.LeasePage;
 import dev.flotilla.proto.mvcc.v1.Status;
@@ -46,13 +47,24 @@ final class LeaseTable {
    * @param indexedAtMillis the time of the lease's entry in the expiry index
    * @param ended whether the lease has expired or was revoked, but still has keys to delete
    * @param owner the requesting user, possibly empty, or null if granted below feature level 3
+   * @param copiedEndMillis when a lease from another store ends, or 0 once a client has renewed it
    */
   private record Lease(
       long ttlSeconds,
       long renewedAtMillis,
       long indexedAtMillis,
       boolean ended,
-      @Nullable String owner) {
+      @Nullable String owner,
+      long copiedEndMillis) {
+
+    Lease(
+        long ttlSeconds,
+        long renewedAtMillis,
+        long indexedAtMillis,
+        boolean ended,
+        @Nullable String owner) {
+      this(ttlSeconds, renewedAtMillis, indexedAtMillis, ended, owner, 0);
+    }
 
     static Lease decode(byte[] record) {
       RecordReader reader = new RecordReader(record, FORMAT);
@@ -61,7 +73,8 @@ final class LeaseTable {
           reader.readNumber(),
           reader.readNumber(),
           reader.readByte() != 0,
-          reader.atEnd() ? null : new String(reader.readBytes(), StandardCharsets.UTF_8));
+          reader.atEnd() ? null : new String(reader.readBytes(), StandardCharsets.UTF_8),
+          reader.atEnd() ? 0 : reader.readNumber());
     }
 
     byte[] encode() {
@@ -76,7 +89,7 @@ final class LeaseTable {
         byte[] name = owner.getBytes(StandardCharsets.UTF_8);
         writer.writeNumber(name.length).writeBytes(name);
       }
-      return writer.toArray();
+      return (copiedEndMillis == 0 ? writer : writer.writeNumber(copiedEndMillis)).toArray();
     }
 
     /**
@@ -145,6 +158,42 @@ final class LeaseTable {
   }
 
   /**
+   * Creates a lease of another store, or sets the remaining time of one that was created so.
+   * Returns false if a different lease has its id.
+   */
+  boolean copy(CopiedLease copied) {
+    long ttlSeconds = Math.max(copied.getTtlSeconds(), state.settings().minLeaseSeconds());
+    if (copied.getId() == 0 || ttlSeconds > MAX_SECONDS) {
+      throw new RefusedException(
+          Status.STATUS_INVALID, "a copied lease needs an id and a valid TTL");
+    }
+    byte[] key = MvccKeys.lease(copied.getId());
+    byte[] before = state.get(key);
+    if (before != null) {
+      Lease old = Lease.decode(before);
+      if (old.ended() || old.copiedEndMillis() == 0) {
+        return exists(copied.getId()) && old.ttlSeconds() == ttlSeconds;
+      }
+      expiry.remove(old.indexedAtMillis(), key);
+    }
+    long now = state.clockMillis();
+    long endsAt =
+        now
+            + Math.clamp(copied.getRemainingSeconds(), 0, MAX_SECONDS) * MILLIS_PER_SECOND
+            + GRACE_MILLIS;
+    expiry.add(endsAt, key);
+    state.replace(
+        key, before, new Lease(ttlSeconds, now, endsAt, /* ended= */ false, "", endsAt).encode());
+    return true;
+  }
+
+  /** Returns whether a client of this store has granted or renewed the lease. */
+  boolean belongsToClient(long id) {
+    Lease lease = id == 0 ? null : findLive(id);
+    return lease != null && lease.copiedEndMillis() == 0;
+  }
+
+  /**
    * Generates an unused, positive id that looks random, because clients build key names from lease
    * ids. The mixing function is a bijection (SplitMix64), so generated ids repeat only after 2^62
    * leases. Every store generates the same sequence, so a new id may match a key name that was
@@ -204,13 +253,25 @@ final class LeaseTable {
     expiry.add(endsAt, due.recordKey());
     Lease rescheduled =
         new Lease(
-            lease.ttlSeconds(), lease.renewedAtMillis(), endsAt, /* ended= */ false, lease.owner());
+            lease.ttlSeconds(),
+            lease.renewedAtMillis(),
+            endsAt,
+            /* ended= */ false,
+            lease.owner(),
+            lease.copiedEndMillis());
     state.replace(due.recordKey(), record, rescheduled.encode());
     return 0;
   }
 
   private long expiresAtMillis(Lease lease) {
-    return expiresAtMillis(lease.ttlSeconds(), lease.renewedAtMillis());
+    long byTtl = expiresAtMillis(lease.ttlSeconds(), lease.renewedAtMillis());
+    if (lease.copiedEndMillis() == 0) {
+      return byTtl;
+    }
+    // A new term restarts the TTL of a copied lease too.
+    return lease.renewedAtMillis() < state.termStartMillis()
+        ? Math.max(byTtl, lease.copiedEndMillis())
+        : lease.copiedEndMillis();
   }
 
   private long expiresAtMillis(long ttlSeconds, long renewedAtMillis) {

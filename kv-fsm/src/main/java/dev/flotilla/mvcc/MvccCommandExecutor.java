@@ -5,6 +5,7 @@ import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.mvcc.v1.Command;
@@ -63,7 +64,7 @@ final class MvccCommandExecutor {
         && switch (command.getOpCase()) {
           case TXN -> !TxnCheck.containsPut(command.getTxn());
           case COMPACT, REVOKE_LEASE, RENEW_LEASES, TICK, CONFIGURE -> true;
-          case GRANT_LEASE, RAISE_REVISION, OP_NOT_SET -> false;
+          case GRANT_LEASE, RAISE_REVISION, COPY_KEYS, OP_NOT_SET -> false;
         };
   }
 
@@ -161,6 +162,14 @@ final class MvccCommandExecutor {
           }
           // This lets a copy of another store continue above that store's revisions.
           compaction.raiseRevision(command.getRaiseRevision().getRevision());
+        }
+        case COPY_KEYS -> {
+          if (command.getLevel() < Levels.V0_8) {
+            throw new RefusedException(Status.STATUS_INVALID, UNKNOWN_OPERATION);
+          }
+          result.addAllKept(
+              new KeyCopier(state, new VersionedStore(state), leases)
+                  .execute(command.getCopyKeys()));
         }
         case TICK -> {
           // The entry's timestamp has already advanced the store's clock.

@@ -42,7 +42,8 @@ final class Transactions {
   private static final int MAX_PREVIOUS_KEY_BYTES = 8 << 20;
 
   /** The value that comparisons use for a key that does not exist. */
-  private static final VersionedValue MISSING = new VersionedValue(0, 0, 0, 0, 0, new byte[0], 0);
+  private static final VersionedValue MISSING =
+      new VersionedValue(0, 0, 0, 0, 0, 0, new byte[0], 0);
 
   private final MvccState state;
   private final VersionedStore store;

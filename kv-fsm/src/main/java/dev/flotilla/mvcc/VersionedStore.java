@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.StateDigest;
+import dev.flotilla.proto.mvcc.v1.KeyValue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,13 +75,40 @@ final class VersionedStore {
             before == null ? revision : before.createRevision(),
             before == null ? 1 : before.version() + 1,
             lease,
+            /* copyId= */ 0,
             value);
+    put(key, before, after, offset, lease, value.size());
+  }
+
+  /** Puts a key of another store, with the version and the revision of creation that it had. */
+  void put(KeyValue kv, @Nullable VersionedValue before, long copyId) {
+    int offset = state.nextChange();
+    state.deferredDeletes().moveToHistory(kv.getKey());
+    byte[] after =
+        VersionedValue.encode(
+            state.revision(),
+            offset,
+            kv.getCreateRevision(),
+            kv.getVersion(),
+            kv.getLease(),
+            copyId,
+            kv.getValue());
+    put(kv.getKey(), before, after, offset, kv.getLease(), kv.getValue().size());
+  }
+
+  private void put(
+      ByteString key,
+      @Nullable VersionedValue before,
+      byte[] after,
+      int offset,
+      long lease,
+      int valueBytes) {
     applyChange(key, before, after, offset);
     updateLeaseAttachment(key, before == null ? 0 : before.lease(), lease);
     if (before == null) {
-      state.adjustCounts(1, key.size() + value.size());
+      state.adjustCounts(1, key.size() + valueBytes);
     } else {
-      state.adjustCounts(0, value.size() - before.valueBytes());
+      state.adjustCounts(0, valueBytes - before.valueBytes());
     }
   }
 

@@ -13,6 +13,7 @@ import dev.flotilla.proto.mvcc.v1.KeyValue;
  * @param offset the position of the write within its revision
  * @param version the number of writes since the key was created
  * @param lease the id of the attached lease, or 0 if there is none
+ * @param copyId the id of the copy from another store that wrote this version, or 0
  * @param bytes the encoded record
  * @param valueStart the index in {@code bytes} at which the value starts
  */
@@ -22,9 +23,14 @@ record VersionedValue(
     long createRevision,
     long version,
     long lease,
+    long copyId,
     byte[] bytes,
     int valueStart) {
   private static final int FORMAT = 1;
+
+  // The flags of the optional fields.
+  private static final int HAS_LEASE = 1;
+  private static final int HAS_COPY_ID = 2;
 
   static VersionedValue parse(byte[] bytes) {
     RecordReader reader = new RecordReader(bytes, FORMAT);
@@ -32,13 +38,21 @@ record VersionedValue(
     int offset = reader.readInt();
     long createRevision = reader.readNumber();
     long version = reader.readNumber();
-    long lease = reader.readByte() == 0 ? 0 : reader.readFixedLong();
+    int flags = reader.readByte();
+    long lease = (flags & HAS_LEASE) == 0 ? 0 : reader.readFixedLong();
+    long copyId = (flags & HAS_COPY_ID) == 0 ? 0 : reader.readFixedLong();
     return new VersionedValue(
-        revision, offset, createRevision, version, lease, bytes, reader.position());
+        revision, offset, createRevision, version, lease, copyId, bytes, reader.position());
   }
 
   static byte[] encode(
-      long revision, int offset, long createRevision, long version, long lease, ByteString value) {
+      long revision,
+      int offset,
+      long createRevision,
+      long version,
+      long lease,
+      long copyId,
+      ByteString value) {
     RecordWriter writer =
         new RecordWriter(
                 2
@@ -47,15 +61,19 @@ record VersionedValue(
                     + RecordWriter.sizeOf(createRevision)
                     + RecordWriter.sizeOf(version)
                     + (lease == 0 ? 0 : 8)
+                    + (copyId == 0 ? 0 : 8)
                     + value.size())
             .writeByte(FORMAT)
             .writeNumber(revision)
             .writeNumber(offset)
             .writeNumber(createRevision)
             .writeNumber(version)
-            .writeByte(lease == 0 ? 0 : 1);
+            .writeByte((lease == 0 ? 0 : HAS_LEASE) | (copyId == 0 ? 0 : HAS_COPY_ID));
     if (lease != 0) {
       writer.writeFixedLong(lease);
+    }
+    if (copyId != 0) {
+      writer.writeFixedLong(copyId);
     }
     return writer.writeBytes(value).toArray();
   }

@@ -8,9 +8,9 @@
  * <pre>
  * key (two-byte prefix first)                value
  * 0x0010 clientHigh(8) clientLow(8)          client session  see {@link dev.flotilla.kv.state.Session}
- * 0x0020 lease(8)                            lease           ttl renewedAt indexedAt ended [owner]
+ * 0x0020 lease(8)                            lease           ttl renewedAt indexedAt ended [owner [copiedEnd]]
  * 0x0030 lease(8) key                        key of a lease  empty
- * 0x0040 key                                 current value   revision offset createRevision version lease value…
+ * 0x0040 key                                 current value   revision offset createRevision version lease copy value…
  * 0x0050 key 0 0 revision(8) offset(4)       past value      as above; keyed by the change that replaced it
  * 0x0060 revision(8) offset(4)               event           put or delete, key
  * 0x0070 key                                 deferred delete revision offset of the delete

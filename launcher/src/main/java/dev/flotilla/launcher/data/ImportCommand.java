@@ -35,7 +35,6 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -66,8 +65,8 @@ import picocli.CommandLine.Parameters;
       "reports each one that it cannot import. Exit code 1 if there are any.",
       "",
       "With --etcd: copies all keys, then replicates changes while clients migrate. Ctrl-C",
-      "copies the last changes and exits. Keys with a lease are skipped; their owners recreate",
-      "them. This cluster's revision is raised above the source's, and its history is compacted.",
+      "copies the last changes and exits. Leases, versions and the order of writes are kept.",
+      "Exit code 1 if the stores then differ. This cluster's revision is raised above the source's, and its history is compacted.",
       "",
       "With --redis: copies all keys with their expiry, then recopies the keys that keyspace",
       "notifications report, and compares both sides. When prompted, stop the writers and press Ctrl-C:",
@@ -190,8 +189,8 @@ public final class ImportCommand implements Callable<Integer> {
     String explicitUrl = copy.to();
     URI to = ClusterOption.parseUrl(explicitUrl == null ? defaultEtcdUrl() : explicitUrl);
     SslContext tls = "https".equals(to.getScheme()) ? options.grpcContext() : null;
-    from.run(copy, new EtcdImport.Target(to, tls, options.token()), terminal, options.json());
-    return ExitCode.DONE;
+    return from.run(
+        copy, new EtcdImport.Target(to, tls, options.token()), terminal, options.json());
   }
 
   private int copyRedis() throws InterruptedException {
@@ -231,13 +230,9 @@ public final class ImportCommand implements Callable<Integer> {
   }
 
   private String defaultEtcdUrl() {
-    Optional<URI> balancer = options.cluster().balancer();
-    if (balancer.isPresent()) {
-      return balancer.get().getScheme()
-          + "://"
-          + balancer.get().getHost()
-          + ":"
-          + EtcdImport.DEFAULT_PORT;
+    if (options.cluster().balancer().isPresent()) {
+      throw CommandFailure.usage(
+          "A balancer's URL does not tell its etcd port.", "Add --to http://HOST:PORT.");
     }
     ClusterConfig config = options.cluster().config();
     String etcdAddress = options.addressOf(BalancerSummary::etcd).orElse(null);

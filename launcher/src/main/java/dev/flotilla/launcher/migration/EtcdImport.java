@@ -3,12 +3,16 @@ package dev.flotilla.launcher.migration;
 import dev.flotilla.common.text.TextFile;
 import dev.flotilla.common.tls.Pem;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.transfer.CopyOutcome;
+import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.etcd.CopyException;
 import dev.flotilla.transfer.etcd.EtcdCopy;
+import dev.flotilla.transfer.etcd.EtcdCopy.Existing;
 import dev.flotilla.transfer.etcd.EtcdEndpoint;
 import dev.flotilla.transfer.etcd.EtcdFollower;
 import io.grpc.netty.GrpcSslContexts;
@@ -28,7 +32,6 @@ import picocli.CommandLine.Option;
  * cluster, replicates changes until Ctrl-C, and reports any remaining differences.
  */
 public final class EtcdImport {
-  public static final int DEFAULT_PORT = EtcdEndpoint.DEFAULT_PORT;
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
   @Option(
@@ -76,10 +79,11 @@ public final class EtcdImport {
 
   /**
    * Runs the import. With {@code --once}, it copies the current keys and follows no changes.
+   * Returns the exit code.
    *
    * @throws CommandFailure if the copy is rejected or cannot continue
    */
-  public void run(CopyOptions options, Target target, Terminal terminal, boolean json)
+  public int run(CopyOptions options, Target target, Terminal terminal, boolean json)
       throws InterruptedException {
     if (afterRevision != null && afterRevision < 0) {
       throw CommandFailure.usage("--after must not be negative.", "");
@@ -91,7 +95,12 @@ public final class EtcdImport {
         EtcdEndpoint destination = new EtcdEndpoint(target.url(), target.tls(), notes)) {
       destination.useToken(target.token());
       EtcdCopy copy = new EtcdCopy(from, destination, options.prefix(), notes);
-      copy.begin(afterRevision == null ? 0 : afterRevision, options.prune());
+      copy.begin(
+          afterRevision == null ? 0 : afterRevision,
+          options.prune()
+              ? Existing.PRUNE
+              : options.overwrite() ? Existing.OVERWRITE : Existing.KEEP,
+          !options.once());
       EtcdCopy.Pass initial =
           afterRevision == null ? copyAll(copy, textTerminal) : new EtcdCopy.Pass();
       EtcdCopy.Pass last = initial;
@@ -105,12 +114,13 @@ public final class EtcdImport {
             (last.isEqual() ? "Equal as of revision %d." : "Copied up to revision %d.")
                 .formatted(last.revision));
       }
-      warnAboutDifferences(last, terminal);
-      warnAboutLeases(last, terminal);
+      copy.end();
+      CopyReport report = report(last, options.overwrite(), terminal);
       if (json) {
         terminal.line(
             Json.text(document(initial, last, follower == null ? 0 : follower.changes())));
       }
+      return report.isComplete() ? ExitCode.DONE : ExitCode.FAILED;
     } catch (CopyException e) {
       throw CommandFailure.failed(
           "The copy failed: " + e.getMessage() + ".",
@@ -138,12 +148,13 @@ public final class EtcdImport {
     // Copies the keys that changed after revision 0, that is, all keys.
     EtcdCopy.Pass pass = copy.synchronise(0);
     textTerminal.line(
-        "%,d keys copied, as of revision %d; %,d with a lease left out%s"
+        "%,d keys copied, as of revision %d%s%s%s"
             .formatted(
                 pass.copied,
                 pass.revision,
-                pass.leased,
-                pass.deleted == 0 ? "" : "; %,d deleted".formatted(pass.deleted)));
+                CopyReport.formatCount(pass.equal, "equal"),
+                CopyReport.formatCount(pass.expired, "expired"),
+                CopyReport.formatCount(pass.deleted, "deleted")));
     return pass;
   }
 
@@ -162,22 +173,23 @@ public final class EtcdImport {
     }
   }
 
-  private static void warnAboutDifferences(EtcdCopy.Pass pass, Terminal terminal) {
-    if (!pass.isEqual()) {
-      terminal.printErr(
-          "warning: the stores differ: %,d keys are only in this cluster, and %,d are missing or have other values here. For example: %s"
-              .formatted(pass.extra, pass.changed, String.join(", ", pass.examples)));
-      terminal.printErr(
-          "         Unless programs use this cluster already, copy again with --prune and without --after.");
+  /** Accounts for what the last pass found. {@code --overwrite} accepts a target's further keys. */
+  private static CopyReport report(EtcdCopy.Pass last, boolean overwrites, Terminal terminal) {
+    CopyReport report = new CopyReport("not imported", terminal::printErr);
+    report.count(CopyOutcome.KEPT, last.changed + (overwrites ? 0 : last.extra));
+    String examples = String.join(", ", last.examples);
+    if (!report.isComplete()) {
+      report.printNotice(
+          "error: the stores differ: %,d keys are only in this cluster, and %,d are missing or different here. For example: %s"
+              .formatted(last.extra, last.changed, examples));
+      report.printNotice(
+          "       Unless programs use this cluster already, copy again with --overwrite or --prune, and without --after.");
+    } else if (last.extra > 0) {
+      report.printNotice(
+          "note: %,d keys are only in this cluster, and stay. For example: %s"
+              .formatted(last.extra, examples));
     }
-  }
-
-  private static void warnAboutLeases(EtcdCopy.Pass pass, Terminal terminal) {
-    if (pass.leased > 0) {
-      terminal.printErr(
-          "warning: %,d keys with a lease are left out; their programs must create them again. For example: %s"
-              .formatted(pass.leased, String.join(", ", pass.leasedExamples)));
-    }
+    return report;
   }
 
   private static Map<String, @Nullable Object> document(

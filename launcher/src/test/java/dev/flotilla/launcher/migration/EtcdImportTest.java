@@ -16,6 +16,8 @@ import dev.flotilla.proto.etcd.v3.CompactionRequest;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.etcd.v3.LeaseGrantRequest;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;
+import dev.flotilla.proto.etcd.v3.LeaseKeepAliveRequest;
+import dev.flotilla.proto.etcd.v3.LeaseRevokeRequest;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
@@ -29,6 +31,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -105,10 +108,11 @@ class EtcdImportTest {
     return write(List.of(RequestOp.newBuilder().setRequestDeleteRange(all).build()));
   }
 
-  private void putLeased(String key) throws Exception {
+  private long putLeased(String key) throws Exception {
     LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
     long lease = source.call(at -> LeaseGrpc.newBlockingV2Stub(at).leaseGrant(grant)).getID();
     write(List.of(LockKeys.put(copyFromUtf8(key), copyFromUtf8("leased"), lease)));
+    return lease;
   }
 
   private void compact(long revision) throws Exception {
@@ -136,21 +140,19 @@ class EtcdImportTest {
 
   private EtcdFollower copyAndFollow(String prefix) throws Exception {
     EtcdCopy copy = new EtcdCopy(source, target, prefix, _ -> {});
-    copy.begin(0, false);
+    copy.begin(0, EtcdCopy.Existing.KEEP, /* willFollow= */ true);
     return new EtcdFollower(copy, copy.synchronise(0).revision);
   }
 
   @Test
-  void theCopyHasAllKeysWithoutALeaseAndIsAboveTheSource() throws Exception {
+  void theCopyHasAllKeysAndIsAboveTheSource() throws Exception {
     putHundred("once/");
     putLeased("once/alive");
     long revision = put("else/where", "x");
 
-    assertThat(copyOnce("once/"))
-        .startsWith("100 keys copied, as of revision " + revision + "; 1 with a lease");
-    assertThat(run.err()).contains("1 keys with a lease are left out", "once/alive");
+    assertThat(copyOnce("once/")).startsWith("101 keys copied, as of revision " + revision);
 
-    assertThat(copied("once/")).hasSize(100).contains("once/7=v7");
+    assertThat(copied("once/")).hasSize(101).contains("once/7=v7", "once/alive=leased");
     assertThat(copied("else/")).isEmpty();
     assertThat(to.list("once/")).extracting(KeyspaceEntry::revision).allMatch(r -> r > revision);
     assertThatThrownBy(() -> to.watch("once/", revision + 1).next(POLL))
@@ -180,7 +182,9 @@ class EtcdImportTest {
     }
     assertThat(copyOnce("ahead/", "--after", "" + before)).startsWith("Equal as of revision");
     assertThat(to.list("ahead/")).hasSize(20);
-    assertThat(copyOnce("ahead/")).startsWith("20 keys copied");
+    long revision = to.list("ahead/").getLast().revision();
+    assertThat(copyOnce("ahead/")).startsWith("0 keys copied").contains("20 equal");
+    assertThat(to.list("ahead/").getLast().revision()).isEqualTo(revision);
   }
 
   @Test
@@ -193,9 +197,45 @@ class EtcdImportTest {
       to.put("moved/setting", "new");
       deleteAll("moved/web");
 
-      assertThat(follower.finish(POLL).examples).containsExactly("moved/setting");
+      assertThat(follower.finish(POLL).examples)
+          .containsExactlyInAnyOrder("moved/setting", "moved/web");
       assertThat(copied("moved/")).containsExactly("moved/setting=new", "moved/web=new");
     }
+  }
+
+  @Test
+  void changesFollowInTheirOrderAndReplaceNoKeyThatTheTargetHad() throws Exception {
+    to.put("order/own", "mine");
+    EtcdFollower follower = copyAndFollow("order/");
+    for (String name : List.of("zoe", "own", "max", "ann", "max")) {
+      put("order/" + name, "theirs");
+    }
+
+    assertThat(follower.finish(POLL).examples).containsExactly("order/own");
+    assertThat(
+            to.list("order/").stream()
+                .sorted(Comparator.comparingLong(KeyspaceEntry::revision))
+                .map(KeyspaceEntry::key))
+        .containsExactly("order/own", "order/zoe", "order/ann", "order/max");
+    assertThat(copied("order/")).contains("order/own=mine");
+  }
+
+  @Test
+  void aLeaseThatEndsInTheSourceTakesItsKeyUnlessItsClientHasMoved() throws Exception {
+    long moved = putLeased("held/moved");
+    long dead = putLeased("held/dead");
+    EtcdFollower follower = copyAndFollow("held/");
+    var renewals = LeaseGrpc.newBlockingV2Stub(target.channel()).leaseKeepAlive();
+    renewals.write(LeaseKeepAliveRequest.newBuilder().setID(moved).build());
+    assertThat(renewals.read().getTTL()).isEqualTo(600);
+    for (long lease : List.of(moved, dead)) {
+      LeaseRevokeRequest revoke = LeaseRevokeRequest.newBuilder().setID(lease).build();
+      source.call(at -> LeaseGrpc.newBlockingV2Stub(at).leaseRevoke(revoke));
+    }
+
+    follower.finish(POLL);
+
+    assertThat(copied("held/")).containsExactly("held/moved=leased");
   }
 
   @Test
@@ -205,10 +245,12 @@ class EtcdImportTest {
     copyOnce("again/");
     long deleted = deleteAll("again/a");
 
-    copyOnce("again/");
+    assertThat(command(etcd.url.toString(), "again/")).isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).contains("1 keys are only in this cluster", "again/a", "--prune");
-    assertThat(copyOnce("again/", "--after", "" + deleted)).doesNotContain("Equal");
+    assertThat(copyOnce("again/", "--after", "" + deleted)).startsWith("Equal");
+    assertThat(copied("again/")).containsExactly("again/b=1");
 
+    to.put("again/own", "1");
     assertThat(copyOnce("again/", "--prune", "-o", "json")).contains("\"equal\":true");
     assertThat(copied("again/")).containsExactly("again/b=1");
   }

@@ -441,6 +441,7 @@ public final class Permit implements AutoCloseable {
         request instanceof MvccRequest.Execute write
             ? write.command().hasCompact()
                 || write.command().hasRaiseRevision()
+                || write.command().hasCopyKeys()
                 || audit().logsOperations(/* writes= */ true)
             : audit().logsOperations(/* writes= */ false);
     KvAnswer.Failed refused =

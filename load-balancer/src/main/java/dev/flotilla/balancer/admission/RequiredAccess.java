@@ -13,6 +13,7 @@ import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Compare;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
+import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
@@ -148,6 +149,10 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
     return switch (request) {
       case MvccRequest.Execute(_, Command command) -> {
         addKeyUses(command.getTxn(), uses);
+        for (Event change : command.getCopyKeys().getChangesList()) {
+          KeyInterval key = KeyInterval.ofKey(change.getKv().getKey());
+          uses.add(new KeyRangeAccess(key, /* reads= */ true, /* writes= */ true));
+        }
         yield new RequiredAccess(name(command.getOpCase()), privilege(command), uses);
       }
       case MvccRequest.Read(_, Query query, _, _, _) -> {
@@ -170,7 +175,7 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
       // those, so LeasePermissions reads and checks them.
       case TXN, GRANT_LEASE, REVOKE_LEASE, RENEW_LEASES -> Privilege.USER;
       case COMPACT -> Privilege.OPERATE;
-      case RAISE_REVISION -> Privilege.ADMIN;
+      case RAISE_REVISION, COPY_KEYS -> Privilege.ADMIN;
       case CONFIGURE, TICK, OP_NOT_SET -> throw new IllegalArgumentException("an internal command");
     };
   }

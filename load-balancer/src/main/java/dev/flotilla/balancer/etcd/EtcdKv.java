@@ -7,11 +7,13 @@ import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.proto.etcd.v3.CompactionRequest;
 import dev.flotilla.proto.etcd.v3.CompactionResponse;
+import dev.flotilla.proto.etcd.v3.CopyKeysResponse;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.etcd.v3.MigrationGrpc;
 import dev.flotilla.proto.etcd.v3.RaiseRevisionResponse;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Compact;
+import dev.flotilla.proto.mvcc.v1.CopyKeys;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeResponse;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
@@ -52,6 +54,7 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
     methods.addUnary(KVGrpc.getTxnMethod(), this::txn);
     methods.addUnary(KVGrpc.getCompactMethod(), this::compact);
     methods.addUnary(MigrationGrpc.getRaiseRevisionMethod(), this::raiseRevision);
+    methods.addUnary(MigrationGrpc.getCopyKeysMethod(), this::copyKeys);
   }
 
   /**
@@ -219,6 +222,14 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
                 : CompletableFuture.completedFuture(answer))
         .thenApply(
             answer -> CompactionResponse.newBuilder().setHeader(store.header(answer)).build());
+  }
+
+  /** Writes keys and leases of another store, an extension for migrations. */
+  private CompletableFuture<CopyKeysResponse> copyKeys(CopyKeys request, EtcdCall call) {
+    return store
+        .execute(Command.newBuilder().setCopyKeys(request).build(), call)
+        .thenApply(answer ->
+            CopyKeysResponse.newBuilder().addAllKept(answer.result().getKeptList()).build());
   }
 
   /** Raises the store's revision, an extension for migrations. */

@@ -1,20 +1,27 @@
 package dev.flotilla.transfer.etcd;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.etcd.v3.LeaseGrantRequest;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;
+import dev.flotilla.proto.etcd.v3.LeaseLeasesRequest;
 import dev.flotilla.proto.etcd.v3.LeaseRevokeRequest;
 import dev.flotilla.proto.etcd.v3.LeaseTimeToLiveRequest;
 import dev.flotilla.proto.etcd.v3.MigrationGrpc;
+import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.proto.mvcc.v1.RaiseRevision;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.ResponseHeader;
+import dev.flotilla.transfer.file.RecordSpool;
+import dev.flotilla.transfer.file.ScratchFiles;
 import io.grpc.Status;
 import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -22,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  * Copies the keys of an etcd (the source) into a Flotilla cluster (the target), and finds their
  * differences with a merge join.
  *
- * <p>Keys with a lease are skipped: such a key signals that a process is alive, and that process
- * recreates it when it connects to the target. Keys that other clients have written to the target
- * are reported and left unchanged, because those clients may already have migrated.
+ * <p>Keys are written in the order of their last writes, with their leases, versions and revisions
+ * of creation. A key that another client has written to the target is reported and left unchanged,
+ * because that client may already have migrated.
  */
 public final class EtcdCopy {
   /**
@@ -38,21 +45,36 @@ public final class EtcdCopy {
   private static final int MAX_EXAMPLES = 3;
   private static final int KEYS_PER_PROGRESS_MESSAGE = 100_000;
 
-  public final EtcdEndpoint source;
-  public final TargetWriter writer;
-  public final ByteString rangeStart;
-  public final ByteString rangeEnd;
+  final EtcdEndpoint source;
+  final TargetWriter writer;
+  final ByteString rangeStart;
+  final ByteString rangeEnd;
   private final EtcdEndpoint target;
   private final Consumer<String> log;
 
   /** A lower bound on the target's compaction revision. */
   private long compacted;
 
+  /** What the copy may do to the keys that the target has when it begins. */
+  public enum Existing {
+    KEEP,
+    OVERWRITE,
+    /** They are overwritten, or deleted if the source lacks them. */
+    PRUNE
+  }
+
   /**
-   * If pruning was requested, the target's revision when the copy began, and otherwise 0. A target
-   * key last written at or before this revision is deleted if the source lacks it.
+   * Where a change is in the temporary file.
+   *
+   * @param equalAt the revision of the target's key if that is equal, {@link #KEPT}, or else 0
    */
-  private long prunedUpTo;
+  private record Position(long revision, long offset, long lease, long equalAt) {}
+
+  /** Marks a change that the target will refuse. */
+  private static final long KEPT = -1;
+
+  /** Whether changes follow the first pass, which must then write equal keys too, to own them. */
+  private boolean follows;
 
   /** The statistics of one pass over both stores. */
   public static final class Pass {
@@ -60,25 +82,41 @@ public final class EtcdCopy {
     public long revision;
 
     public long copied;
+    public long equal;
     public long deleted;
 
-    /** The number of keys skipped because they have a lease. */
+    /** The number of keys whose lease ended before they were written. */
+    public long expired;
+
+    /** The number of keys with a lease. */
     public long leased;
 
     /** The number of keys that exist only in the target. */
     public long extra;
 
-    /** The number of source keys that other clients have changed or deleted in the target. */
+    /** The number of source keys that differ or are missing in the target. */
     public long changed;
 
     public final List<String> examples = new ArrayList<>();
-    public final List<String> leasedExamples = new ArrayList<>();
 
     public boolean isEqual() {
       return extra + changed == 0;
     }
 
-    private void addExample(KeyValue kv) {
+    private void count(Event change, boolean wasKept) {
+      boolean isPut = change.getType() == Event.EventType.PUT;
+      if (wasKept) {
+        addDifference(change.getKv(), isPut);
+      } else if (isPut) {
+        copied++;
+      } else {
+        deleted++;
+      }
+    }
+
+    private void addDifference(KeyValue kv, boolean isInSource) {
+      changed += isInSource ? 1 : 0;
+      extra += isInSource ? 0 : 1;
       if (examples.size() < MAX_EXAMPLES) {
         examples.add(TargetWriter.formatKey(kv.getKey()));
       }
@@ -88,7 +126,7 @@ public final class EtcdCopy {
   public EtcdCopy(EtcdEndpoint source, EtcdEndpoint target, String prefix, Consumer<String> log) {
     this.source = source;
     this.target = target;
-    this.writer = new TargetWriter(target);
+    this.writer = new TargetWriter(source, target);
     this.log = log;
     ByteString bytes = ByteString.copyFromUtf8(prefix);
     this.rangeStart = KeyInterval.firstOf(bytes);
@@ -97,9 +135,11 @@ public final class EtcdCopy {
 
   /**
    * Validates the copy before anything is written. {@code after} is the source revision that is
-   * already copied, or 0. With {@code prune}, existing keys that the source lacks are deleted.
+   * already copied, or 0.
    */
-  public void begin(long after, boolean prune) throws CopyException, InterruptedException {
+  public void begin(long after, Existing existing, boolean willFollow)
+      throws CopyException, InterruptedException {
+    follows = willFollow;
     ResponseHeader from = source.range(countOnlyRequest()).getHeader();
     ResponseHeader to = target.range(countOnlyRequest()).getHeader();
     if (after > from.getRevision()) {
@@ -109,7 +149,30 @@ public final class EtcdCopy {
     if (from.getClusterId() == to.getClusterId() && isSameStore()) {
       throw new CopyException("%s and %s are the same store".formatted(source, target));
     }
-    prunedUpTo = prune ? to.getRevision() : 0;
+    // Cluster ids are not unique, so the address also identifies the source.
+    long sourceId = (from.getClusterId() + " " + source).hashCode();
+    writer
+        .template
+        .setCopyId(sourceId << Integer.SIZE | new SecureRandom().nextInt(1, Integer.MAX_VALUE))
+        .setResumes(after > 0)
+        .setOverwriteUpTo(existing == Existing.KEEP ? 0 : to.getRevision())
+        .setPruneUpTo(existing == Existing.PRUNE ? to.getRevision() : 0);
+    var _ = writer.send(writer.template); // A target that cannot take keys keeps its history.
+  }
+
+  /**
+   * Gives the target's leases the time that they have left. A copy of all keys also takes the
+   * leases without keys, which clients may be about to use.
+   */
+  public void end() throws CopyException, InterruptedException {
+    if (rangeStart.equals(KeyInterval.firstOf(ByteString.EMPTY))) {
+      LeaseLeasesRequest all = LeaseLeasesRequest.getDefaultInstance();
+      for (var lease :
+          source.call(to -> LeaseGrpc.newBlockingV2Stub(to).leaseLeases(all)).getLeasesList()) {
+        var _ = writer.isLive(lease.getID());
+      }
+    }
+    writer.settleLeases();
   }
 
   private RangeRequest.Builder countOnlyRequest() {
@@ -170,11 +233,7 @@ public final class EtcdCopy {
       target.call(to -> MigrationGrpc.newBlockingV2Stub(to).raiseRevision(raise));
     } catch (CopyException e) {
       throw new CopyException(
-          "the target's revision cannot be raised above the source's: "
-              + (e.code() == Status.Code.UNIMPLEMENTED
-                  ? target + " is not a Flotilla balancer of version 0.2 or later"
-                  : e.getMessage()),
-          e);
+          "the target's revision cannot be raised above the source's: " + e.getMessage(), e);
     }
   }
 
@@ -190,7 +249,9 @@ public final class EtcdCopy {
       pass.revision = keepTargetRevisionAhead();
       pass.copied = total.copied;
       pass.deleted = total.deleted;
-      if (merge(pass, copiedUpTo)) {
+      pass.expired = total.expired;
+      pass.equal = total.equal;
+      if (run(pass, copiedUpTo)) {
         return pass;
       }
       log.accept("the source was compacted while it was read; reading what has changed");
@@ -201,9 +262,53 @@ public final class EtcdCopy {
   }
 
   /** Runs one pass, and returns whether the whole source was read at the pass's revision. */
-  private boolean merge(Pass pass, long since) throws CopyException, InterruptedException {
+  private boolean run(Pass pass, long since) throws CopyException, InterruptedException {
+    // The stores list keys by name, so the changes wait in a file until they are sorted.
+    try (RecordSpool spool = new RecordSpool(ScratchFiles.ofSystem())) {
+      List<Position> positions = new ArrayList<>();
+      boolean isOneRevision =
+          merge(
+              pass,
+              since,
+              (change, old) -> {
+                KeyValue kv = change.getKv();
+                boolean isKept =
+                    old != null && old.getModRevision() > writer.template.getOverwriteUpTo();
+                long equalAt =
+                    old != null && isCopy(kv, old) ? old.getModRevision() : isKept ? KEPT : 0;
+                positions.add(
+                    new Position(kv.getModRevision(), spool.end(), kv.getLease(), equalAt));
+                spool.add(change.toByteString());
+              });
+      positions.sort(Comparator.comparingLong(Position::revision));
+      writer.onAnswer = pass::count;
+      // An equal key stays as it is, unless it has to follow one that was written.
+      long lastRevision = follows || since > 0 ? Long.MAX_VALUE : 1;
+      for (int i = 0; i < positions.size(); i++) {
+        Position next = positions.get(i);
+        if (next.equalAt >= lastRevision && writer.isLive(next.lease)) {
+          lastRevision = next.equalAt;
+          pass.equal++;
+          continue;
+        }
+        lastRevision = next.equalAt == KEPT ? lastRevision : Long.MAX_VALUE;
+        pass.expired += writer.add(Event.parseFrom(spool.read(next.offset))) ? 0 : 1;
+        if ((i + 1) % KEYS_PER_PROGRESS_MESSAGE == 0) {
+          log.accept("%,d keys so far".formatted(i + 1));
+        }
+      }
+      writer.flush();
+      writer.onAnswer = (_, _) -> {};
+      return isOneRevision;
+    } catch (InvalidProtocolBufferException e) {
+      throw new CopyException("a temporary file is damaged", e);
+    }
+  }
+
+  private boolean merge(Pass pass, long since, BiConsumer<Event, @Nullable KeyValue> changes)
+      throws CopyException, InterruptedException {
     KeyPages from = new KeyPages(source, range().setRevision(pass.revision));
-    KeyPages to = new KeyPages(target, range().setKeysOnly(since == 0));
+    KeyPages to = new KeyPages(target, range());
     KeyValue sourceKv = from.next();
     KeyValue targetKv = to.next();
     while (sourceKv != null || targetKv != null) {
@@ -214,11 +319,11 @@ public final class EtcdCopy {
                   ? -1
                   : ByteString.unsignedLexicographicalComparator()
                       .compare(sourceKv.getKey(), targetKv.getKey());
-      compare(pass, since, order <= 0 ? sourceKv : null, order >= 0 ? targetKv : null);
+      compare(pass, since, order <= 0 ? sourceKv : null, order >= 0 ? targetKv : null, changes);
+      writer.renewLeases();
       sourceKv = order <= 0 ? from.next() : sourceKv;
       targetKv = order >= 0 ? to.next() : targetKv;
     }
-    writer.flush();
     return !from.wasCompacted();
   }
 
@@ -228,32 +333,32 @@ public final class EtcdCopy {
 
   /** Handles one key, which the source, the target or both have. */
   private void compare(
-      Pass pass, long since, @Nullable KeyValue sourceKv, @Nullable KeyValue targetKv)
+      Pass pass,
+      long since,
+      @Nullable KeyValue sourceKv,
+      @Nullable KeyValue targetKv,
+      BiConsumer<Event, @Nullable KeyValue> changes)
       throws CopyException, InterruptedException {
-    if (sourceKv != null && sourceKv.getLease() == 0) {
+    if (sourceKv != null) {
+      pass.leased += sourceKv.getLease() == 0 ? 0 : 1;
       if (sourceKv.getModRevision() > since) {
-        writer.put(sourceKv);
-        if (++pass.copied % KEYS_PER_PROGRESS_MESSAGE == 0) {
-          log.accept("%,d keys so far".formatted(pass.copied));
-        }
-      } else if (targetKv == null || !targetKv.getValue().equals(sourceKv.getValue())) {
-        pass.changed++;
-        pass.addExample(sourceKv);
+        changes.accept(Event.newBuilder().setKv(sourceKv).build(), targetKv);
+      } else if (writer.isLive(sourceKv.getLease()) && !isCopy(sourceKv, targetKv)) {
+        pass.addDifference(sourceKv, /* isInSource= */ true);
       }
-      return;
+    } else if (targetKv != null && (since > 0 || writer.template.getPruneUpTo() > 0)) {
+      // The target keeps the key unless this copy has written it, or prunes.
+      KeyValue.Builder gone =
+          KeyValue.newBuilder().setKey(targetKv.getKey()).setModRevision(pass.revision);
+      changes.accept(
+          Event.newBuilder().setType(Event.EventType.DELETE).setKv(gone).build(), targetKv);
+    } else if (targetKv != null) {
+      pass.addDifference(targetKv, /* isInSource= */ false);
     }
-    if (sourceKv != null && ++pass.leased <= MAX_EXAMPLES) {
-      pass.leasedExamples.add(TargetWriter.formatKey(sourceKv.getKey()));
-    }
-    if (targetKv == null || targetKv.getLease() != 0) {
-      return;
-    }
-    if (writer.wrote(targetKv.getModRevision()) || targetKv.getModRevision() <= prunedUpTo) {
-      writer.deleteUnlessChanged(targetKv);
-      pass.deleted++;
-    } else {
-      pass.extra++;
-      pass.addExample(targetKv);
-    }
+  }
+
+  private static boolean isCopy(KeyValue original, @Nullable KeyValue kv) {
+    return kv != null
+        && kv.toBuilder().setModRevision(original.getModRevision()).build().equals(original);
   }
 }

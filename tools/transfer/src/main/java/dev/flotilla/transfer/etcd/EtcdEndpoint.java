@@ -6,6 +6,7 @@ import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.ResponseHeader;
+import dev.flotilla.transfer.TransferException;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -32,8 +33,6 @@ import org.jspecify.annotations.Nullable;
  * responded, calls are retried while it restarts or has no leader, so that must be safe.
  */
 public final class EtcdEndpoint implements AutoCloseable {
-  public static final int DEFAULT_PORT = 2_379;
-
   /** A limit that exceeds etcd's largest value, but fits the heap of a command-line tool. */
   private static final int MAX_MESSAGE_BYTES = 16 << 20;
 
@@ -64,11 +63,13 @@ public final class EtcdEndpoint implements AutoCloseable {
 
   /** Creates a connection. For https, a null {@code tls} trusts the system's authorities. */
   public EtcdEndpoint(URI url, @Nullable SslContext tls, Consumer<String> log) {
+    if (url.getPort() < 0) {
+      throw TransferException.usage(url + " has no port.", "Add it, as in http://host:2379.");
+    }
     this.url = url;
     this.log = log;
     NettyChannelBuilder builder =
-        NettyChannelBuilder.forAddress(
-                url.getHost(), url.getPort() < 0 ? DEFAULT_PORT : url.getPort())
+        NettyChannelBuilder.forAddress(url.getHost(), url.getPort())
             .maxInboundMessageSize(MAX_MESSAGE_BYTES)
             .keepAliveTime(CALL_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     if (!usesTls(url)) {

@@ -6,7 +6,6 @@ import dev.flotilla.proto.etcd.v3.WatchProgressRequest;
 import dev.flotilla.proto.etcd.v3.WatchRequest;
 import dev.flotilla.proto.etcd.v3.WatchResponse;
 import dev.flotilla.proto.mvcc.v1.Event;
-import dev.flotilla.proto.mvcc.v1.Event.EventType;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
@@ -65,6 +64,7 @@ public final class EtcdFollower {
   /** Copies changes for the given time, or longer while a store is unresponsive. */
   public void follow(Duration time) throws CopyException, InterruptedException {
     copy.keepTargetRevisionAhead(); // also waits for a source that restarts
+    copy.writer.renewLeases();
     long before = receivedRevision;
     boolean hasGap;
     try {
@@ -156,11 +156,7 @@ public final class EtcdFollower {
 
   private void apply(WatchResponse response) throws CopyException, InterruptedException {
     for (Event event : response.getEventsList()) {
-      if (event.getType() == EventType.DELETE || event.getKv().getLease() != 0) {
-        copy.writer.deleteUnlessLeased(event.getKv().getKey());
-      } else {
-        copy.writer.put(event.getKv());
-      }
+      var _ = copy.writer.add(event);
       changes++;
     }
     if (response.getEventsCount() > 0) {

@@ -2,138 +2,186 @@ package dev.flotilla.transfer.etcd;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
-import dev.flotilla.proto.etcd.v3.KVGrpc;
-import dev.flotilla.proto.mvcc.v1.Compare;
-import dev.flotilla.proto.mvcc.v1.Compare.CompareTarget;
-import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
+import dev.flotilla.proto.etcd.v3.LeaseGrpc;
+import dev.flotilla.proto.etcd.v3.LeaseTimeToLiveRequest;
+import dev.flotilla.proto.etcd.v3.LeaseTimeToLiveResponse;
+import dev.flotilla.proto.etcd.v3.MigrationGrpc;
+import dev.flotilla.proto.mvcc.v1.CopiedLease;
+import dev.flotilla.proto.mvcc.v1.CopyKeys;
+import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
-import dev.flotilla.proto.mvcc.v1.PutRequest;
-import dev.flotilla.proto.mvcc.v1.RequestOp;
-import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import io.grpc.Status;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.Set;
-import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.stream.Gatherers;
 
 /**
- * Batches the writes of a migration from etcd into transactions on the destination (the target),
- * and tracks which of its revisions they created, to tell them from other clients' writes.
+ * Writes the changes of a migration from etcd in batches, with their leases. The target decides
+ * which keys the copy may replace.
+ *
+ * <p>A watch does not show renewals, so the source is asked about each lease when it is due. Until
+ * the copy ends, the target's leases outlast the source's, whose expiry arrives as deletes.
  */
 final class TargetWriter {
-  /** The batch size, below etcd's limit of 128 operations, which includes nested transactions. */
-  private static final int MAX_OPERATIONS = 120;
+  /** The batch size, below the default limit of 128 operations. */
+  private static final int MAX_CHANGES = 120;
 
   private static final int MAX_BYTES = 1 << 20;
-  private static final int MAX_REVISION_RANGES = 100_000;
 
+  /** This is more than the copy waits for a store, so no key expires during an outage. */
+  private static final long LEASE_MARGIN_SECONDS = 360;
+
+  /** A lease of the source. Its TTL is 0 if it has ended. */
+  private record Lease(long ttlSeconds, long endSeconds) {}
+
+  private final EtcdEndpoint source;
   private final EtcdEndpoint target;
-  private final List<RequestOp> batch = new ArrayList<>();
-  private final Set<ByteString> batchKeys = new HashSet<>();
+  private final Map<Long, Lease> leases = new HashMap<>();
+  private final List<Event> batch = new ArrayList<>();
   private int batchBytes;
+  private long leasesCheckedSeconds = nowSeconds();
 
-  /** This writer's ranges of revisions, from first to last. The oldest ranges are evicted. */
-  private final NavigableMap<Long, Long> ownRevisions = new TreeMap<>();
+  /** The fields that all requests share. */
+  final CopyKeys.Builder template = CopyKeys.newBuilder();
 
-  TargetWriter(EtcdEndpoint target) {
+  /** Receives each change that was sent, and whether the target kept its own key instead. */
+  BiConsumer<Event, Boolean> onAnswer = (_, _) -> {};
+
+  TargetWriter(EtcdEndpoint source, EtcdEndpoint target) {
+    this.source = source;
     this.target = target;
   }
 
-  /** Returns whether this writer created the given revision. */
-  boolean wrote(long revision) {
-    Map.Entry<Long, Long> range = ownRevisions.floorEntry(revision);
-    return range != null && revision <= range.getValue();
+  private static long nowSeconds() {
+    return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime());
   }
 
-  void put(KeyValue kv) throws CopyException, InterruptedException {
-    PutRequest.Builder put = PutRequest.newBuilder().setKey(kv.getKey()).setValue(kv.getValue());
-    add(kv.getKey(), RequestOp.newBuilder().setRequestPut(put).build());
+  /** Returns whether the source still has the lease, which is then copied. It always has 0. */
+  boolean isLive(long lease) throws CopyException, InterruptedException {
+    if (lease != 0 && !leases.containsKey(lease)) {
+      ask(lease);
+    }
+    return lease == 0 || leases.getOrDefault(lease, new Lease(0, 0)).ttlSeconds > 0;
   }
 
-  /**
-   * Deletes the key unless it has a lease in the target. Leased keys are never copied, so such a
-   * key was written by a client that has already switched to the target. Copying the delete that
-   * follows the expiry of its old lease in the source would remove the new key.
-   */
-  void deleteUnlessLeased(ByteString key) throws CopyException, InterruptedException {
-    deleteIf(Compare.newBuilder().setKey(key).setTarget(CompareTarget.LEASE).setLease(0));
+  private void ask(long id) throws CopyException, InterruptedException {
+    LeaseTimeToLiveRequest request = LeaseTimeToLiveRequest.newBuilder().setID(id).build();
+    LeaseTimeToLiveResponse lease =
+        source.call(to -> LeaseGrpc.newBlockingV2Stub(to).leaseTimeToLive(request));
+    leases.put(
+        id,
+        new Lease(
+            lease.getTTL() < 0 ? 0 : lease.getGrantedTTL(),
+            nowSeconds() + Math.max(0, lease.getTTL())));
   }
 
-  void deleteUnlessChanged(KeyValue kv) throws CopyException, InterruptedException {
-    deleteIf(
-        Compare.newBuilder()
-            .setKey(kv.getKey())
-            .setTarget(CompareTarget.MOD)
-            .setModRevision(kv.getModRevision()));
+  private CopiedLease copyOf(long id, long marginSeconds) {
+    Lease lease = leases.getOrDefault(id, new Lease(0, 0));
+    return CopiedLease.newBuilder()
+        .setId(id)
+        .setTtlSeconds(lease.ttlSeconds)
+        .setRemainingSeconds(
+            lease.ttlSeconds == 0 ? 0 : lease.endSeconds - nowSeconds() + marginSeconds)
+        .build();
   }
 
-  private void deleteIf(Compare.Builder condition) throws CopyException, InterruptedException {
-    DeleteRangeRequest.Builder delete = DeleteRangeRequest.newBuilder().setKey(condition.getKey());
-    TxnRequest.Builder txn =
-        TxnRequest.newBuilder()
-            .addCompare(condition)
-            .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete));
-    add(condition.getKey(), RequestOp.newBuilder().setRequestTxn(txn).build());
+  /** Extends the leases that are due, at most once a second, and ends those that have ended. */
+  void renewLeases() throws CopyException, InterruptedException {
+    long now = nowSeconds();
+    if (now != leasesCheckedSeconds) {
+      leasesCheckedSeconds = now;
+      updateLeases(
+          leases.entrySet().stream()
+              .filter(each -> each.getValue().endSeconds <= now)
+              .map(Map.Entry::getKey)
+              .toList(),
+          LEASE_MARGIN_SECONDS);
+    }
   }
 
-  private void add(ByteString key, RequestOp operation) throws CopyException, InterruptedException {
-    // etcd rejects a transaction that writes the same key twice.
-    if (batch.size() == MAX_OPERATIONS
-        || batchBytes + operation.getSerializedSize() > MAX_BYTES
-        || batchKeys.contains(key)) {
+  /** Gives all leases the time that they have left in the source. */
+  void settleLeases() throws CopyException, InterruptedException {
+    updateLeases(List.copyOf(leases.keySet()), 0);
+  }
+
+  private void updateLeases(List<Long> ids, long marginSeconds)
+      throws CopyException, InterruptedException {
+    flush();
+    for (List<Long> some : ids.stream().gather(Gatherers.windowFixed(MAX_CHANGES)).toList()) {
+      CopyKeys.Builder request = template.clone();
+      for (long id : some) {
+        ask(id);
+        request.addLeases(copyOf(id, marginSeconds));
+      }
+      var _ = send(request);
+    }
+    leases.values().removeIf(lease -> lease.ttlSeconds == 0);
+  }
+
+  /** Adds a change, or returns false for a put whose lease has ended. */
+  boolean add(Event change) throws CopyException, InterruptedException {
+    renewLeases();
+    if (!isLive(change.getKv().getLease())) {
+      return false;
+    }
+    if (batch.size() == MAX_CHANGES || batchBytes + change.getSerializedSize() > MAX_BYTES) {
       flush();
     }
-    batch.add(operation);
-    batchKeys.add(key);
-    batchBytes += operation.getSerializedSize();
+    batch.add(change);
+    batchBytes += change.getSerializedSize();
+    return true;
   }
 
   void flush() throws CopyException, InterruptedException {
     if (!batch.isEmpty()) {
       commit(batch);
       batch.clear();
-      batchKeys.clear();
       batchBytes = 0;
     }
   }
 
-  /**
-   * Commits the operations. The destination's limits are configurable, so a transaction that
-   * exceeds them is split in half.
-   */
-  private void commit(List<RequestOp> operations) throws CopyException, InterruptedException {
-    TxnRequest txn = TxnRequest.newBuilder().addAllSuccess(operations).build();
+  /** The target's limits are configurable, so a batch that exceeds them is split in half. */
+  private void commit(List<Event> changes) throws CopyException, InterruptedException {
+    CopyKeys.Builder request = template.clone().addAllChanges(changes);
+    changes.stream()
+        .map(change -> change.getKv().getLease())
+        .filter(id -> id != 0)
+        .distinct()
+        .forEach(id -> request.addLeases(copyOf(id, LEASE_MARGIN_SECONDS)));
     try {
-      long revision =
-          target.call(to -> KVGrpc.newBlockingV2Stub(to).txn(txn)).getHeader().getRevision();
-      // A transaction of only deletes may change nothing, and return another writer's revision.
-      if (operations.stream().anyMatch(RequestOp::hasRequestPut)) {
-        recordRevision(revision);
+      List<Integer> kept = send(request);
+      for (int i = 0; i < changes.size(); i++) {
+        onAnswer.accept(changes.get(i), kept.contains(i));
       }
     } catch (CopyException e) {
-      if (e.isTooLarge() && operations.size() > 1) {
-        commit(operations.subList(0, operations.size() / 2));
-        commit(operations.subList(operations.size() / 2, operations.size()));
-      } else if (e.isTooLarge() && operations.getFirst().hasRequestPut()) {
-        PutRequest put = operations.getFirst().getRequestPut();
+      if (!e.isTooLarge()) {
+        throw e;
+      } else if (changes.size() == 1) {
+        KeyValue kv = changes.getFirst().getKv();
         throw new CopyException(
             "the key %s has a value of %,d bytes, more than this cluster takes"
-                .formatted(formatKey(put.getKey()), put.getValue().size()),
+                .formatted(formatKey(kv.getKey()), kv.getValue().size()),
             e);
-      } else {
-        throw e;
       }
+      commit(changes.subList(0, changes.size() / 2));
+      commit(changes.subList(changes.size() / 2, changes.size()));
     }
   }
 
-  private void recordRevision(long revision) {
-    Map.Entry<Long, Long> last = ownRevisions.lastEntry();
-    ownRevisions.put(
-        last != null && last.getValue() == revision - 1 ? last.getKey() : revision, revision);
-    if (ownRevisions.size() > MAX_REVISION_RANGES) {
-      ownRevisions.pollFirstEntry();
+  /** Returns the positions of the changes for which the target kept its own keys. */
+  List<Integer> send(CopyKeys.Builder request) throws CopyException, InterruptedException {
+    try {
+      return target
+          .call(to -> MigrationGrpc.newBlockingV2Stub(to).copyKeys(request.build()))
+          .getKeptList();
+    } catch (CopyException e) {
+      throw e.code() == Status.Code.UNIMPLEMENTED
+          ? new CopyException(target + " is not a Flotilla balancer of version 0.8 or later", e)
+          : e;
     }
   }
 
