@@ -1,7 +1,7 @@
 package dev.flotilla.client;
 
-import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.RawClient;
@@ -34,7 +34,7 @@ final class RuntimeRawClient extends RawClient {
   }
 
   @Override
-  public SlotTable slots() {
-    return runtime.path.shardedKeys().slots();
+  public Layout layout() {
+    return runtime.path.shardedKeys().layout();
   }
 }

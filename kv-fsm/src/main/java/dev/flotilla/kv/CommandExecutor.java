@@ -33,14 +33,17 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Format1Commands;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.proto.kv.v1.QuotaCommand;
+import dev.flotilla.proto.kv.v1.RaiseRevisions;
 import dev.flotilla.proto.kv.v1.RaiseValueLimit;
 import dev.flotilla.proto.kv.v1.RefusedWrites;
 import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.proto.kv.v1.Status;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +60,11 @@ import org.jspecify.annotations.Nullable;
 final class CommandExecutor {
   /** Bounds the size of the result that a session stores for a batch. */
   private static final int MAX_BATCH_WRITES = 1_024;
+
+  private static final int MAX_RAISED_SLOTS = 1_024;
+
+  /** A raised revision has at most these bits, like the one that a put restores. */
+  private static final int REVISION_BITS = 53;
 
   private final KvState state;
   private final Runnable reclaimSpace;
@@ -151,6 +159,8 @@ final class CommandExecutor {
       case RESOLVE -> resolve(command.getResolve());
       case FORGET -> primarySteps.forget(command.getForget());
       case ABORT -> primarySteps.abort(command.getAbort().getAttempt());
+      case PIN -> state.pins().execute(command.getPin());
+      case RAISE_REVISIONS -> raiseRevisions(command.getRaiseRevisions());
       case CHECK, READ -> invalid("this operation exists only in a transaction");
       case ASSIGN_SLOTS ->
           fromClient ? invalid("clients may not assign slots") : assign(command.getAssignSlots());
@@ -395,6 +405,28 @@ final class CommandExecutor {
       state.assign(assigned);
     }
     return withEpoch(Status.STATUS_OK);
+  }
+
+  private CommandResult raiseRevisions(RaiseRevisions raise) {
+    int from = raise.getFrom();
+    if (raise.getRevision() >>> REVISION_BITS != 0
+        || from < 0
+        || raise.getTo() <= from
+        || raise.getTo() > Math.min(Slots.COUNT, from + MAX_RAISED_SLOTS)) {
+      return invalid("the revision or the slots are out of range");
+    }
+    if (!state.serves(from)) {
+      return keyValues.notServedResult(from);
+    }
+    BitSet served = new BitSet();
+    IntStream.range(from, raise.getTo()).filter(state::serves).forEach(served::set);
+    served.stream()
+        .filter(slot -> state.revision(slot) < raise.getRevision())
+        .forEach(slot -> state.raiseRevision(slot, raise.getRevision()));
+    return CommandResult.newBuilder()
+        .setStatus(Status.STATUS_OK)
+        .setValue(ByteString.copyFrom(served.toByteArray()))
+        .build();
   }
 
   private CommandResult raiseValueLimit(RaiseValueLimit raise) {

@@ -24,6 +24,7 @@ final class FullDisk {
     return command != null
         && (command.hasDelete()
             || command.hasTick()
+            || command.hasPin() // It stores nothing, and an export must work on a full disk.
             || command.hasResolve()
             || command.hasForget()
             || command.hasAbort()

@@ -51,6 +51,7 @@ final class KvState extends MovableState implements QuotaGroup {
   private final DatabaseCounters databaseCounters;
   private final InvalidationLog invalidationLog;
   private final QuotaLedger quotas;
+  private final PinTable pins;
   private OwnedSlots slotTable = OwnedSlots.NONE;
   private byte[] slotTableRecord = OwnedSlots.NONE.encode();
   private @Nullable RecordStore records;
@@ -71,6 +72,7 @@ final class KvState extends MovableState implements QuotaGroup {
     databaseCounters = new DatabaseCounters(engine, this, locks.flushes());
     invalidationLog = new InvalidationLog(memory.invalidations());
     watchHistory = new ChangeHistory(memory.historyBytes(), shared.largeValues());
+    pins = new PinTable(engine, this);
     quotas = new QuotaLedger(this, this, memory.accessTimeBytes());
     load();
   }
@@ -200,6 +202,10 @@ final class KvState extends MovableState implements QuotaGroup {
 
   ReservationTable reservations() {
     return reservations;
+  }
+
+  PinTable pins() {
+    return pins;
   }
 
   QuotaLedger quotas() {

@@ -206,6 +206,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     } else {
       state().reservations().clear(); // they were those of an earlier leader
     }
+    state().pins().releaseExpired();
     // Deferred records return to the expiry index once their slots have stopped migrating.
     state().deferredExpiry().reinsert(expiry());
     records.parts().beginSweep(sweepMode(), entry.fromClients());
@@ -321,6 +322,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   @Override
   protected void onClosed() {
     ownLocks.set(0, 0);
+    state().pins().releaseAll();
     state().reservations().clear();
   }
 

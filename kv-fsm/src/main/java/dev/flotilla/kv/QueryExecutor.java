@@ -84,6 +84,7 @@ final class QueryExecutor {
     return switch (query.getOpCase()) {
       case GET -> WallClockTimes.translate(get(query, time.expiryMillis()), time);
       case LIST -> WallClockTimes.translate(list(query, time), time);
+      case READ_PIN -> state.pins().read(query.getReadPin(), time.aheadMillis());
       case EVENTS ->
           queryHistory(query.getEvents().getFollowsMoves(), () -> events(query.getEvents(), time));
       case STATE ->

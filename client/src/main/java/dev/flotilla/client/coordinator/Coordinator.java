@@ -72,6 +72,11 @@ public final class Coordinator implements TxnService {
   }
 
   @Override
+  public CompletableFuture<KvAnswer> takePin(KvRequest.Pinning pinning, CallOptions options) {
+    return new PinCall(router, pinning.pin().getPrefix(), options).attempt(0);
+  }
+
+  @Override
   public CompletableFuture<KvAnswer> execute(KvRequest.Txn txn, CallOptions options) {
     KvAnswer invalid = txn.validate();
     if (invalid != null) {

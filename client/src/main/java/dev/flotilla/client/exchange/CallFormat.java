@@ -13,12 +13,15 @@ import dev.flotilla.proto.exchange.v1.Call;
 import dev.flotilla.proto.exchange.v1.KeyRange;
 import dev.flotilla.proto.exchange.v1.KeyspaceCommand;
 import dev.flotilla.proto.exchange.v1.KeyspaceQuery;
+import dev.flotilla.proto.exchange.v1.PinCall;
+import dev.flotilla.proto.exchange.v1.ReadPinCall;
 import dev.flotilla.proto.exchange.v1.ScanKeys;
 import dev.flotilla.proto.exchange.v1.TxnOperations;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.Pin;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Touch;
 import java.util.ArrayList;
@@ -70,6 +73,15 @@ public final class CallFormat {
                   .setNamesOnly(scan.namesOnly())
                   .setKnowsTypes(true));
       case KvRequest.Txn txn -> call.setTxn(TxnOperations.newBuilder().addAllOps(txn.ops()));
+      case KvRequest.Pinning pinning ->
+          call.setPin(PinCall.newBuilder().setGroup(pinning.group()).setPin(pinning.pin()));
+      case KvRequest.PinnedRead read ->
+          call.setReadPin(
+              ReadPinCall.newBuilder()
+                  .setGroup(read.group())
+                  .setMember(read.member())
+                  .setRead(read.read()));
+      case KvRequest.RevisionRaise raise -> call.setRaiseRevisions(raise.raise());
       // The protocol has no calls for the remaining requests.
       case KvRequest.WriteProbe unused -> throw unsupported(request);
       case KvRequest.ExpiredFieldKeys unused -> throw unsupported(request);
@@ -120,6 +132,23 @@ public final class CallFormat {
       case GET ->
           KvRequest.Read.ofValue(
               call.getGet().toByteArray(), KvRequest.SMALL_RESPONSE_BYTES, consistency(call));
+      case PIN -> {
+        Pin pin = call.getPin().getPin();
+        yield new KvRequest.Pinning(
+            call.getPin().getGroup(),
+            Pin.newBuilder()
+                .setKind(pin.getKind())
+                .setId(pin.getId())
+                .setPrefix(pin.getPrefix())
+                .build());
+      }
+      case READ_PIN -> {
+        ReadPinCall read = call.getReadPin();
+        yield new KvRequest.PinnedRead(read.getGroup(), read.getMember(), read.getRead());
+      }
+      case RAISE_REVISIONS ->
+          new KvRequest.RevisionRaise(
+              call.getRaiseRevisions().toBuilder().setUnknownFields(NO_FIELDS).build());
       case SCAN -> {
         ScanKeys scan = call.getScan();
         if (scan.hasSlots()) {

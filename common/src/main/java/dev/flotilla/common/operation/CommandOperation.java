@@ -222,6 +222,26 @@ public enum CommandOperation implements Operation<Command> {
    */
   TICK("probe", /* singleKey= */ false),
 
+  /** Takes, renews or releases the storage snapshot of an export. */
+  PIN("pin", /* singleKey= */ false) {
+    @Override
+    public int level(Command command) {
+      return Levels.V0_8;
+    }
+
+    @Override
+    public List<KeyRangeAccess> keyAccesses(Command command) {
+      KeyInterval keys = KeyInterval.ofPrefix(command.getPin().getPrefix());
+      return List.of(new KeyRangeAccess(keys, /* reads= */ true, /* writes= */ false));
+    }
+  },
+  /** Raises slots' revisions for an import, as a put with a restored revision does for one. */
+  RAISE_REVISIONS("raise_revisions", /* singleKey= */ false) {
+    @Override
+    public int level(Command command) {
+      return Levels.V0_8;
+    }
+  },
   /** Sets the slots that the group owns. */
   ASSIGN_SLOTS("assign_slots", /* singleKey= */ false),
 
@@ -260,6 +280,8 @@ public enum CommandOperation implements Operation<Command> {
       case FORGET -> FORGET;
       case ABORT -> ABORT;
       case TICK -> TICK;
+      case PIN -> PIN;
+      case RAISE_REVISIONS -> RAISE_REVISIONS;
       case ASSIGN_SLOTS -> ASSIGN_SLOTS;
       case RAISE_VALUE_LIMIT -> RAISE_VALUE_LIMIT;
       case OP_NOT_SET -> UNKNOWN;

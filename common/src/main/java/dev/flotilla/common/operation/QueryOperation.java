@@ -41,6 +41,13 @@ public enum QueryOperation implements Operation<Query> {
     }
   },
 
+  /** Reads from the storage snapshot of an export. */
+  READ_PIN("read_pin", false) {
+    @Override
+    KeyInterval keys(Query query) {
+      return KeyInterval.ofPrefix(query.getReadPin().getPrefix());
+    }
+  },
   /** Reads recent key changes, for watchers. */
   EVENTS("events", /* singleKey= */ false),
 
@@ -98,6 +105,7 @@ public enum QueryOperation implements Operation<Query> {
     return switch (query.getOpCase()) {
       case GET -> GET;
       case LIST -> LIST;
+      case READ_PIN -> READ_PIN;
       case EVENTS -> EVENTS;
       case STATE -> STATE;
       case SNAPSHOT -> SNAPSHOT;

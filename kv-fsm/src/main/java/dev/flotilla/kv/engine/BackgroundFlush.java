@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A task that writes a batch to a storage engine, and optionally flushes the engine or takes a
- * checkpoint. The task runs at most once: on a background thread, or on the first thread that waits
- * for it.
+ * checkpoint or a snapshot. The task runs at most once: on a background thread, or on the first
+ * thread that waits for it.
  */
 final class BackgroundFlush implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(BackgroundFlush.class);
@@ -23,7 +23,7 @@ final class BackgroundFlush implements Runnable {
   private final KvWrites writes;
   private final long freedBytes;
   private final @Nullable Runnable flushCallback;
-  private final @Nullable String checkpoint;
+  private final @Nullable Runnable checkpoint;
   private final CompletableFuture<Void> checkpointed = new CompletableFuture<>();
   private final AtomicBoolean started = new AtomicBoolean();
   private final CompletableFuture<Void> completion = new CompletableFuture<>();
@@ -33,14 +33,14 @@ final class BackgroundFlush implements Runnable {
    *
    * @param freedBytes see {@link KvEngine#recordFreedBytes}
    * @param flushCallback the callback to run after the flush, or null to skip the flush
-   * @param checkpoint the directory of a checkpoint to take after the write, or null
+   * @param checkpoint takes a checkpoint or a snapshot after the write, or is null
    */
   BackgroundFlush(
       KvEngine engine,
       KvWrites writes,
       long freedBytes,
       @Nullable Runnable flushCallback,
-      @Nullable String checkpoint) {
+      @Nullable Runnable checkpoint) {
     this.checkpoint = checkpoint;
     this.freedBytes = freedBytes;
     this.engine = engine;
@@ -71,9 +71,9 @@ final class BackgroundFlush implements Runnable {
   }
 
   /** A failed checkpoint concerns only its requester, because the write has succeeded. */
-  private void takeCheckpoint(String directory) {
+  private void takeCheckpoint(Runnable take) {
     try {
-      engine.checkpoint(directory);
+      take.run();
       checkpointed.complete(null);
     } catch (StateStorageException e) {
       checkpointed.completeExceptionally(e);

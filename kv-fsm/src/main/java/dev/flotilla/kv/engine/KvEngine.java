@@ -1,6 +1,9 @@
 package dev.flotilla.kv.engine;
 
+import java.util.Arrays;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -223,6 +226,41 @@ public interface KvEngine extends AutoCloseable {
    *     old content is kept
    */
   void install(String directory);
+
+  /** The content of an engine at one moment. It keeps the disk space of what changes later. */
+  interface Snapshot extends AutoCloseable {
+    /**
+     * Waits until the snapshot can be read. Returns false if it is lost, as after an {@link
+     * #install} or on a full disk.
+     */
+    default boolean awaitReadable() {
+      return true;
+    }
+
+    byte @Nullable [] get(byte[] key);
+
+    /** Visits {@code [from, to)} until the visitor returns false. The visitor may read. */
+    void scan(byte[] from, byte[] to, Visitor visitor);
+
+    @Override
+    default void close() {}
+  }
+
+  /**
+   * Takes a snapshot, by default as a copy in the heap.
+   *
+   * @throws dev.flotilla.raft.fsm.NoSpaceException if that needs a write, and the disk is full
+   */
+  default Snapshot snapshot() {
+    NavigableMap<byte[], byte[]> copy = new TreeMap<>(Arrays::compareUnsigned);
+    scan(
+        new byte[0],
+        (key, value) -> {
+          copy.put(key, value);
+          return true;
+        });
+    return new LayeredSnapshot(copy, null);
+  }
 
   /** Releases memory and files without flushing, so that the next start is as after a crash. */
   @Override

@@ -9,6 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
@@ -60,6 +62,9 @@ public final class RocksDbEngine implements KvEngine {
   private long skippedTombstones;
   private boolean closed;
   private long scratchStores;
+
+  /** The open snapshots, which must be released before their database is closed. */
+  private final Set<RocksDbSnapshot> snapshots = ConcurrentHashMap.newKeySet();
 
   /** The number of completed writes. */
   private final AtomicLong writeCount = new AtomicLong();
@@ -425,6 +430,16 @@ public final class RocksDbEngine implements KvEngine {
   }
 
   @Override
+  public Snapshot snapshot() {
+    checkOpen();
+    RocksDbSnapshot snapshot =
+        new RocksDbSnapshot(
+            database.db, snapshots::remove, e -> failed("cannot read a snapshot", e));
+    snapshots.add(snapshot);
+    return snapshot;
+  }
+
+  @Override
   public void install(String source) {
     checkOpen();
     RocksDatabase installed = null;
@@ -440,6 +455,7 @@ public final class RocksDbEngine implements KvEngine {
       RocksDatabase old = database;
       database = installed;
       installed = null;
+      snapshots.forEach(RocksDbSnapshot::close);
       old.close();
       generations.clean(next);
       LOG.info(
@@ -463,6 +479,7 @@ public final class RocksDbEngine implements KvEngine {
   public void close() {
     if (!closed) {
       closed = true;
+      snapshots.forEach(RocksDbSnapshot::close);
       database.close();
       if (isScratch) {
         deleteScratch(directory);

@@ -437,7 +437,17 @@ public final class WriteBackEngine implements KvEngine {
   public Runnable startCheckpoint(String directory) {
     checkOpen();
     awaitBackgroundWrite();
-    return startBackgroundWrite(directory)::awaitCheckpoint;
+    return startBackgroundWrite(() -> engine.checkpoint(directory))::awaitCheckpoint;
+  }
+
+  /** Takes the snapshot at the end of a background write, like a checkpoint. */
+  @Override
+  public Snapshot snapshot() {
+    checkOpen();
+    awaitBackgroundWrite();
+    CompletableFuture<Snapshot> taken = new CompletableFuture<>();
+    return new PendingSnapshot(
+        startBackgroundWrite(() -> taken.complete(engine.snapshot())), taken);
   }
 
   @Override
@@ -488,7 +498,7 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   /** Freezes the dirty records and starts their background write. No other may be in progress. */
-  private BackgroundFlush startBackgroundWrite(@Nullable String checkpoint) {
+  private BackgroundFlush startBackgroundWrite(@Nullable Runnable checkpoint) {
     shortLived.drain(this::buffer);
     DirtySegment segment = cache.freeze();
     frozenTree = tree;

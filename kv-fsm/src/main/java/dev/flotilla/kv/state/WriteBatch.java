@@ -2,6 +2,7 @@ package dev.flotilla.kv.state;
 
 import dev.flotilla.kv.engine.HashedKey;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.engine.LayeredSnapshot;
 import dev.flotilla.kv.engine.MergingIterator;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -238,6 +239,19 @@ public final class WriteBatch implements KvEngine.KvWrites {
     } finally {
       openScans--;
     }
+  }
+
+  /**
+   * Returns a snapshot of the engine with the changes so far, or null if it would have to keep more
+   * than {@code maxBytes} of them in the heap.
+   */
+  public KvEngine.@Nullable Snapshot snapshot(long maxBytes) {
+    if (heapBytes > maxBytes || !spilled.isEmpty()) {
+      return null;
+    }
+    NavigableMap<byte[], byte[]> changes = new TreeMap<>(Arrays::compareUnsigned);
+    replay(changes::put);
+    return new LayeredSnapshot(changes, engine.snapshot());
   }
 
   /** Starts loading whole areas; see {@link KvEngine#prefetchRanges}. */

@@ -118,8 +118,11 @@ public final class ClientOptions {
 
   /** Returns a connection with a long default timeout, so that a slow failover aborts no copy. */
   public StoreConnection bulkConnection(FlotillaClient client) {
-    return StoreConnection.of(
-        timeout.equals(DEFAULT_TIMEOUT) ? client.withTimeout(BULK_TIMEOUT) : client);
+    return StoreConnection.of(client.withTimeout(bulkTimeout()));
+  }
+
+  public Duration bulkTimeout() {
+    return timeout.equals(DEFAULT_TIMEOUT) ? BULK_TIMEOUT : timeout;
   }
 
   /**

@@ -33,6 +33,17 @@ public final class CopyWarnings {
     this.balancer = balancer;
   }
 
+  /** Reports an etcd keyspace that an export leaves out, unless it is known to be empty. */
+  public void reportKeyspace(String name, CopyReport report) {
+    JsonNode page = get(balancer, "/api/keyspace/keys" + HttpApi.query("group", name, "limit", 1));
+    String advice = "copy it with flotilla import --etcd, and export with --without-etcd";
+    if (page == null) {
+      report.add(CopyOutcome.UNKNOWN, "whether the keyspace " + name + " has keys", advice);
+    } else if (!page.path("keys").isEmpty() || page.hasNonNull("cursor")) {
+      report.omit("the keyspace " + name, advice);
+    }
+  }
+
   public Optional<String> etcdKeysWarning() {
     return warnOfKeys(
         "note: the separate keyspace of etcd's clients has keys, which are not exported.",
@@ -158,6 +169,11 @@ public final class CopyWarnings {
     @Override
     public void writeLibrary(ByteString code) {
       target.writeLibrary(code);
+    }
+
+    @Override
+    public void raiseRevisions(long highest) {
+      target.raiseRevisions(highest);
     }
 
     @Override

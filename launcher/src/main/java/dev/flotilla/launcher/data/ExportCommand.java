@@ -2,7 +2,8 @@ package dev.flotilla.launcher.data;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.FlotillaClient;
-import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.request.RawClient;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.CopyWarnings;
 import dev.flotilla.launcher.connect.DatabaseHint;
@@ -11,9 +12,9 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.migration.FlotillaRedisPort;
 import dev.flotilla.launcher.migration.RedisExport;
+import dev.flotilla.launcher.options.ExportFormat;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.redis.rdb.RdbDialect;
 import dev.flotilla.transfer.Copier;
 import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
@@ -23,6 +24,7 @@ import dev.flotilla.transfer.jsonl.JsonTarget;
 import dev.flotilla.transfer.live.DirectReads;
 import dev.flotilla.transfer.live.FlotillaChanges;
 import dev.flotilla.transfer.rdb.RdbTarget;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -43,11 +45,11 @@ import picocli.CommandLine.Parameters;
       "cluster or any other. A Redis collection has a line for every 1,000 elements. The last line",
       "has the number of keys, so that flotilla import can tell whether it has all of them.",
       "",
-      "An RDB file has the keys and functions of the Redis port. Redis 7.0 and later load it.",
-      "Hash fields that expire need Redis 7.4, or else --format valkey and Valkey 9.",
+      "An RDB file has the keys and functions of the Redis port. The format rdb is for current",
+      "Redis, rdb7 for Redis 7.0, and valkey for Valkey 9. Valkey also loads rdb if no hash field expires.",
       "",
-      "The etcd keyspace is not included. The export is not a point-in-time snapshot.",
-      "It is complete only if the exit code is 0.",
+      "A file has the keys of one instant, and is complete only if the exit code is 0. It never has",
+      "the etcd keyspace, so an export without a PREFIX exits with code 1 if that has keys.",
       "",
       "With --redis: copies the keys of the Redis port with their expiry, then recopies keys that",
       "change, and compares both sides. When prompted, stop the writers and press Ctrl-C: it compares",
@@ -61,12 +63,6 @@ import picocli.CommandLine.Parameters;
       "  flotilla export --redis redis://10.0.0.5:6379"
     })
 public final class ExportCommand implements Callable<Integer> {
-  private enum Format {
-    JSONL,
-    RDB,
-    VALKEY
-  }
-
   @Mixin private ClientOptions options = new ClientOptions();
 
   @Parameters(
@@ -78,8 +74,13 @@ public final class ExportCommand implements Callable<Integer> {
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
-      description = "jsonl, rdb or valkey. Default: jsonl.")
-  private @Nullable Format format;
+      description = "jsonl, rdb, rdb7 or valkey. Default: jsonl.")
+  private @Nullable ExportFormat format;
+
+  @Option(
+      names = "--without-etcd",
+      description = "Accepts that the keys of etcd's clients stay behind.")
+  private boolean withoutEtcd;
 
   @Mixin private RedisExport redis = new RedisExport();
 
@@ -98,43 +99,46 @@ public final class ExportCommand implements Callable<Integer> {
       throw CommandFailure.usage("An RDB file is not text.", "Add > dump.rdb to the command.");
     }
     CopyReport report = new CopyReport("not exported", terminal::printErr);
-    try (FlotillaClient client = options.connect()) {
+    CopyWarnings warnings = new CopyWarnings(options.client());
+    try (FlotillaClient client = options.connect();
+        StoreSource source =
+            new StoreSource(
+                options.bulkConnection(client),
+                ByteString.copyFromUtf8(prefix),
+                isRdb() ? StoreSource.Mode.FOR_REDIS : StoreSource.Mode.AS_STORED,
+                options.bulkTimeout(),
+                new KeyCountEstimate(options.client(), prefix),
+                report)) {
       terminal.setInterruptNotice("The export is incomplete.");
       Copier.copy(
-          new StoreSource(
-              options.bulkConnection(client),
-              KeyInterval.ofPrefix(ByteString.copyFromUtf8(prefix)),
-              // FOR_REDIS returns function libraries separately from keys, and rereads a collection
-              // that changes during the read.
-              isRdb() ? StoreSource.Mode.FOR_REDIS : StoreSource.Mode.AS_STORED,
-              new KeyCountEstimate(options.client(), prefix),
-              report),
+          source,
           isRdb()
               ? new RdbTarget(
                   terminal.out(),
-                  format == Format.VALKEY ? RdbDialect.VALKEY : RdbDialect.REDIS,
+                  Objects.requireNonNullElse(format, ExportFormat.RDB).dialect(),
                   ScratchFiles.ofSystem(),
                   report)
               : new JsonTarget(terminal.out(), report),
           options.progress(terminal, "exported"));
+      if (prefix.isEmpty() && !withoutEtcd) {
+        RawClient.of(client).layout().groups().stream()
+            .filter(group -> group.kind() == GroupKind.MVCC && !group.isMeta())
+            .forEach(group -> warnings.reportKeyspace(group.name(), report));
+      }
     }
-    CopyWarnings warnings = new CopyWarnings(options.client());
-    if (prefix.isEmpty()) {
-      warnings.etcdKeysWarning().ifPresent(terminal::printErr);
-    } else if (isRdb()) {
+    if (isRdb()) {
       warnings.omittedFunctionsWarning(prefix).ifPresent(terminal::printErr);
     }
     printSummary(report);
     if (!report.isComplete()) {
       throw CommandFailure.failed(
-          "%,d keys are missing, or are not of one instant.".formatted(report.failures()),
-          "The file can still be loaded. For an exact one, stop the writers and export again.");
+          "The export is not complete.", "What the file has can still be loaded.");
     }
     return ExitCode.DONE;
   }
 
   private boolean isRdb() {
-    return format == Format.RDB || format == Format.VALKEY;
+    return format != null && format != ExportFormat.JSONL;
   }
 
   private void printSummary(CopyReport report) {

@@ -21,10 +21,10 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.offline.BackupKeySource;
 import dev.flotilla.launcher.offline.CountingTarget;
+import dev.flotilla.launcher.options.ExportFormat;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.env.AtomicFile;
 import dev.flotilla.raft.fsm.StateStorageException;
-import dev.flotilla.redis.rdb.RdbDialect;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.transfer.Copier;
@@ -49,6 +49,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
@@ -90,12 +91,6 @@ public final class UndeleteCommand implements Callable<Integer> {
   private static final RocksDbResources.Options SMALL_CACHE =
       new RocksDbResources.Options(32L << 20, 16L << 20, 8L << 20, 1, 1);
 
-  private enum Format {
-    JSONL,
-    RDB,
-    VALKEY
-  }
-
   @Parameters(
       paramLabel = "TARGET",
       description = "The backup target: a directory, or s3://BUCKET/PREFIX.")
@@ -131,8 +126,8 @@ public final class UndeleteCommand implements Callable<Integer> {
       names = "--format",
       paramLabel = "FORMAT",
       description =
-          "jsonl, rdb or valkey. Default: rdb if the file's name ends in .rdb, otherwise jsonl.")
-  private @Nullable Format format;
+          "jsonl, rdb, rdb7 or valkey. Default: rdb if the file's name ends in .rdb, otherwise jsonl.")
+  private @Nullable ExportFormat format;
 
   @Option(names = "--overwrite", description = "Overwrites existing keys, or an existing file.")
   private boolean overwrite;
@@ -225,7 +220,8 @@ public final class UndeleteCommand implements Callable<Integer> {
       throw CommandFailure.failed(
           path + " exists already.", "Choose another name, or add --overwrite.");
     }
-    boolean isRdb = format == null ? path.toString().endsWith(".rdb") : format != Format.JSONL;
+    boolean isRdb =
+        format == null ? path.toString().endsWith(".rdb") : format != ExportFormat.JSONL;
     if (isRdb && !scope.destinationPrefix().startsWith(RedisKeys.ROOT)) {
       throw CommandFailure.usage(
           "An RDB file holds only the keys of Redis's databases.",
@@ -248,7 +244,7 @@ public final class UndeleteCommand implements Callable<Integer> {
                   isRdb
                       ? new RdbTarget(
                           stream,
-                          format == Format.VALKEY ? RdbDialect.VALKEY : RdbDialect.REDIS,
+                          Objects.requireNonNullElse(format, ExportFormat.RDB).dialect(),
                           scratch,
                           report)
                       : new JsonTarget(stream, report),

@@ -169,6 +169,38 @@ class ImportCommandTest {
   }
 
   @Test
+  void fencingTokensGoOnRisingAfterAnImportEvenOfNoKeys() throws IOException {
+    long token = 0;
+    for (int i = 0; i < 5; i++) {
+      token = sourceClient.execute(Request.put("released/lock", "me")).revision();
+      sourceClient.delete("released/lock");
+    }
+    imported(Files.writeString(temp.resolve("released.jsonl"), exported("released/")));
+
+    assertThat(targetClient.execute(Request.put("released/lock", "you")).revision())
+        .isGreaterThan(token);
+  }
+
+  @Test
+  void aFullExportFailsWithoutTheKeysOfEtcdsClientsUnlessThatIsAskedFor() {
+    sourceClient.keyspace().put("behind", "1");
+    CommandRun run = new CommandRun();
+
+    assertThat(run.run("export", "-c", source.balancer)).isEqualTo(ExitCode.FAILED);
+    assertThat(run.err()).contains("not exported: the keyspace etcd");
+    assertThat(run.run("export", "--without-etcd", "-c", source.balancer)).isZero();
+  }
+
+  @Test
+  void aCopyFromEtcdGuessesNoPort() {
+    CommandRun run = new CommandRun();
+
+    assertThat(run.run("import", "--etcd", source.etcd, "--once", "-c", target.balancer))
+        .isEqualTo(ExitCode.USAGE);
+    assertThat(run.err()).contains("--to");
+  }
+
+  @Test
   void aScanWithValuesKeepsItsExpiry() throws IOException {
     sourceClient.execute(Request.put("scanned/a", "x").ttl(Duration.ofHours(1)));
     CommandRun scan = new CommandRun();

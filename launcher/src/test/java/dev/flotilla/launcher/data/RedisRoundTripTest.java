@@ -7,10 +7,12 @@ import static dev.flotilla.launcher.exit.ExitCode.DONE;
 import static dev.flotilla.launcher.exit.ExitCode.FAILED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
-import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.ExchangeConnection;
@@ -21,7 +23,6 @@ import dev.flotilla.launcher.migration.RedisImport;
 import dev.flotilla.launcher.migration.RedisProcess;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.redis.dump.CollectionReader;
 import dev.flotilla.redis.rdb.RdbDialect;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.RespSocket;
@@ -44,9 +45,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.zip.GZIPOutputStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -59,6 +59,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 /** Copies data from a real Redis into the cluster and back, through files and live copies. */
@@ -235,13 +237,46 @@ final class RedisRoundTripTest {
         .startsWith("0 keys written, 524 equal, 1 library");
     rig.run(DONE, "set", "config/colour", "green");
     script(here, "return 'a script is the port\\'s own'");
-    CommandRun export = rig.run(DONE, "export", "--format", "rdb");
+    CommandRun export = rig.run(FAILED, "export", "--format", "rdb7");
 
     assertThat(facts(loaded(export.outBytes()), true)).isEqualTo(facts(source, true));
     assertThat(export.err())
-        .contains("left out: config/colour", "1 keys are left out", "524 keys exported")
-        .containsOnlyOnce("warning: the stream")
-        .contains("redis/0/sizes has a value of exactly 16,378");
+        .contains("not exported: config/colour", "524 keys exported", "1 not exported");
+    assertThat(rig.run(DONE, "export", "redis/", "--format", "rdb").err())
+        .contains("1 streams have a value", "--format rdb7");
+  }
+
+  /** Releases of Redis disagree on the encoding of a listpack's element of this size. */
+  @ParameterizedTest
+  @CsvSource({"REDIS_8_SERVER, rdb", "VALKEY_SERVER, rdb", "VALKEY_SERVER, valkey"})
+  void aStreamOfAnAmbiguousSizeLoadsInCurrentServers(String variable, String format)
+      throws IOException {
+    String program = System.getenv().getOrDefault(variable, variable);
+    assumeTrue(Files.exists(Path.of(program)), variable + " names no program");
+    script(
+        here,
+        "for _, n in ipairs{16378, 2097146} do redis.call('xadd', 's', '*', 'f', string.rep('x', n)) end");
+    Path dump = file(rig.run(DONE, "export", "redis/", "--format", format).outBytes());
+
+    try (RedisProcess server =
+            new RedisProcess(
+                program,
+                temp,
+                FreePorts.base(),
+                "--dir",
+                "" + dump.getParent(),
+                "--dbfilename",
+                "" + dump.getFileName());
+        RespSocket loaded = server.connect()) {
+      String payload = here.call("DUMP s").split(" ", 2)[1];
+      assertThat(loaded.write(RespSocket.command("RESTORE", "copy", "0", payload)).read())
+          .isEqualTo("+OK");
+      for (String key : List.of("s", "copy")) {
+        assertThat(loaded.call("XREVRANGE " + key + " + -").equals(here.call("XREVRANGE s + -")))
+            .as(key)
+            .isTrue();
+      }
+    }
   }
 
   @Test
@@ -271,7 +306,7 @@ final class RedisRoundTripTest {
     fillWithEveryEncoding();
     RespSocket back = rig.connect(rig.redis("--sanitize-dump-payload", "yes"));
     for (String key :
-        "zeros number few shorts small scores log drained unused list set hash ranks jobs wide sizes"
+        "zeros number few shorts small scores log drained unused list set hash ranks jobs wide"
             .split(" ", -1)) {
       for (RespSocket[] way : new RespSocket[][] {{source, here}, {here, back}}) {
         String payload = way[0].call("DUMP " + key).split(" ", 2)[1];
@@ -284,6 +319,12 @@ final class RedisRoundTripTest {
           .as(key)
           .isEqualTo(source.call("DEBUG DIGEST-VALUE " + key));
     }
+    // The DUMP of this stream is for current servers, which encode one of its sizes differently.
+    String sizes = source.call("DUMP sizes").split(" ", 2)[1];
+    assertThat(here.write(RespSocket.command("RESTORE", "sizes", "0", sizes)).read())
+        .isEqualTo("+OK");
+    assertThat(here.call("XRANGE sizes - +")).isEqualTo(source.call("XRANGE sizes - +"));
+    write(source, "DEL sizes");
     assertThat(facts(back, true).getLast()).isEqualTo(facts(source, true).getLast());
   }
 
@@ -343,54 +384,64 @@ final class RedisRoundTripTest {
         .exchange();
   }
 
-  /**
-   * Exports one key, running the action before each read of its pages. Returns the reported
-   * problems.
-   */
-  private static List<String> exportWhile(String key, Callable<?> action, OutputStream out)
+  /** Exports one hash, which changes before each read of it. Returns the reported problems. */
+  private List<String> exportWhileItChanges(int level, OutputStream out)
       throws InterruptedException {
     List<String> problems = new ArrayList<>();
-    ByteString stored = ByteString.copyFromUtf8("redis/0/" + key);
-    KvRequest first = CollectionReader.request(stored);
     try (ExchangeConnection exchange = exchange()) {
       StoreConnection cluster =
-          request -> {
-            if (request instanceof KvRequest.Txn && !request.equals(first)) {
-              assertThatCode(action::call).doesNotThrowAnyException();
+          new StoreConnection() {
+            @Override
+            public CompletableFuture<KvAnswer> send(KvRequest request) {
+              if (request instanceof KvRequest.Txn || request instanceof KvRequest.PinnedRead) {
+                assertThatCode(() -> here.call("HINCRBY busy field7 1")).doesNotThrowAnyException();
+              }
+              return request instanceof KvRequest.Pinning && level < Levels.V0_8
+                  ? CompletableFuture.completedFuture(
+                      KvAnswer.Failed.notApplied(0, 0, KvAnswer.FailureCode.UNAVAILABLE, ""))
+                  : exchange.send(request);
             }
-            return exchange.send(request);
+
+            @Override
+            public int level() {
+              return level;
+            }
           };
       CopyReport report = new CopyReport("not exported", problems::add);
-      Copier.copy(
+      try (StoreSource keys =
           new StoreSource(
-              cluster, KeyInterval.ofPrefix(stored), StoreSource.Mode.FOR_REDIS, () -> 0, report),
-          new RdbTarget(new PrintStream(out), RdbDialect.REDIS, new ScratchFiles(temp), report),
-          CopyProgress.silent());
+              cluster,
+              ByteString.copyFromUtf8("redis/0/busy"),
+              StoreSource.Mode.FOR_REDIS,
+              CopyRig.PATIENCE,
+              () -> 0,
+              report)) {
+        Copier.copy(
+            keys,
+            new RdbTarget(new PrintStream(out), RdbDialect.REDIS, new ScratchFiles(temp), report),
+            CopyProgress.silent());
+      }
       assertThat(report.failures()).isEqualTo(problems.size());
     }
     return problems;
   }
 
   @Test
-  void aCollectionThatChangesIsReadAgainOrNamed() throws Exception {
-    String fill = "for i = 1, 1200 do redis.call('hset', 'busy', 'field' .. i, %d) end";
-    AtomicInteger version = new AtomicInteger();
-    Callable<Integer> change =
-        () -> {
-          script(here, fill.formatted(version.incrementAndGet()));
-          return 0;
-        };
-    script(here, fill.formatted(0));
+  void aCollectionThatChangesIsOfOneInstantOrBeforeFinalizeIsNamed() throws Exception {
+    script(here, "for i = 1, 1200 do redis.call('hset', 'busy', 'field' .. i, 2) end");
 
-    ByteArrayOutputStream twice = new ByteArrayOutputStream();
-    assertThat(exportWhile("busy", () -> version.get() < 2 ? change.call() : 0, twice)).isEmpty();
-    assertThat(loaded(twice.toByteArray()).call("HVALS busy"))
+    ByteArrayOutputStream pinned = new ByteArrayOutputStream();
+    assertThat(exportWhileItChanges(Levels.V0_8, pinned)).isEmpty();
+    assertThat(loaded(pinned.toByteArray()).call("HVALS busy"))
         .isEqualTo("*1200" + " $1 2".repeat(1200));
 
-    ByteArrayOutputStream always = new ByteArrayOutputStream();
-    assertThat(exportWhile("busy", () -> here.call("HINCRBY busy field7 1"), always))
-        .containsExactly("changed on the way: redis/0/busy: it changed during each read");
-    assertThat(loaded(always.toByteArray()).call("HLEN busy")).isEqualTo(":1200");
+    ByteArrayOutputStream live = new ByteArrayOutputStream();
+    assertThat(exportWhileItChanges(Levels.MINIMUM, live))
+        .satisfiesExactly(
+            instant ->
+                assertThat(instant).startsWith("unknown: whether the keys are of one instant"),
+            key -> assertThat(key).startsWith("changed on the way: busy in database 0"));
+    assertThat(loaded(live.toByteArray()).call("HLEN busy")).isEqualTo(":1200");
   }
 
   @Test

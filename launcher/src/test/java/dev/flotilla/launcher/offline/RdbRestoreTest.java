@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.rdb.RdbDialect;
 import dev.flotilla.redis.rdb.RdbFileWriter;
 import dev.flotilla.redis.rdb.RdbLimits;
 import dev.flotilla.redis.rdb.RdbValueWriter;
@@ -42,7 +43,7 @@ final class RdbRestoreTest {
   private static Consumer<RdbFileWriter> key(int database, String name, long expiresAtMillis) {
     return file -> {
       try (RdbValueWriter value =
-          new RdbValueWriter(KeyType.STRING, new RdbLimits(100, 100), null)) {
+          new RdbValueWriter(KeyType.STRING, RdbDialect.REDIS, new RdbLimits(100, 100), null)) {
         value.add(new Element.Value(ByteString.copyFromUtf8("value")));
         file.writeKey(database, ByteString.copyFromUtf8(name), expiresAtMillis, value, null);
       }

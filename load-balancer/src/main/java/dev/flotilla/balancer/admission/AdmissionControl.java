@@ -1,10 +1,12 @@
 package dev.flotilla.balancer.admission;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.load.LimitMonitor;
 import dev.flotilla.balancer.load.OperationRecorder;
+import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
@@ -264,7 +266,10 @@ public final class AdmissionControl {
           scan.range().start().size() <= limits.maxKeyBytes()
               ? null
               : refused(FailureCode.TOO_LARGE, "the range begins after a key that is too long");
+      case KvRequest.Pinning pinning -> checkPinned(pinning.group(), pinning.pin().getPrefix());
+      case KvRequest.PinnedRead read -> checkPinned(read.group(), read.read().getPrefix());
       case KvRequest.WriteProbe _,
+          KvRequest.RevisionRaise _,
           KvRequest.Sizes _,
           KvRequest.Count _,
           KvRequest.ExpiredFieldKeys _ ->
@@ -272,6 +277,14 @@ public final class AdmissionControl {
       case KvRequest.Txn _ ->
           refused(FailureCode.BAD_REQUEST, "a transaction cannot be a part of another request");
     };
+  }
+
+  /** The caller names the group, and another kind of group would misread the request. */
+  private KvAnswer.@Nullable Failed checkPinned(int group, ByteString prefix) {
+    if (service.layout().group(group).filter(view -> view.kind() != GroupKind.KV).isPresent()) {
+      return refused(FailureCode.BAD_REQUEST, "the group has no sharded keys");
+    }
+    return prefix.isEmpty() ? null : checkKey(prefix.size());
   }
 
   /** Validates a transaction and its sizes. Returns the first error, or null if there is none. */

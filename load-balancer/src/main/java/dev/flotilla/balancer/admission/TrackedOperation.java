@@ -80,8 +80,11 @@ public final class TrackedOperation implements OperationRecord {
       case KvRequest.Scan scan ->
           operation.withKeys(
               SHARDED_RANGE, List.of(scan.range().start()), scan.range().start().size());
-      // Health checks, statistics and searches for expired hash fields record no keys.
+      // The remaining requests record no keys.
       case KvRequest.WriteProbe _,
+          KvRequest.Pinning _,
+          KvRequest.PinnedRead _,
+          KvRequest.RevisionRaise _,
           KvRequest.Sizes _,
           KvRequest.Count _,
           KvRequest.ExpiredFieldKeys _ ->

@@ -12,11 +12,13 @@ import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.scan.MergingScan;
+import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.exchange.v1.Answer;
 import dev.flotilla.proto.exchange.v1.Call;
 import dev.flotilla.proto.exchange.v1.CommandId;
 import dev.flotilla.proto.exchange.v1.Description;
+import dev.flotilla.proto.kv.v1.ReadPin;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -57,8 +59,16 @@ record ExchangeCalls(
       Permit permit,
       CallDeadline deadline,
       Function<CallOptions, CompletableFuture<Answer.Builder>> read) {
+    return withMemory(KvRequest.Scan.MAX_PAGE_BYTES, permit, deadline, read);
+  }
+
+  private static CompletableFuture<Answer.Builder> withMemory(
+      int bytes,
+      Permit permit,
+      CallDeadline deadline,
+      Function<CallOptions, CompletableFuture<Answer.Builder>> read) {
     return permit
-        .reserve(KvRequest.Scan.MAX_PAGE_BYTES, deadline.remainingOptions().timeoutNanos())
+        .reserve(bytes, deadline.remainingOptions().timeoutNanos())
         .thenCompose(reserved ->
             reserved
                 ? read.apply(deadline.remainingOptions())
@@ -138,12 +148,24 @@ record ExchangeCalls(
                   permit
                       .list(scanner, scan, remaining)
                       .thenApply(page -> AnswerFormat.encodeScan(call.getScan(), page)));
+      case KvRequest.PinnedRead read ->
+          withMemory(
+              read.read().getKind() == ReadPin.Kind.KIND_KEY
+                  ? TxnLimits.MAX_BYTES
+                  : KvRequest.Scan.MAX_PAGE_BYTES,
+              permit,
+              CallDeadline.startNow(options),
+              remaining -> encode(permit.execute(read, remaining)));
       case KvRequest.Write write
-          when write.message().getPut().getRestoredRevision() > MAX_RESTORED_REVISION
-              && !permit.permissions().mayWrite(KeyInterval.ALL) ->
-          refuse(
-              FailureCode.FORBIDDEN,
-              "permission denied: a revision above 2^52 needs the right to write all keys");
+          when isForbidden(write.message().getPut().getRestoredRevision(), permit) ->
+          refuseRevision();
+      case KvRequest.RevisionRaise raise when isForbidden(raise.raise().getRevision(), permit) ->
+          refuseRevision();
+      // A user who may write any key can raise the revisions of slots with puts too.
+      case KvRequest.RevisionRaise _ when permit.permissions().writable().isEmpty() ->
+          refuse(FailureCode.FORBIDDEN, "permission denied: this needs the right to write keys");
+      case KvRequest.Pinning _, KvRequest.RevisionRaise _ ->
+          encode(permit.execute(request, options));
       case KvRequest.Write write ->
           permit
               .execute(write, options)
@@ -156,6 +178,16 @@ record ExchangeCalls(
           KvRequest.ExpiredFieldKeys _ ->
           throw new IllegalArgumentException("an exchange has no " + request.op());
     };
+  }
+
+  private static boolean isForbidden(long revision, Permit permit) {
+    return revision > MAX_RESTORED_REVISION && !permit.permissions().mayWrite(KeyInterval.ALL);
+  }
+
+  private static CompletableFuture<Answer.Builder> refuseRevision() {
+    return refuse(
+        FailureCode.FORBIDDEN,
+        "permission denied: a revision above 2^52 needs the right to write all keys");
   }
 
   private static CompletableFuture<Answer.Builder> encode(CompletableFuture<KvAnswer> answer) {

@@ -218,6 +218,8 @@ final class FakeKv implements KvService {
                 1_000);
       }
       case KvRequest.Scan scan -> scan(scan);
+      case KvRequest.Pinning _, KvRequest.PinnedRead _, KvRequest.RevisionRaise _ ->
+          new KvAnswer.Committed(1, TERM, List.of());
       case KvRequest.Count _, KvRequest.ExpiredFieldKeys _ ->
           throw new AssertionError("only the Redis port sends this");
       case KvRequest.Sizes sizes -> sums(sizes.step());

@@ -80,7 +80,8 @@ public final class DumpCommands {
       // A large job must have enough memory left for the payload.
       context.limits().checkWriteSize(StoredCollection.storedBytes(item));
     }
-    try (RdbValueWriter value = new RdbValueWriter(whole.type(), limits(context), null)) {
+    try (RdbValueWriter value =
+        new RdbValueWriter(whole.type(), RdbDialect.REDIS, limits(context), null)) {
       whole.elements().forEach(value::add);
       String problem = value.rejectionReason();
       if (problem != null) {
@@ -89,9 +90,7 @@ public final class DumpCommands {
       return Reply.bulk(
           RdbPayload.write(
               value.hasExpiringFields() ? RdbPayload.VERSION_WITH_FIELD_EXPIRY : RdbPayload.VERSION,
-              out ->
-                  value.writeTo(
-                      out.u8(value.typeCode(RdbDialect.REDIS)), whole.header(), RdbDialect.REDIS)));
+              out -> value.writeTo(out.u8(value.typeCode()), whole.header())));
     }
   }
 

@@ -12,12 +12,14 @@ final class ListpackWriter {
   /** The size of the header (total bytes and element count) plus the terminator. */
   private static final int FRAME_BYTES = Integer.BYTES + Short.BYTES + 1;
 
-  private static final int MAX_TWO_BYTE_BACKLEN = (1 << 14) - 1;
-  private static final int MAX_THREE_BYTE_BACKLEN = (1 << 21) - 1;
-
   private final RdbOutput out = new RdbOutput();
   private long count;
-  private boolean hasAmbiguousBacklen;
+  private final RdbDialect dialect;
+  private boolean dependsOnDialect;
+
+  ListpackWriter(RdbDialect dialect) {
+    this.dialect = dialect;
+  }
 
   ListpackWriter add(long number) {
     if (number >= 0 && number < 1 << 7) {
@@ -55,18 +57,18 @@ final class ListpackWriter {
     return endElement(5 + size);
   }
 
-  /**
-   * Returns whether an element has a size for which Redis 7.0 expects a backlen one byte longer
-   * than Redis 8.8 and Valkey 9.1 do. No encoding of such an element suits all of them.
-   */
-  boolean hasAmbiguousBacklen() {
-    return hasAmbiguousBacklen;
+  /** Returns whether an element has a size for which no encoding suits all servers. */
+  boolean dependsOnDialect() {
+    return dependsOnDialect;
   }
 
   private ListpackWriter endElement(int size) {
-    hasAmbiguousBacklen |= size == MAX_TWO_BYTE_BACKLEN || size == MAX_THREE_BYTE_BACKLEN;
-    int bytes =
-        size <= 127 ? 1 : size < MAX_TWO_BYTE_BACKLEN ? 2 : size < MAX_THREE_BYTE_BACKLEN ? 3 : 4;
+    int bytes = Math.ceilDiv(Integer.SIZE - Integer.numberOfLeadingZeros(size), 7);
+    // For the largest size that fits into two or more bytes, Redis 7.0 expects one more.
+    if (bytes > 1 && size == (1L << 7 * bytes) - 1) {
+      dependsOnDialect = true;
+      bytes += dialect == RdbDialect.REDIS_7 ? 1 : 0;
+    }
     out.u8(size >> (7 * (bytes - 1)));
     for (int i = bytes - 2; i >= 0; i--) {
       out.u8((size >> (7 * i)) | 0x80);

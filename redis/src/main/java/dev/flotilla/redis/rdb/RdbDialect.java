@@ -1,9 +1,14 @@
 package dev.flotilla.redis.rdb;
 
-/** The variant of RDB to write. Redis and Valkey encode expiring hash fields incompatibly. */
+/**
+ * The variant of RDB to write. Servers encode expiring hash fields, and a few sizes in streams,
+ * incompatibly.
+ */
 public enum RdbDialect {
-  /** Output that Redis 7.4 can load, and also Redis 7.0 and Valkey if no hash field expires. */
+  /** Output for current Redis, which current Valkey also loads if no hash field expires. */
   REDIS,
+  /** Output for Redis 7.0, which has no expiring hash fields. */
+  REDIS_7,
   /** Output that only Valkey 9.0 or later can load. */
   VALKEY
 }

@@ -15,7 +15,6 @@ public final class RdbFileWriter {
   private static final int BUFFER_BYTES = 128 << 10;
 
   private final RdbOutput out;
-  private final RdbDialect dialect;
   private long checksum;
   private int database = -1;
 
@@ -24,7 +23,6 @@ public final class RdbFileWriter {
   }
 
   public RdbFileWriter(OutputStream file, RdbDialect dialect) {
-    this.dialect = dialect;
     OutputStream checksummed =
         new FilterOutputStream(file) {
           @Override
@@ -39,7 +37,7 @@ public final class RdbFileWriter {
     // version, and rejects a file with an unknown type.
     out.bytes(
         ByteString.copyFromUtf8(
-            dialect == RdbDialect.REDIS
+            dialect != RdbDialect.VALKEY
                 ? "REDIS00" + RdbPayload.VERSION
                 : "VALKEY0" + RdbPayload.FIRST_VALKEY_VERSION));
   }
@@ -65,7 +63,7 @@ public final class RdbFileWriter {
     if (expiresAtMillis != 0) {
       out.u8(RdbCodes.EXPIRETIME_MS).littleEndian(expiresAtMillis, Long.BYTES);
     }
-    value.writeTo(out.u8(value.typeCode(dialect)).string(name), header, dialect);
+    value.writeTo(out.u8(value.typeCode()).string(name), header);
   }
 
   public void finish() {

@@ -28,6 +28,7 @@ final class RdbStreamWriter implements AutoCloseable {
 
   private final RdbSpool nodes;
   private final RdbSpool groups;
+  private final RdbDialect dialect;
   private final RdbLimits limits;
   private final List<Element.Entry> node = new ArrayList<>();
   private long nodeBytes;
@@ -36,7 +37,7 @@ final class RdbStreamWriter implements AutoCloseable {
   private TreeStream.Id first = TreeStream.Id.MIN;
   private long groupCount;
   private boolean isTooLarge;
-  private boolean hasAmbiguousBacklen;
+  private boolean dependsOnDialect;
 
   // The state of the current consumer group. Its consumers are the owners of its pending entries.
   private final Map<ByteString, ConsumerState> owners = new LinkedHashMap<>();
@@ -46,8 +47,12 @@ final class RdbStreamWriter implements AutoCloseable {
   private long bufferedBytes;
 
   RdbStreamWriter(
-      RdbSpool nodes, RdbLimits limits, @Nullable Supplier<SeekableByteChannel> tempFiles) {
+      RdbSpool nodes,
+      RdbDialect dialect,
+      RdbLimits limits,
+      @Nullable Supplier<SeekableByteChannel> tempFiles) {
     this.nodes = nodes;
+    this.dialect = dialect;
     this.groups = new RdbSpool(tempFiles);
     this.limits = limits;
     this.tempFiles = tempFiles;
@@ -68,7 +73,7 @@ final class RdbStreamWriter implements AutoCloseable {
     }
     TreeStream.Id masterId = node.getFirst().id();
     List<ByteString> masterFields = names(node.getFirst());
-    ListpackWriter packed = new ListpackWriter();
+    ListpackWriter packed = new ListpackWriter(dialect);
     packed.add(node.size()).add(0).add(masterFields.size());
     masterFields.forEach(packed::add);
     packed.add(0);
@@ -89,7 +94,7 @@ final class RdbStreamWriter implements AutoCloseable {
       packed.add(sameFields ? 3L + fields : 4 + 2L * fields);
     }
     packed.writeTo(writeRawId(nodes.out.number(RdbStreamReader.ID_BYTES), masterId));
-    hasAmbiguousBacklen |= packed.hasAmbiguousBacklen();
+    dependsOnDialect |= packed.dependsOnDialect();
     nodeCount++;
     node.clear();
     nodeBytes = 0;
@@ -156,8 +161,8 @@ final class RdbStreamWriter implements AutoCloseable {
   }
 
   /** Returns whether an element's backlen is encoded differently by different Redis releases. */
-  boolean hasAmbiguousBacklen() {
-    return hasAmbiguousBacklen;
+  boolean dependsOnDialect() {
+    return dependsOnDialect;
   }
 
   @Nullable String rejectionReason() {

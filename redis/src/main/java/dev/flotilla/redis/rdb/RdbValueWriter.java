@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RdbValueWriter implements AutoCloseable {
   private final KeyType type;
+  private final RdbDialect dialect;
   private final RdbSpool elements;
   private final @Nullable RdbStreamWriter stream;
   private final @Nullable Supplier<SeekableByteChannel> tempFiles;
@@ -26,11 +27,16 @@ public final class RdbValueWriter implements AutoCloseable {
    * is too large for memory, or is null to keep everything in memory.
    */
   public RdbValueWriter(
-      KeyType type, RdbLimits limits, @Nullable Supplier<SeekableByteChannel> tempFiles) {
+      KeyType type,
+      RdbDialect dialect,
+      RdbLimits limits,
+      @Nullable Supplier<SeekableByteChannel> tempFiles) {
     this.type = type;
+    this.dialect = dialect;
     this.tempFiles = tempFiles;
     this.elements = new RdbSpool(tempFiles);
-    this.stream = type.hasHeader() ? new RdbStreamWriter(elements, limits, tempFiles) : null;
+    this.stream =
+        type.hasHeader() ? new RdbStreamWriter(elements, dialect, limits, tempFiles) : null;
   }
 
   /**
@@ -63,15 +69,15 @@ public final class RdbValueWriter implements AutoCloseable {
 
   /** Returns the reason why the value cannot be written, or null if it can. */
   public @Nullable String rejectionReason() {
+    if (expiringFields != null && dialect == RdbDialect.REDIS_7) {
+      return "it has fields that expire, which Redis 7.0 cannot load";
+    }
     return stream == null ? null : stream.rejectionReason();
   }
 
-  /**
-   * Returns whether the value has a listpack element whose trailing length field (backlen) Redis
-   * 7.0 accepts but the newest servers reject. Valid only after the value has been written.
-   */
-  public boolean hasAmbiguousBacklen() {
-    return stream != null && stream.hasAmbiguousBacklen();
+  /** Returns, once the value is written, whether it has a size that Redis 7.0 encodes otherwise. */
+  public boolean hasAmbiguousSize() {
+    return stream != null && stream.dependsOnDialect();
   }
 
   /** Returns whether the value is a hash with expiring fields, whose encoding has dialects. */
@@ -79,7 +85,7 @@ public final class RdbValueWriter implements AutoCloseable {
     return expiringFields != null;
   }
 
-  int typeCode(RdbDialect dialect) {
+  int typeCode() {
     if (expiringFields != null) {
       return dialect == RdbDialect.REDIS ? RdbCodes.HASH_METADATA : RdbCodes.HASH_2;
     }
@@ -95,7 +101,7 @@ public final class RdbValueWriter implements AutoCloseable {
   }
 
   /** Writes the value. The caller must have written the type code and, in a file, the key. */
-  void writeTo(RdbOutput out, @Nullable CollectionHeader header, RdbDialect dialect) {
+  void writeTo(RdbOutput out, @Nullable CollectionHeader header) {
     if (expiringFields != null) {
       expiringFields.writeTo(out, elements, count, dialect);
     } else if (stream != null) {

@@ -239,7 +239,8 @@ class RdbFileReaderTest {
         };
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     RdbFileWriter file = new RdbFileWriter(out);
-    try (RdbValueWriter value = new RdbValueWriter(KeyType.STREAM, limits, files)) {
+    try (RdbValueWriter value =
+        new RdbValueWriter(KeyType.STREAM, RdbDialect.REDIS, limits, files)) {
       elements.forEach(value::add);
       file.writeKey(3, bytes("k"), 1234, value, header);
     }

@@ -36,6 +36,10 @@ public final class Copier {
       target.flush();
       throw e.toTransferException();
     }
+    long highestRevision = source.highestRevision();
+    if (highestRevision > 0) {
+      target.raiseRevisions(highestRevision);
+    }
     target.finish();
   }
 

@@ -15,6 +15,9 @@ public interface KeyTarget {
   /** Writes a Redis function library, given as source code. */
   void writeLibrary(ByteString code);
 
+  /** Makes later revisions exceed this one, because clients use them as fencing tokens. */
+  default void raiseRevisions(long highest) {}
+
   /** Waits for the pending writes. Called when the source has failed. */
   default void flush() {}
 

@@ -10,6 +10,7 @@ import dev.flotilla.client.routing.leader.GroupMembership;
 import dev.flotilla.client.routing.leader.LeaderCache;
 import dev.flotilla.client.routing.leader.LeaderFinder;
 import dev.flotilla.client.routing.leader.WanRtt;
+import dev.flotilla.client.routing.request.GroupRequest;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -83,8 +84,15 @@ final class GroupRoute {
     maxInFlight = options.maxInFlightPerGroup();
   }
 
-  /** See {@link NearReplica#choose}. Reads of the metadata group stay with its leader. */
-  int nearReplica(GroupView.@Nullable Leader leader, long nowNanos) {
+  /**
+   * Returns the requested {@linkplain GroupRequest#member member}, or else see {@link
+   * NearReplica#choose}. Reads of the metadata group stay with its leader.
+   */
+  int nearReplica(GroupView.@Nullable Leader leader, int member, long nowNanos) {
+    if (member != 0) {
+      List<GroupView.Member> all = members.members();
+      return all.get(Math.floorMod(member, all.size())).node();
+    }
     return GroupView.isMeta(name, kind) ? NearReplica.NONE : nearReplicas.choose(leader, nowNanos);
   }
 

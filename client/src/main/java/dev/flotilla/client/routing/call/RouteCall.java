@@ -159,7 +159,10 @@ final class RouteCall<A extends GroupAnswer> {
     }
     GroupRoute group = this.group;
     Leader leader = router.leaders.get(group.id);
-    int near = first && request.prefersNearReplica() ? group.nearReplica(leader, startNanos) : 0;
+    int near =
+        first && request.prefersNearReplica()
+            ? group.nearReplica(leader, request.member(), startNanos)
+            : 0;
     if (near != NearReplica.NONE) {
       beganNear = true;
       send(atStep, group, new Leader(near, 0));

@@ -126,6 +126,9 @@ public final class Router implements KvService, MvccService, LiveLayout {
     if (request instanceof KvRequest.Txn txn) {
       return transactions.execute(txn, withTimeout(call));
     }
+    if (request instanceof KvRequest.Pinning pinning && pinning.takes()) {
+      return transactions.takePin(pinning, withTimeout(call));
+    }
     ReadCaches cached = caches;
     if (cached != null
         && request instanceof KvRequest.Read read
@@ -279,6 +282,15 @@ public final class Router implements KvService, MvccService, LiveLayout {
         && route != null
         && !route.name.equals(GroupView.META)) {
       return reject(encoded, route.id, FailureCode.UNAVAILABLE, Levels.belowMinimum(level));
+    }
+    if (level < Levels.V0_8
+        && request instanceof MvccRequest.Execute write
+        && write.command().hasCopyKeys()) {
+      return reject(
+          encoded,
+          request.group(),
+          FailureCode.BAD_REQUEST,
+          LevelCheck.rejectionMessage(layout(), "a copy from etcd", Levels.V0_8));
     }
     return execute(route, encoded, call);
   }

@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.GroupAnswer;
+import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.StepRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
@@ -41,6 +42,11 @@ public final class StepRouter {
   /** Completes just before the next request to the slot's group, or after {@code maxWaitNanos}. */
   public CompletableFuture<Void> awaitRequest(int slot, long maxWaitNanos) {
     return router.table.ownerOf(slot).piggyback.awaitRequest(maxWaitNanos);
+  }
+
+  /** Returns the router itself, for requests that are no steps of transactions. */
+  public KvService service() {
+    return router;
   }
 
   public SlotTable slots() {

@@ -49,6 +49,11 @@ public interface GroupRequest<A extends GroupAnswer> {
     return 0;
   }
 
+  /** Returns the member that a stale read asks first, counted from 1, or 0 for the usual one. */
+  default int member() {
+    return 0;
+  }
+
   /** Returns whether this is a stale read that a near replica should serve, not a far leader. */
   default boolean prefersNearReplica() {
     return false;

@@ -14,7 +14,10 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CountKeyspace;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.ListDueKeys;
+import dev.flotilla.proto.kv.v1.Pin;
 import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.RaiseRevisions;
+import dev.flotilla.proto.kv.v1.ReadPin;
 import dev.flotilla.proto.kv.v1.SizeStep;
 import dev.flotilla.proto.kv.v1.SlotRun;
 import java.util.List;
@@ -477,6 +480,81 @@ public sealed interface KvRequest {
     @Override
     public List<KeyRangeAccess> keyAccesses() {
       return QueryOperation.DUE_KEYS.keyAccesses(message());
+    }
+  }
+
+  /**
+   * Takes a pin in all groups at one instant, or renews or releases it in one group. The answer is
+   * {@link KvAnswer.Committed}. For a new pin it has one result for each group, with the pin's id
+   * as {@code revision}, the group as {@code number}, and the bitmap of its slots as {@code value}.
+   */
+  record Pinning(int group, Pin pin) implements KvRequest {
+    public boolean takes() {
+      return pin.getKind() == Pin.Kind.KIND_TAKE;
+    }
+
+    Command message() {
+      return Command.newBuilder().setPin(pin).build();
+    }
+
+    @Override
+    public Op op() {
+      return Op.of(CommandOperation.PIN);
+    }
+
+    @Override
+    public List<KeyRangeAccess> keyAccesses() {
+      return CommandOperation.PIN.keyAccesses(message());
+    }
+  }
+
+  /**
+   * Reads from a pin. The answer is {@link KvAnswer.Keys} or {@link KvAnswer.Committed}, or {@link
+   * KvAnswer.Absent} from a replica that lacks the pin.
+   *
+   * @param member counts through the group's members, after 0 for the leader
+   */
+  record PinnedRead(int group, int member, ReadPin read) implements KvRequest {
+    Query message() {
+      return Query.newBuilder().setReadPin(read).build();
+    }
+
+    @Override
+    public Op op() {
+      return Op.of(QueryOperation.READ_PIN);
+    }
+
+    @Override
+    public List<KeyRangeAccess> keyAccesses() {
+      return QueryOperation.READ_PIN.keyAccesses(message());
+    }
+
+    @Override
+    public boolean largeAnswer() {
+      return true;
+    }
+  }
+
+  /** Raises revisions in the group of the first slot. The answer is {@link KvAnswer.Committed}. */
+  record RevisionRaise(RaiseRevisions raise) implements KvRequest {
+    public RevisionRaise {
+      if (raise.getFrom() < 0 || raise.getFrom() >= Slots.COUNT) {
+        throw new IllegalArgumentException("there is no slot " + raise.getFrom());
+      }
+    }
+
+    Command message() {
+      return Command.newBuilder().setRaiseRevisions(raise).build();
+    }
+
+    @Override
+    public Op op() {
+      return Op.of(CommandOperation.RAISE_REVISIONS);
+    }
+
+    @Override
+    public List<KeyRangeAccess> keyAccesses() {
+      return List.of();
     }
   }
 

@@ -27,6 +27,9 @@ public final class LevelCheck {
               .filter(op -> CommandOperation.of(op).isAllowedInTransaction())
               .mapToInt(op -> CommandOperation.of(op).level(op))
               .reduce(Levels.MINIMUM, Math::max);
+      case KvRequest.Pinning unused -> Levels.V0_8;
+      case KvRequest.PinnedRead unused -> Levels.V0_8;
+      case KvRequest.RevisionRaise unused -> Levels.V0_8;
       default -> Levels.MINIMUM;
     };
   }
@@ -36,9 +39,12 @@ public final class LevelCheck {
     if (layout.level() < Levels.MINIMUM) {
       return Levels.belowMinimum(layout.level());
     }
-    int needed = requiredLevel(request);
+    return rejectionMessage(layout, "this " + request.op().text(), requiredLevel(request));
+  }
+
+  public static String rejectionMessage(Layout layout, String subject, int needed) {
     return ("%s needs level %d, and the cluster is at level %d; once all processes run release %s,"
             + " run `flotilla upgrade finalize`")
-        .formatted("this " + request.op().text(), needed, layout.level(), Levels.release(needed));
+        .formatted(subject, needed, layout.level(), Levels.release(needed));
   }
 }

@@ -1,6 +1,6 @@
 package dev.flotilla.client.routing.request;
 
-import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.Layout;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -31,5 +31,5 @@ public abstract class RawClient {
   /** Returns whether {@link #sendAll} puts several writes into one log entry. */
   public abstract boolean combinesWrites();
 
-  public abstract SlotTable slots();
+  public abstract Layout layout();
 }

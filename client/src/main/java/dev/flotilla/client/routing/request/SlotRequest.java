@@ -37,6 +37,9 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
           scan.slots() == null ? scan.group() : slots.groupOf(scan.slots().getSlots(0));
       case KvRequest.WriteProbe probe -> probe.group();
       case KvRequest.Count count -> count.group();
+      case KvRequest.Pinning pinning -> pinning.group();
+      case KvRequest.PinnedRead read -> read.group();
+      case KvRequest.RevisionRaise raise -> slots.groupOf(raise.raise().getFrom());
       case KvRequest.ExpiredFieldKeys due -> due.group();
       case KvRequest.Sizes sizes -> slots.groupOf(sizes.step().getSlots(0));
       case KvRequest.Txn unused -> throw txnUnsupported();
@@ -62,7 +65,16 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
 
   @Override
   public Consistency consistency() {
-    return request instanceof KvRequest.Read read ? read.consistency() : Consistency.LINEARIZABLE;
+    if (request instanceof KvRequest.Read read) {
+      return read.consistency();
+    }
+    // A pin has the same content on every replica.
+    return request instanceof KvRequest.PinnedRead ? Consistency.STALE : Consistency.LINEARIZABLE;
+  }
+
+  @Override
+  public int member() {
+    return request instanceof KvRequest.PinnedRead read ? read.member() : 0;
   }
 
   @Override
@@ -97,6 +109,9 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
               .build()
               .toByteString();
       case KvRequest.Count count -> count.message().toByteString();
+      case KvRequest.Pinning pinning -> pinning.message().toByteString();
+      case KvRequest.PinnedRead read -> read.message().toByteString();
+      case KvRequest.RevisionRaise raise -> raise.message().toByteString();
       case KvRequest.ExpiredFieldKeys due -> due.message().toByteString();
       case KvRequest.Sizes sizes -> sizes.message().toByteString();
       case KvRequest.WriteProbe unused ->
@@ -147,7 +162,12 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     long term = reply.getTerm();
     ByteString bytes = reply.getResult();
     if (isWrite()) {
-      return decodeCommand(group, term, CommandResult.parseFrom(bytes));
+      CommandResult result = CommandResult.parseFrom(bytes);
+      return result.getStatus() == Status.STATUS_OK
+              && (request instanceof KvRequest.Pinning
+                  || request instanceof KvRequest.RevisionRaise)
+          ? new KvAnswer.Committed(group, term, java.util.List.of(result))
+          : decodeCommand(group, term, result);
     }
     KvAnswer.Found found =
         request instanceof KvRequest.Read ? parseFound(group, term, bytes) : null;
@@ -227,6 +247,12 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   }
 
   private static KvAnswer decodeQuery(int group, long term, QueryResult result) {
+    if (result.hasEvaluated()) {
+      return result.getEvaluated().getStatus() == Status.STATUS_VALUE_TOO_LARGE
+          ? Failed.notApplied(
+              group, term, FailureCode.TOO_LARGE, "the parts do not fit into one answer")
+          : new KvAnswer.Committed(group, term, java.util.List.of(result.getEvaluated()));
+    }
     if (result.hasDueKeys()) {
       return new KvAnswer.ExpiredFieldKeys(group, term, result.getDueKeys());
     }

@@ -17,6 +17,12 @@ public interface TxnService {
   /** The timeout must be non-zero. If the options have no identity, the router assigns one. */
   CompletableFuture<KvAnswer> execute(KvRequest.Txn txn, CallOptions options);
 
+  /** Takes a pin in all groups at one instant. The timeout must be non-zero. */
+  default CompletableFuture<KvAnswer> takePin(KvRequest.Pinning pinning, CallOptions options) {
+    return CompletableFuture.completedFuture(
+        KvAnswer.Failed.notApplied(0, 0, FailureCode.INTERNAL, "this router takes no pins"));
+  }
+
   /** Rejects further transactions, and completes when the running ones have released locks. */
   default CompletableFuture<Void> close() {
     return CompletableFuture.allOf();

@@ -5,6 +5,7 @@ import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.RawClient;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.slot.Slots;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -38,6 +39,11 @@ public interface StoreConnection {
     return 0;
   }
 
+  /** Returns the cluster's feature level, as far as it is known. */
+  default int level() {
+    return Levels.UNKNOWN;
+  }
+
   /** Adapts a client, whose {@code RawClient} sends the requests that its public API lacks. */
   static StoreConnection of(FlotillaClient client) {
     RawClient raw = RawClient.of(client);
@@ -59,7 +65,12 @@ public interface StoreConnection {
 
       @Override
       public int groupOfSlot(int slot) {
-        return raw.slots().groupOf(slot);
+        return raw.layout().slots().groupOf(slot);
+      }
+
+      @Override
+      public int level() {
+        return raw.layout().level();
       }
     };
   }

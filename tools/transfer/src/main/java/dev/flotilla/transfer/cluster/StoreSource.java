@@ -5,12 +5,14 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.Refusals;
 import dev.flotilla.common.range.KeyInterval;
-import dev.flotilla.common.text.OneLine;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.ReadPin;
 import dev.flotilla.redis.dump.CollectionReader;
 import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.transfer.AbandonedValueException;
 import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
@@ -19,63 +21,94 @@ import dev.flotilla.transfer.KeySource;
 import dev.flotilla.transfer.SourceItem;
 import dev.flotilla.transfer.SourceKey;
 import dev.flotilla.transfer.TransferException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a range of a cluster's keys for an export. The result is not a snapshot: different keys are
- * read at different instants. A {@link DumpException} means that a key cannot be read.
+ * Reads the keys with a prefix for an export, from the {@link Pins} of one instant. Until its
+ * upgrade is finalized, a cluster has no pins, and its keys are read while they may change.
  */
-public final class StoreSource implements KeySource {
+public final class StoreSource implements KeySource, AutoCloseable {
   /** The kind of export that the keys are read for. */
   public enum Mode {
-    /**
-     * Every key is returned once, in order. Redis function libraries appear as the internal key
-     * that stores them.
-     */
+    /** Keys are in order. Redis function libraries appear as the internal key that stores them. */
     AS_STORED,
-    /**
-     * Keys are unordered, and Redis function libraries are separate items. A collection that
-     * changes during the read is read again, because one duplicate member makes Redis reject a
-     * whole RDB file.
-     */
+    /** Keys are unordered, and Redis function libraries are separate items. */
     FOR_REDIS
   }
 
-  // A collection that changes is read again until one of these limits is reached.
-  private static final int MAX_READS = 10;
-  private static final long MAX_WASTED_ELEMENTS = 100_000;
+  private static final int PAGE_KEYS = 1_000;
+
+  /** The size of one page from each group together. */
+  private static final int PAGES_BYTES = 4 << 20;
 
   private final StoreConnection cluster;
-  private final PrefetchingScan scan;
+  private final ByteString prefix;
   private final Mode mode;
   private final LongSupplier expectedKeys;
-
   private final CopyReport report;
-
+  private final @Nullable Pins pins;
+  private final Function<KvRequest, KvAnswer> reads;
   private final Queue<ByteString> libraries = new ArrayDeque<>();
+  private @Nullable ExportScan scan;
   private long listedKeys;
-  private @Nullable ByteString keyToRetry;
-  private int reads;
-  private long wastedElements;
 
-  /** Creates a source. {@code expectedKeys} is an estimate for the progress, or 0 if unknown. */
+  /**
+   * Fixes the instant of the export.
+   *
+   * @param patience how long to wait for a group that does not answer
+   * @param expectedKeys an estimate for the progress, or 0 if there is none
+   */
   public StoreSource(
       StoreConnection cluster,
-      KeyInterval range,
+      ByteString prefix,
       Mode mode,
+      Duration patience,
       LongSupplier expectedKeys,
       CopyReport report) {
     this.cluster = cluster;
-    this.scan = new PrefetchingScan(cluster, range, mode == Mode.AS_STORED);
+    this.prefix = prefix;
     this.mode = mode;
     this.expectedKeys = expectedKeys;
     this.report = report;
+    this.pins = Pins.take(cluster, prefix, patience);
+    this.reads = pins == null ? cluster::call : pins::readKey;
+    if (pins == null) {
+      report.add(
+          CopyOutcome.UNKNOWN,
+          "whether the keys are of one instant, and which fencing tokens are spent",
+          "that needs flotilla upgrade finalize");
+    }
+  }
+
+  private List<ExportScan.Pages> listings() {
+    Pins pinned = pins;
+    if (pinned == null) {
+      KeyInterval range = KeyInterval.ofPrefix(prefix);
+      return List.of(cursor ->
+          cluster.send(
+                  new KvRequest.Scan(
+                      cursor.isEmpty() ? range : range.startingAt(cursor),
+                      PAGE_KEYS,
+                      /* withValues= */ true))
+              ::join);
+    }
+    ReadPin.Builder page =
+        ReadPin.newBuilder()
+            .setKind(
+                mode == Mode.AS_STORED
+                    ? ReadPin.Kind.KIND_KEYS_IN_ORDER
+                    : ReadPin.Kind.KIND_KEYS_BY_SLOT)
+            .setMaxBytes(PAGES_BYTES / pinned.groups().size());
+    return pinned.groups().stream()
+        .<ExportScan.Pages>map(group -> cursor -> pinned.read(group, page.setKey(cursor)))
+        .toList();
   }
 
   @Override
@@ -85,102 +118,79 @@ public final class StoreSource implements KeySource {
   }
 
   @Override
+  public long highestRevision() {
+    return pins == null || mode == Mode.FOR_REDIS ? 0 : pins.highestRevision();
+  }
+
+  @Override
   public @Nullable SourceItem next() {
-    ByteString changed = keyToRetry;
-    keyToRetry = null;
-    SourceKey key =
-        changed == null ? null : open(changed, cluster.call(CollectionReader.request(changed)));
+    scan = scan == null ? new ExportScan(listings(), mode == Mode.AS_STORED) : scan;
+    SourceKey key = null;
     while (key == null && libraries.isEmpty()) {
-      PrefetchingScan.ScanEntry listed = scan.next();
+      KvAnswer.Key listed = scan.next();
       if (listed == null) {
         return null;
       }
       listedKeys++;
-      reads = 0;
-      wastedElements = 0;
-      key = open(listed.key(), listed.root());
+      try {
+        key = open(listed);
+      } catch (DumpException e) {
+        reportUnreadable(listed.name(), e);
+      }
     }
     return key == null ? new SourceItem.Library(libraries.remove()) : key;
   }
 
-  /**
-   * Opens a listed key, whose {@code root} is null for a string. Returns null if the key was
-   * deleted, is unreadable, or holds the function libraries.
-   */
-  private @Nullable SourceKey open(KvAnswer.Key key, @Nullable Supplier<KvAnswer> root) {
-    if (mode == Mode.FOR_REDIS && key.name().equals(StoredLibraries.KEY)) {
-      try {
-        libraries.addAll(new StoredLibraries(cluster::call).sources());
-      } catch (DumpException e) {
-        reportUnreadable(key.name(), e);
-      }
+  /** Opens a listed key, or returns null if it is gone, or is not exported as a key. */
+  private @Nullable SourceKey open(KvAnswer.Key key) {
+    ByteString name = key.name();
+    boolean hasLibraries = name.equals(StoredLibraries.KEY);
+    if (hasLibraries && mode == Mode.FOR_REDIS) {
+      libraries.addAll(new StoredLibraries(reads).sources());
+      return null;
+    } else if (!hasLibraries && RedisKeys.isInternal(name)) {
+      report.count(CopyOutcome.INTERNAL);
       return null;
     }
     ByteString value = key.value();
-    if (value != null) {
+    if (value != null && !key.isCollection()) {
       return new SourceKey(
-          key.name(),
+          name,
           KeyType.STRING,
           key.expiresAtMillis(),
           key.revision(),
           0,
           SourceKey.Value.ofString(value));
     }
-    return root == null ? readLargeString(key.name()) : open(key.name(), root.get());
+    KvAnswer root =
+        value == null ? reads.apply(CollectionReader.request(name)) : asRead(key, value);
+    return CollectionReader.open(reads, name, root)
+        .map(reader ->
+            new SourceKey(
+                name,
+                reader.type(),
+                reader.expiresAtMillis(),
+                reader.revision(),
+                0,
+                elements -> read(name, reader, elements)))
+        .orElse(null);
   }
 
-  private @Nullable SourceKey open(ByteString name, KvAnswer root) {
-    try {
-      return CollectionReader.open(cluster::call, name, root)
-          .map(reader ->
-              new SourceKey(
-                  name,
-                  reader.type(),
-                  reader.expiresAtMillis(),
-                  reader.revision(),
-                  0,
-                  elements -> read(name, reader, elements)))
-          .orElse(null);
-    } catch (DumpException e) {
-      reportUnreadable(name, e);
-      return null;
-    }
-  }
-
-  /**
-   * Reads a string that was too large for the listing. Tries a read-only transaction first, and
-   * then a plain read, because a cluster that is not fully upgraded may lack transactions.
-   */
-  private @Nullable SourceKey readLargeString(ByteString name) {
-    KvAnswer answer = cluster.call(CollectionReader.request(name));
-    if (!(answer instanceof KvAnswer.Committed)) {
-      KvAnswer plain =
-          cluster.call(
-              KvRequest.Read.ofValue(
-                  name.toByteArray(),
-                  KvRequest.SMALL_RESPONSE_BYTES,
-                  KvRequest.Consistency.LINEARIZABLE));
-      if (plain instanceof KvAnswer.Absent) {
-        return null;
-      }
-      if (plain instanceof KvAnswer.Found found && found.complete()) {
-        return new SourceKey(
-            name,
-            KeyType.STRING,
-            found.expiresAtMillis(),
-            found.revision(),
-            0,
-            SourceKey.Value.ofString(found.value()));
-      }
-    }
-    return open(name, answer);
+  /** Returns a collection's root, which a pin's page includes, as the answer to a read of it. */
+  private static KvAnswer asRead(KvAnswer.Key key, ByteString root) {
+    CommandResult.Builder read =
+        CommandResult.newBuilder()
+            .setType(key.type())
+            .setValue(root)
+            .setRevision(key.revision())
+            .setExpiresAtMillis(key.expiresAtMillis());
+    return new KvAnswer.Committed(0, 0, List.of(read.build()));
   }
 
   /** Passes a collection's elements to the consumer, or throws {@link AbandonedValueException}. */
   private @Nullable CollectionHeader read(
       ByteString name, CollectionReader reader, Consumer<Element> elements) {
-    boolean canRetry = ++reads < MAX_READS && wastedElements <= MAX_WASTED_ELEMENTS;
-    long count = 0;
+    boolean isEmpty = true;
     do {
       List<Element> chunk;
       try {
@@ -192,48 +202,24 @@ public final class StoreSource implements KeySource {
         reportUnreadable(name, e);
         throw new AbandonedValueException();
       }
-      // An RDB export rereads the collection after any change. AS_STORED output cannot be
-      // retracted, so it rereads only before the first element is passed on, and only if elements
-      // may be missing or repeated.
-      boolean isStale =
-          mode == Mode.FOR_REDIS
-              ? reader.hasChanged()
-              : count == 0 && (reader.hasShifted() || reader.wasReplaced());
-      count += chunk.size();
-      if (isStale && canRetry) {
-        wastedElements += count;
-        keyToRetry = name;
-        throw new AbandonedValueException();
-      }
+      isEmpty &= chunk.isEmpty();
       chunk.forEach(elements);
     } while (reader.hasMore());
+    // Only without pins can a key change. One repeated member makes Redis reject a whole RDB file.
     if (reader.hasChanged()) {
-      reportChange(OneLine.ofBytes(name.toByteArray()), reader);
-    }
-    if (count == 0 && !reader.type().hasHeader()) {
-      throw new AbandonedValueException(); // the key was deleted concurrently
+      boolean isLeftOut =
+          isEmpty
+              || (mode == Mode.FOR_REDIS
+                  && (reader.wasReplaced() || reader.type() == KeyType.STREAM));
+      report.add(
+          isLeftOut ? CopyOutcome.LEFT_OUT : CopyOutcome.CHANGED,
+          SourceKey.describe(name),
+          "it changed while it was read");
+      if (isLeftOut) {
+        throw new AbandonedValueException();
+      }
     }
     return reader.header();
-  }
-
-  private void reportChange(String name, CollectionReader reader) {
-    if (mode == Mode.AS_STORED) {
-      if (reader.hasShifted() || reader.wasReplaced()) {
-        String consequence =
-            !reader.type().isString()
-                ? "elements may be missing or repeated"
-                : reader.wasReplaced() ? "it is left out" : "its parts are of different instants";
-        report.add(
-            CopyOutcome.CHANGED,
-            "the %s %s".formatted(reader.type().redisName(), name),
-            "it changed while it was read, so " + consequence);
-      }
-    } else if (reader.wasReplaced()) {
-      report.omit(name, "it was replaced during each read");
-      throw new AbandonedValueException();
-    } else {
-      report.add(CopyOutcome.CHANGED, name, "it changed during each read");
-    }
   }
 
   private void reportUnreadable(ByteString name, DumpException e) {
@@ -243,6 +229,13 @@ public final class StoreSource implements KeySource {
           "The export is incomplete.",
           e);
     }
-    report.omit(OneLine.ofBytes(name.toByteArray()), String.valueOf(e.getMessage()));
+    report.omit(SourceKey.describe(name), String.valueOf(e.getMessage()));
+  }
+
+  @Override
+  public void close() {
+    if (pins != null) {
+      pins.close();
+    }
   }
 }

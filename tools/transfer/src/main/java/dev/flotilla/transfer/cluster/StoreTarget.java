@@ -223,6 +223,11 @@ public final class StoreTarget implements KeyTarget {
   }
 
   @Override
+  public void raiseRevisions(long highest) {
+    SlotRevisions.raise(cluster, highest, report);
+  }
+
+  @Override
   public void flush() {
     writes.flush();
     existing.flush();

@@ -24,11 +24,15 @@ public final class ExportMarkers {
   static final String MARK = "export";
   public static final String TOTAL = "export_keys";
 
+  /** A field beside the total: a revision that no key has exceeded, not even a deleted one. */
+  static final String REVISION = "export_revision";
+
   /** The output of release 0.3 for an export without keys. */
   static final String LEGACY_EMPTY_EXPORT = " ";
 
   private long markedKeys;
   private long declaredKeys;
+  private long highestRevision;
   private boolean endsWithinKey;
 
   /**
@@ -41,6 +45,7 @@ public final class ExportMarkers {
     private final JsonGenerator json =
         JsonMapper.shared().writer().withRootValueSeparator("").createGenerator(latest);
     private long count;
+    long highestRevision;
 
     Writer(OutputStream out) {
       this.out = out;
@@ -67,7 +72,10 @@ public final class ExportMarkers {
     void finish() throws IOException {
       String last = latest.toString(StandardCharsets.UTF_8);
       String unclosed = last.isEmpty() ? "{" : last.substring(0, last.length() - 1) + ",";
-      out.write((unclosed + "\"" + TOTAL + "\":" + count + "}\n").getBytes(StandardCharsets.UTF_8));
+      String revision = highestRevision == 0 ? "" : "\"" + REVISION + "\":" + highestRevision + ",";
+      out.write(
+          (unclosed + revision + "\"" + TOTAL + "\":" + count + "}\n")
+              .getBytes(StandardCharsets.UTF_8));
       out.flush();
     }
 
@@ -86,7 +94,7 @@ public final class ExportMarkers {
 
   /** Returns whether the line is a complete export without keys. */
   static boolean isEmptyExport(JsonNode line) {
-    return line.size() == 1 && line.path(TOTAL).asLong(-1) == 0;
+    return line.size() == (line.has(REVISION) ? 2 : 1) && line.path(TOTAL).asLong(-1) == 0;
   }
 
   private static boolean continues(JsonNode line) {
@@ -97,6 +105,11 @@ public final class ExportMarkers {
     endsWithinKey = continues(line);
     markedKeys += line.has(MARK) && !endsWithinKey ? 1 : 0;
     declaredKeys += line.path(TOTAL).asLong(0);
+    highestRevision = Math.max(highestRevision, line.path(REVISION).asLong(0));
+  }
+
+  long highestRevision() {
+    return highestRevision;
   }
 
   boolean sawMarkers() {

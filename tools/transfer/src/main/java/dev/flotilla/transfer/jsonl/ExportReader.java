@@ -24,7 +24,7 @@ final class ExportReader {
   /** A line length that fits the largest value with every byte escaped. */
   private static final int MAX_LINE_BYTES = 25 << 20;
 
-  private final ExportMarkers markers = new ExportMarkers();
+  final ExportMarkers markers = new ExportMarkers();
   private final JsonParser parser;
 
   /** Whether the input begins with the blank line of release 0.3's export without keys. */

@@ -52,6 +52,7 @@ record ExportedChunk(
                   "expires_at_millis",
                   "ttl",
                   ExportMarkers.MARK,
+                  ExportMarkers.REVISION,
                   ExportMarkers.TOTAL),
               HeaderJson.FIELDS.stream())
           .toList();

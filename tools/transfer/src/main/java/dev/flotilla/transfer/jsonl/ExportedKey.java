@@ -28,6 +28,7 @@ record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expires
           "type",
           "group",
           ExportMarkers.MARK,
+          ExportMarkers.REVISION,
           ExportMarkers.TOTAL);
 
   void writeFields(JsonGenerator line) {

@@ -134,6 +134,11 @@ public final class JsonSource implements KeySource {
   }
 
   @Override
+  public long highestRevision() {
+    return reader.markers.highestRevision();
+  }
+
+  @Override
   public double fractionRead() {
     return input.fractionRead();
   }

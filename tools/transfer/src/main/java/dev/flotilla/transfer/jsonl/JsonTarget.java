@@ -101,6 +101,11 @@ public final class JsonTarget implements KeyTarget {
   }
 
   @Override
+  public void raiseRevisions(long highest) {
+    out.highestRevision = highest;
+  }
+
+  @Override
   public void finish() {
     try {
       out.finish();

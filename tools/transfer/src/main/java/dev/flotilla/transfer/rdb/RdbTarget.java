@@ -29,6 +29,7 @@ public final class RdbTarget implements KeyTarget {
   private final CopyReport report;
   private final RdbDialect dialect;
   private long skippedKeys;
+  private long streamsOfAmbiguousSize;
   private long hashesWithExpiringFields;
 
   public RdbTarget(PrintStream out, RdbDialect dialect, ScratchFiles scratch, CopyReport report) {
@@ -47,7 +48,7 @@ public final class RdbTarget implements KeyTarget {
     }
     try (RdbValueWriter value =
         new RdbValueWriter(
-            key.type(), RdbSource.LIMITS, key.type() == KeyType.STRING ? null : scratch)) {
+            key.type(), dialect, RdbSource.LIMITS, key.type() == KeyType.STRING ? null : scratch)) {
       CollectionHeader header = key.value().read(value::add);
       String problem = value.rejectionReason();
       if (problem != null) {
@@ -62,21 +63,19 @@ public final class RdbTarget implements KeyTarget {
           header);
       report.count(CopyOutcome.COPIED);
       hashesWithExpiringFields += value.hasExpiringFields() ? 1 : 0;
-      // For a few entry sizes, Redis versions disagree on the size of a listpack's backlen.
-      if (value.hasAmbiguousBacklen()) {
-        report.printNotice(
-            "warning: the stream %s has a value of exactly 16,378 or 2,097,146 bytes. Redis 7.0 loads the file, but Redis 8.8 and Valkey 9.1 cannot. For them, use export --redis."
-                .formatted(formatKey(key)));
-      }
+      streamsOfAmbiguousSize += value.hasAmbiguousSize() ? 1 : 0;
     } catch (UncheckedIOException e) {
       throw scratch.failure(key, e);
     }
   }
 
   private void skipNonRedisKey(SourceKey key) {
-
-    if (!RedisKeys.isInternal(key.name()) && ++skippedKeys <= MAX_REPORTED_SKIPPED_KEYS) {
-      report.printNotice("left out: " + formatKey(key));
+    if (RedisKeys.isInternal(key.name())) {
+      report.count(CopyOutcome.INTERNAL);
+    } else if (++skippedKeys <= MAX_REPORTED_SKIPPED_KEYS) {
+      report.omit(formatKey(key), "it is in no Redis database");
+    } else {
+      report.count(CopyOutcome.LEFT_OUT);
     }
   }
 
@@ -98,10 +97,14 @@ public final class RdbTarget implements KeyTarget {
           "note: %,d hashes have fields that expire, so the file needs Redis 7.4 or later. For Valkey 9, use --format valkey."
               .formatted(hashesWithExpiringFields));
     }
+    if (streamsOfAmbiguousSize > 0 && dialect == RdbDialect.REDIS) {
+      report.printNotice(
+          "note: %,d streams have a value whose size Redis 7 encodes differently. For Redis 7.0, use --format rdb7."
+              .formatted(streamsOfAmbiguousSize));
+    }
     if (skippedKeys > 0) {
       report.printNotice(
-          "warning: %,d keys are left out, because they are not below redis/0/ to redis/15/. Export them as JSON lines."
-              .formatted(skippedKeys));
+          "note: JSON lines can hold all keys. For only Redis's, give the prefix redis/.");
     }
   }
 }

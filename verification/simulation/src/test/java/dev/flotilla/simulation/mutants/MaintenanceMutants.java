@@ -227,8 +227,8 @@ final class MaintenanceMutants {
         of("checkpoint-blocks", Focus.HAND_OFFS, "the apply thread writes back for a checkpoint")
             .edit(
                 "WriteBackEngine",
-                "return startBackgroundWrite(directory)",
-                "writeAll(); return startBackgroundWrite(directory)"),
+                "return startBackgroundWrite(() ->",
+                "writeAll(); return startBackgroundWrite(() ->"),
         of("defragmentation-blocks", Focus.HAND_OFFS, "the apply thread writes back for it")
             .edit(
                 "WriteBackEngine",
