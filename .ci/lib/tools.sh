@@ -21,6 +21,7 @@ has_tool() {
   browser) on_path chromium chromedriver ;;
   etcd) on_path etcd etcdctl openssl curl && /usr/bin/python3 -c 'import etcd3' 2>/dev/null ;;
   redis) on_path redis-server redis-cli ;;
+  redis-7.4) [[ -x "$REDIS_7_4_SERVER" ]] ;;
   redis-8) [[ -x "$REDIS_8_SERVER" ]] ;;
   valkey) [[ -x "$VALKEY_SERVER" ]] ;;
   kvrocks) [[ -x "$KVROCKS" ]] ;;
@@ -62,6 +63,7 @@ install_tool() {
   browser) install_packages chromium chromium-driver ;;
   etcd) install_packages etcd-client etcd-server openssl curl python3-etcd3 ;;
   redis) install_redis ;;
+  redis-7.4) install_from_conda redis-7.4 'redis-server=7.4' ;;
   redis-8) install_from_conda redis-8 'redis-server=8.8' ;;
   valkey) install_from_conda valkey 'valkey-server=9.1' ;;
   kvrocks) install_from_conda kvrocks 'kvrocks=2.14' ;;
@@ -107,6 +109,7 @@ export GO_TOOLS=${GO_TOOLS:-$CACHE/go}
 export DEBIAN_UNSTABLE=${DEBIAN_UNSTABLE:-$CACHE/debian-unstable}
 export OPENAPI_PYTHON=${OPENAPI_PYTHON:-$CACHE/openapi-python/bin/python}
 export KUBE_APISERVER=${KUBE_APISERVER:-$CACHE/kubernetes-1.34/bin/kube-apiserver}
+export REDIS_7_4_SERVER=${REDIS_7_4_SERVER:-$CACHE/redis-7.4/bin/redis-server}
 export REDIS_8_SERVER=${REDIS_8_SERVER:-$CACHE/redis-8/bin/redis-server}
 export VALKEY_SERVER=${VALKEY_SERVER:-$CACHE/valkey/bin/valkey-server}
 export KVROCKS=${KVROCKS:-$CACHE/kvrocks/bin/kvrocks}

@@ -5,11 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.UnaryOperator;
 
-/**
- * Normalizes replies about consumer groups for comparison. Times are rounded. Against Redis 7.0,
- * the changes of 7.2 are also masked: an empty read or claim creates its consumer, consumers have
- * an active time, and the lag is correct after deletions and trims.
- */
+/** Normalizes replies about consumer groups for comparison. Times are rounded. */
 final class GroupRules {
   /**
    * The rounding step for idle times. The random commands produce idle times of about 0, 500 or
@@ -17,18 +13,7 @@ final class GroupRules {
    */
   private static final long STEP_MILLIS = 400_000;
 
-  private static final boolean OLD = ReferenceRedis.isVersion("7.0");
-
   private GroupRules() {}
-
-  /** Whether only 7.2 refuses this XSETID, so that the streams may now differ. */
-  static boolean isRefusedSince72(Frame actual) {
-    return OLD && actual.isError() && actual.text().contains("than current max_deleted_entry_id");
-  }
-
-  static Frame ofXgroup(List<String> command, Frame reply) {
-    return OLD && command.get(1).equalsIgnoreCase("CREATECONSUMER") ? reply.with("") : reply;
-  }
 
   /** A map that has passed through a script has lost its order. */
   static Frame ofRead(Frame reply) {
@@ -42,8 +27,7 @@ final class GroupRules {
 
   static Frame ofXinfo(List<String> command, Frame reply) {
     return switch (command.get(1).toUpperCase(Locale.ROOT)) {
-      case "GROUPS" -> each(reply, GroupRules::fields);
-      case "CONSUMERS" -> consumers(reply);
+      case "GROUPS", "CONSUMERS" -> each(reply, GroupRules::fields);
       default -> fields(reply);
     };
   }
@@ -52,36 +36,20 @@ final class GroupRules {
     List<Frame> items = new ArrayList<>();
     for (int i = 0; i + 1 < map.items().size(); i += 2) {
       String name = map.items().get(i).text();
-      if (!OLD || !name.matches("inactive|active-time|lag|entries-read")) {
-        items.add(map.items().get(i));
-        items.add(field(name, map.items().get(i + 1)));
-      }
+      items.add(map.items().get(i));
+      items.add(field(name, map.items().get(i + 1)));
     }
     return ReplyRules.sorted(map.with(items), 2);
   }
 
   private static Frame field(String name, Frame value) {
     return switch (name) {
-      case "groups" -> each(value, GroupRules::fields);
-      case "consumers" -> OLD ? consumers(value).with("") : consumers(value);
+      case "groups", "consumers" -> each(value, GroupRules::fields);
       case "pending" -> each(value, one -> at(one, one.items().size() - 2, GroupRules::instant));
       case "idle", "inactive" -> duration(value);
       case "seen-time", "active-time" -> instant(value);
       default -> value;
     };
-  }
-
-  private static Frame consumers(Frame list) {
-    return list.with(
-        list.items().stream()
-            .filter(consumer -> !OLD || hasPending(consumer))
-            .map(GroupRules::fields)
-            .toList());
-  }
-
-  private static boolean hasPending(Frame consumer) {
-    Frame pending = consumer.items().get(consumer.texts().lastIndexOf("pending") + 1);
-    return pending.type() == ':' ? !pending.text().equals("0") : !pending.items().isEmpty();
   }
 
   private static Frame duration(Frame millis) {

@@ -155,10 +155,7 @@ final class RandomCommands {
   }
 
   private List<String> inScriptNowAndThen(Line line, List<String> command) {
-    // Redis 7.0 refuses these pops in a script, so the section for Valkey has them.
-    if (line.section.matches("server|function")
-        || random.nextInt(8) > 0
-        || command.getFirst().matches("(?i)B[LR]POP|BLMOVE|BRPOPLPUSH|BZPOPM..")) {
+    if (line.section.matches("server|function") || random.nextInt(8) > 0) {
       return command;
     }
     List<String> eval = new ArrayList<>(command);
@@ -189,9 +186,7 @@ final class RandomCommands {
       return words;
     }
     List<String> spoiled = spoil(line, new ArrayList<>(words));
-    // Redis 7.0 does not know the id "+".
-    boolean readsLast = spoiled.getFirst().startsWith("XREAD") && spoiled.contains("+");
-    return isComparable(spoiled) && !readsLast ? spoiled : words;
+    return isComparable(spoiled) ? spoiled : words;
   }
 
   private List<String> spoil(Line line, List<String> words) {
@@ -239,10 +234,6 @@ final class RandomCommands {
       // COUNT.
       return (words.size() < 5 || !words.get(4).matches("[1-9][0-9]{0,4}"))
           && !line.contains("\nCOUNT\n4294967296\n");
-    }
-    if (name.matches("Z(REV)?RANK")) {
-      // Redis 7.0 has no WITHSCORE.
-      return words.size() < 4;
     }
     if (name.equals("SCAN")) {
       // Flotilla rejects a cursor that it has not issued.

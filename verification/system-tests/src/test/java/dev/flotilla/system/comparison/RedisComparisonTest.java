@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Sends the same random commands to a two-group cluster and to Redis 7.0, and compares the replies.
+ * Sends the same random commands to a two-group cluster and to Redis 7.4, and compares the replies.
  * For a longer run, set {@code -Dflotilla.comparison.rounds=20}.
  *
  * <p>{@code -Dflotilla.comparison.seed=N} chooses other commands.
@@ -86,7 +86,7 @@ class RedisComparisonTest {
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
-    redis = new ReferenceRedis(temp);
+    redis = ReferenceRedis.redis74(temp);
     port = FreePorts.base();
     cluster =
         ClusterBuilder.in(temp)

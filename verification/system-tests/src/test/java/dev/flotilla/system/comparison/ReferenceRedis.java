@@ -43,6 +43,12 @@ final class ReferenceRedis implements AutoCloseable {
     return new ReferenceRedis(directory, VALKEY, "Valkey", "no");
   }
 
+  /** Starts the release that the port announces. {@code REDIS_7_4_SERVER} names the executable. */
+  static ReferenceRedis redis74(Path directory) throws IOException {
+    return new ReferenceRedis(
+        directory, System.getenv().getOrDefault("REDIS_7_4_SERVER", PROGRAM), " v=7.4.", "no");
+  }
+
   /** Starts Redis 8.8. {@code REDIS_8_SERVER} names the executable. */
   static ReferenceRedis redis8(Path directory) throws IOException {
     return new ReferenceRedis(
@@ -81,10 +87,6 @@ final class ReferenceRedis implements AutoCloseable {
     await()
         .atMost(Duration.ofMinutes(1))
         .until(() -> Files.readString(log).contains("Ready to accept connections"));
-  }
-
-  static boolean isVersion(String number) {
-    return version(PROGRAM).contains(" v=" + number + ".");
   }
 
   private static String version(String program) {

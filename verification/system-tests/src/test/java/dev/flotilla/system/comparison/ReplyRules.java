@@ -1,6 +1,5 @@
 package dev.flotilla.system.comparison;
 
-import dev.flotilla.redis.resp.DoubleText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -47,34 +46,6 @@ final class ReplyRules {
       return difference(withoutFooter(expected), withoutFooter(actual));
     }
     return difference(comparable(name, command, expected), comparable(name, command, actual));
-  }
-
-  /**
-   * Converts Flotilla's reply to the Redis 7.0 form, where 7.2 shortened a score or reworded an
-   * error.
-   */
-  static Frame asInOldRedis(List<String> sent, Frame expected, Frame actual) {
-    if (actual.isError()) {
-      return actual.with(actual.text().replace("timeout is out of range", "timeout is negative"));
-    }
-    return RandomCommands.unwrapped(sent).getFirst().matches("(?i)B?Z.*|GEO.*")
-        ? withLongScores(expected, actual)
-        : actual;
-  }
-
-  private static Frame withLongScores(Frame expected, Frame actual) {
-    if (!expected.text().equals(actual.text())
-        && actual.text().matches("-?[0-9.]+(e[-+][0-9]+)?")) {
-      double score = Double.parseDouble(actual.text());
-      return DoubleText.of(score).equals(actual.text())
-          ? actual.with(DoubleText.withAllDigits(score))
-          : actual;
-    }
-    List<Frame> items = new ArrayList<>(actual.items());
-    for (int i = 0; i < Math.min(items.size(), expected.items().size()); i++) {
-      items.set(i, withLongScores(expected.items().get(i), items.get(i)));
-    }
-    return actual.with(items);
   }
 
   /**
@@ -133,13 +104,12 @@ final class ReplyRules {
 
   private static Frame comparable(String name, List<String> command, Frame reply) {
     if (reply.isError()) {
-      // The settings have different names, and 7.2 has reworded an error of XREAD.
+      // The settings have different names.
       return reply.with(
           reply
               .text()
               .replaceFirst(
-                  "(?<=maximum allowed size) \\(.*?\\)(, the fixed limit of \\d+ bytes)?", "")
-              .replaceFirst("(?<=Unbalanced) .* must be", ""));
+                  "(?<=maximum allowed size) \\(.*?\\)(, the fixed limit of \\d+ bytes)?", ""));
     }
     return switch (name) {
       case "KEYS", "HKEYS", "HVALS", "SMEMBERS", "SINTER", "SUNION", "SDIFF" -> sorted(reply, 1);
@@ -163,7 +133,6 @@ final class ReplyRules {
       case "XADD" -> command.contains("*") ? shape(reply) : reply;
       case "XINFO" -> GroupRules.ofXinfo(command, withoutLayout(reply));
       case "XREAD", "XREADGROUP" -> GroupRules.ofRead(reply);
-      case "XGROUP" -> GroupRules.ofXgroup(command, reply);
       case "XPENDING" -> GroupRules.ofXpending(command, reply);
       case "CLIENT" ->
           command.size() == 2 && command.get(1).equalsIgnoreCase("ID") ? shape(reply) : reply;
@@ -179,7 +148,7 @@ final class ReplyRules {
     return reply.with(reply.text().replaceFirst("(?s)^(HYLL....).{8}", "$1"));
   }
 
-  /** In RESP3, Redis 7.0 writes a coordinate with more digits than a double has. */
+  /** In RESP3, Redis writes a coordinate with more digits than a double has. */
   private static Frame withPlainDoubles(Frame reply) {
     return reply.type() == ','
         ? reply.with("" + Double.parseDouble(reply.text()))

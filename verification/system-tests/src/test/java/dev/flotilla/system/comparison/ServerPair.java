@@ -26,7 +26,6 @@ final class ServerPair implements AutoCloseable {
 
   private final Map<String, String> differences = new TreeMap<>();
   private final List<List<String>> queued = new ArrayList<>();
-  private final boolean isOldRedis;
   private final boolean isValkey;
   private int sent;
 
@@ -38,7 +37,6 @@ final class ServerPair implements AutoCloseable {
     }
     String info = redis.call("INFO", "server").text();
     isValkey = info.contains("server_name:valkey");
-    isOldRedis = info.contains("redis_version:7.0.");
   }
 
   void flushAll() throws IOException {
@@ -107,15 +105,10 @@ final class ServerPair implements AutoCloseable {
       return IntStream.range(0, queued.size())
           .allMatch(i -> compare(queued.get(i), expected.items().get(i), actual.items().get(i)));
     }
-    if (GroupRules.isRefusedSince72(actual)) {
-      return expected.isError();
-    }
-    return note(
-        command,
-        ReplyRules.difference(command, expected, inWordsOfRedis(command, expected, actual)));
+    return note(command, ReplyRules.difference(command, expected, inWordsOfRedis(actual)));
   }
 
-  private Frame inWordsOfRedis(List<String> command, Frame expected, Frame actual) {
+  private Frame inWordsOfRedis(Frame actual) {
     if (isValkey && actual.isError()) {
       // Valkey's errors of scripts name neither the script's hash nor Redis.
       return actual.with(
@@ -124,7 +117,7 @@ final class ServerPair implements AutoCloseable {
               .replaceFirst("(?<= script: )[0-9a-f]{40}, ", "")
               .replace("Redis command", "command"));
     }
-    return isOldRedis ? ReplyRules.asInOldRedis(command, expected, actual) : actual;
+    return actual;
   }
 
   /**
@@ -172,8 +165,7 @@ final class ServerPair implements AutoCloseable {
     Frame expected = scanned(redis, start, pattern, run);
     return note(
         Stream.concat(start.stream(), Stream.of("...", pattern)).toList(),
-        ReplyRules.difference(
-            expected, inWordsOfRedis(start, expected, scanned(ours, start, pattern, run))));
+        ReplyRules.difference(expected, inWordsOfRedis(scanned(ours, start, pattern, run))));
   }
 
   private static Frame scanned(FrameSocket server, List<String> start, String pattern, int run)

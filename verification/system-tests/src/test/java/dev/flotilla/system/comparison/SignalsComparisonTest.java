@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Compares server pushes with those of Redis 7.0: keyspace notifications, Pub/Sub messages and
+ * Compares server pushes with those of Redis 7.4: keyspace notifications, Pub/Sub messages and
  * invalidations.
  */
 @Tag("slow")
@@ -49,7 +49,7 @@ class SignalsComparisonTest {
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
-    redis = new ReferenceRedis(temp);
+    redis = ReferenceRedis.redis74(temp);
     port = FreePorts.base();
     cluster =
         ClusterBuilder.in(temp)
