@@ -349,7 +349,7 @@ public final class BalancerServer implements AutoCloseable {
       closers.push(services::close);
     }
     if (options.redis() != null) {
-      // Client ids start at a random number, so that they are unlikely to match another balancer's.
+
       RedisHost host =
           new RedisHost(
               router,
@@ -360,9 +360,7 @@ public final class BalancerServer implements AutoCloseable {
               options.version(),
               quotas,
               membership);
-      closers.push(
-          RedisPort.start(options.redis(), host, readCaches.all(), registry).withRandomClientIds()
-              ::close);
+      closers.push(RedisPort.start(options.redis(), host, readCaches.all(), registry)::close);
     }
     // Closed before the server, which would otherwise wait for their open streams.
     closers.push(clusterWatch::close);

@@ -38,12 +38,7 @@
  *   <li><b>Notifications.</b> A change of {@code notify-keyspace-events} takes a second to apply.
  *       An invalidation may be sent for a key that has not changed, and a flush invalidates each
  *       key by name, and a large one also all keys at once. A SET whose expiry is in the past sends
- *       only {@code del}. {@code tracking-table-max-keys} applies to one balancer, until that
- *       balancer stops.
- *   <li><b>Subscriber counts.</b> The subscribers of another balancer are counted after a second,
- *       and for up to ten seconds after that balancer has stopped. Each balancer reports as many of
- *       its oldest channels of each kind as fit into 32 KiB. A script or MULTI sees only the counts
- *       that its balancer has last read.
+ *       only {@code del}. {@code tracking-table-max-keys} limits each balancer's table.
  *   <li><b>The server.</b> {@code mem_fragmentation_ratio} is the committed heap divided by the
  *       used heap. SLOWLOG ids are not consecutive. MONITOR omits the commands that scripts call,
  *       and truncates arguments at 4 KiB. COMMAND INFO has no command tips and coarser ACL

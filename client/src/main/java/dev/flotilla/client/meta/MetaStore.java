@@ -20,6 +20,7 @@ import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RenewLeases;
+import dev.flotilla.proto.mvcc.v1.RevokeLease;
 import dev.flotilla.proto.mvcc.v1.Status;
 import java.util.List;
 import java.util.Optional;
@@ -141,6 +142,11 @@ public final class MetaStore {
     return execute(
             Command.newBuilder().setGrantLease(GrantLease.newBuilder().setTtlSeconds(ttlSeconds)))
         .thenApply(CommandResult::getLease);
+  }
+
+  /** Ends a lease, which deletes its keys. */
+  public CompletableFuture<?> revokeLease(long id) {
+    return execute(Command.newBuilder().setRevokeLease(RevokeLease.newBuilder().setId(id)));
   }
 
   /** Renews a lease unless it has expired, and returns the current revision. */

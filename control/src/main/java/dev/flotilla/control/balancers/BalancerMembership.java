@@ -1,5 +1,6 @@
 package dev.flotilla.control.balancers;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.meta.MetaFollower;
 import dev.flotilla.client.meta.MetaStore;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -50,7 +52,7 @@ public final class BalancerMembership implements AutoCloseable {
    * The lease TTL of a balancer without a Sentinel port. It is longer because a late expiry delays
    * only the status display, and each renewal is a write to the metadata group.
    */
-  private static final int LEASE_SECONDS = 10;
+  static final int LEASE_SECONDS = 10;
 
   /** How long a former master keeps its clients, so that all Sentinels first learn the new one. */
   public static final long PROPAGATION_MILLIS = 100;
@@ -65,7 +67,11 @@ public final class BalancerMembership implements AutoCloseable {
    */
   private static final long REBALANCE_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+  /** The key whose writes yield {@link #uniqueNumber}s. */
+  private static final String NUMBERS = "numbers";
+
   private final MetaStore meta;
+  private final BalancerCalls calls;
   private final BalancerRecord self;
   private final IntSupplier level;
   private final BooleanSupplier reachesMajority;
@@ -122,6 +128,7 @@ public final class BalancerMembership implements AutoCloseable {
     this.task = environment.task("registration");
     this.renewedNanos = now();
     this.rebalanceUntilNanos = renewedNanos;
+    this.calls = new BalancerCalls(meta, self, this::roster, environment);
   }
 
   /** The balancer's ports must already be open, because clients may be sent there at once. */
@@ -129,6 +136,17 @@ public final class BalancerMembership implements AutoCloseable {
     rosterWatch =
         meta.follow(BalancerRoster.PREFIX, copy -> timerExecutor.execute(() -> updateRoster(copy)));
     timerExecutor.execute(this::tick);
+    calls.start();
+  }
+
+  public BalancerCalls calls() {
+    return calls;
+  }
+
+  /** Returns a number that no balancer has got before. It costs a commit, and needs level 9. */
+  public CompletableFuture<Long> uniqueNumber() {
+    return meta.commit(new MetaTransaction().put(NUMBERS, ByteString.EMPTY))
+        .thenApply(OptionalLong::orElseThrow);
   }
 
   /** Adds a listener, which is called after {@link #master} has changed and must not block. */
@@ -376,6 +394,7 @@ public final class BalancerMembership implements AutoCloseable {
   public void close() {
     stopping = true;
     task.close();
+    calls.close();
     Optional.ofNullable(rosterWatch).ifPresent(MetaFollower::close);
   }
 }

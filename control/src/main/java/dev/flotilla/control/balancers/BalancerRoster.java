@@ -48,7 +48,7 @@ public final class BalancerRoster {
     }
   }
 
-  long revision() {
+  public long revision() {
     return copy.revision();
   }
 
@@ -69,6 +69,15 @@ public final class BalancerRoster {
 
   public boolean isAlive(String balancer) {
     return revisionOf(LEASES + balancer) != 0;
+  }
+
+  /**
+   * Returns the revision at which this run of a balancer last registered, or 0 if it is not alive.
+   */
+  public long registrationOf(BalancerRecord run) {
+    boolean isLatestRun =
+        find(run.getName()).filter(it -> it.getRunId().equals(run.getRunId())).isPresent();
+    return isLatestRun ? revisionOf(LEASES + run.getName()) : 0;
   }
 
   public List<BalancerRecord> alive() {

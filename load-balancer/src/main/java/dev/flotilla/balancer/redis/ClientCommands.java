@@ -1,40 +1,22 @@
 package dev.flotilla.balancer.redis;
 
 import static dev.flotilla.redis.command.CommandFlag.ADMIN;
-import static dev.flotilla.redis.command.CommandFlag.LARGE_LOCAL_REPLY;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Privilege;
-import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
-import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.command.Options;
-import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.RedisKeys;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
-import java.util.StringJoiner;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 
-/**
- * Implements Redis's CLIENT subcommands for the connections of this balancer, as local commands.
- * Users can list and close their own connections. Listing other users' connections requires the
- * privilege {@code OBSERVE}, and closing them {@code OPERATE}.
- */
+/** Implements the subcommands of Redis's CLIENT that concern the caller's own connection. */
 final class ClientCommands {
   private static final int MAX_NAME_BYTES = 1 << 10;
   private static final CommandFlag[] DEFAULT_FLAGS = {NOSCRIPT, LOADING, STALE};
@@ -42,7 +24,10 @@ final class ClientCommands {
 
   private final RedisClients clients;
 
+  private final ClientDirectory directory;
+
   ClientCommands(RedisClients clients) {
+    this.directory = new ClientDirectory(clients);
     this.clients = clients;
   }
 
@@ -84,24 +69,8 @@ final class ClientCommands {
         .runs(ClientCommands::setNoEvict);
     api.define("CLIENT|INFO", "Describes the connection.")
         .traits(DEFAULT_FLAGS)
-        .runs((client, _) -> Reply.text(describe(client)));
-    api.define(
-            "CLIENT|LIST [TYPE (NORMAL | MASTER | REPLICA | PUBSUB)] [ID client-id [client-id ...]]",
-            "Describes the connections of this balancer.")
-        .traits(ADMIN, NOSCRIPT, LOADING, STALE, LARGE_LOCAL_REPLY)
-        .runsAsync(this::list);
-    api.define(
-            "CLIENT|KILL [ip:port] [ID client-id] [TYPE (NORMAL | MASTER | REPLICA | PUBSUB)]"
-                + " [USER username] [ADDR ip:port] [LADDR ip:port] [SKIPME (YES | NO)] [MAXAGE seconds]",
-            "Closes connections of this balancer.")
-        .arity(-3)
-        .traits(ADMIN_FLAGS)
-        .runsAsync(this::kill);
-    api.define(
-            "CLIENT|UNBLOCK client-id [TIMEOUT | ERROR]",
-            "Unblocks a blocked connection of this balancer.")
-        .traits(ADMIN_FLAGS)
-        .runsAsync(this::unblock);
+        .runs((client, _) -> Reply.text(directory.describe(client)));
+    directory.register(api);
   }
 
   static String clientName(ByteString arg) {
@@ -175,189 +144,5 @@ final class ClientCommands {
       case "OFF" -> false;
       default -> throw Errors.syntax();
     };
-  }
-
-  private String describe(RedisClient client) {
-    long now = clients.host().nanoTime();
-    ClientConnection connection = client.connection;
-    Subscriber.Counts subscriptions = client.subscriptions();
-    int queued = client.session.queuedInMulti();
-    // endMonitor is set only while the client is in MONITOR mode.
-    String flags =
-        (client.endMonitor != null ? "O" : "")
-            + (client.isSubscriber() ? "P" : "")
-            + (queued >= 0 ? "x" : "")
-            + (connection.isBlocked() ? "b" : "")
-            + TrackingCommands.flagsOf(client)
-            + (client.noEvict ? "e" : "")
-            + (client.noTouch ? "T" : "");
-    CommandSpec last = client.lastCommand;
-    // Libraries parse these fields by name, and some fail if one of Redis's is missing.
-    return new StringJoiner(" ", "", "\n")
-        .add("id=" + client.id)
-        .add("addr=" + client.address())
-        .add("laddr=" + client.localAddress())
-        .add("fd=-1")
-        .add("name=" + client.name)
-        .add("age=" + TimeUnit.NANOSECONDS.toSeconds(now - client.connectedNanos))
-        .add("idle=" + TimeUnit.NANOSECONDS.toSeconds(now - client.lastActiveNanos))
-        .add("flags=" + (flags.isEmpty() ? "N" : flags))
-        .add("db=" + client.session.database())
-        .add("sub=" + subscriptions.channels())
-        .add("psub=" + subscriptions.patterns())
-        .add("ssub=" + subscriptions.shardedChannels())
-        .add("multi=" + queued)
-        .add("qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0")
-        .add("omem=" + connection.unreadBytes())
-        .add("tot-mem=" + connection.memoryBytes())
-        .add("events=r")
-        .add("cmd=" + (last == null ? "NULL" : last.name()))
-        .add("user=" + client.identity.user().replaceAll("\\s", "_"))
-        .add("redir=" + TrackingCommands.redirectOf(client))
-        .add("resp=" + client.version.number())
-        .add("lib-name=" + client.library)
-        .add("lib-ver=" + client.libraryVersion)
-        .toString();
-  }
-
-  private CompletableFuture<Reply> list(RedisClient caller, List<ByteString> args) {
-    Predicate<RedisClient> selector = _ -> true;
-    if (args.size() == 4 && Arguments.is(args.get(2), "TYPE")) {
-      selector = ofType(args.get(3));
-    } else if (args.size() > 3 && Arguments.is(args.get(2), "ID")) {
-      Set<Long> ids = new HashSet<>();
-      for (ByteString id : args.subList(3, args.size())) {
-        ids.add(Arguments.integer(id, "ERR Invalid client ID"));
-      }
-      selector = client -> ids.contains(client.id);
-    } else if (args.size() > 2) {
-      throw Errors.syntax();
-    }
-    Predicate<RedisClient> listed = accessibleTo(caller, Privilege.OBSERVE).and(selector);
-    return clients
-        .<String>collect(client -> listed.test(client) ? describe(client) : null)
-        .thenApply(lines -> Reply.text(String.join("", lines)));
-  }
-
-  /**
-   * Returns a filter for the connections that the caller may access, which needs {@code forOthers}
-   * for other users'. It runs on other event loops, so it captures values instead of the caller.
-   */
-  private static Predicate<RedisClient> accessibleTo(RedisClient caller, Privilege forOthers) {
-    boolean all = caller.identity.hasPrivilege(forOthers);
-    String login = caller.identity.principalName();
-    boolean atSentinel = caller.port == PortKind.SENTINEL;
-    return client ->
-        (client.port == PortKind.SENTINEL) == atSentinel
-            && (all || Objects.equals(client.identity.principalName(), login));
-  }
-
-  private static Predicate<RedisClient> ofType(ByteString type) {
-    return switch (Arguments.keyword(type)) {
-      case "NORMAL" -> client -> !client.isSubscriber();
-      case "PUBSUB" -> RedisClient::isSubscriber;
-      case "MASTER", "SLAVE", "REPLICA" -> _ -> false;
-      default -> throw Errors.quoting("ERR Unknown client type '", type, "'");
-    };
-  }
-
-  private CompletableFuture<Reply> unblock(RedisClient caller, List<ByteString> args) {
-    if (args.size() > 4) {
-      throw Errors.subcommandSyntax(args);
-    }
-    String reason = args.size() == 4 ? Arguments.keyword(args.get(3)) : "TIMEOUT";
-    if (!reason.equals("TIMEOUT") && !reason.equals("ERROR")) {
-      throw new CommandError("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
-    }
-    long id = Arguments.integer(args.get(2));
-    Predicate<RedisClient> reachable = accessibleTo(caller, Privilege.OPERATE);
-    return clients
-        .<Boolean>collect(client ->
-            client.id == id && reachable.test(client)
-                ? client.session.unblock(reason.equals("ERROR"))
-                : null)
-        .thenApply(unblocked -> Reply.flag(unblocked.contains(true)));
-  }
-
-  private CompletableFuture<Reply> kill(RedisClient caller, List<ByteString> args) {
-    if (args.size() > 3) {
-      return kill(caller, filter(caller, args)).thenApply(Reply::integer);
-    }
-    String address = args.get(2).toStringUtf8();
-    return kill(caller, client -> client.address().equals(address))
-        .thenApply(killed -> killed == 0 ? Reply.error("ERR No such client") : Reply.OK);
-  }
-
-  private Predicate<RedisClient> filter(RedisClient caller, List<ByteString> args) {
-    if (args.size() % 2 != 0) {
-      throw Errors.syntax();
-    }
-    // As in Redis, the last occurrence of a repeated option wins.
-    Map<String, Predicate<RedisClient>> filters = new HashMap<>();
-    filters.put("SKIPME", client -> client != caller);
-    Options options = new Options(args, 2);
-    while (options.hasNext()) {
-      String option = options.keyword();
-      filters.put(option, filter(caller, option, options.next()));
-    }
-    return client -> filters.values().stream().allMatch(filter -> filter.test(client));
-  }
-
-  private Predicate<RedisClient> filter(RedisClient caller, String option, ByteString value) {
-    String text = value.toStringUtf8();
-    return switch (option) {
-      case "ID" -> {
-        long id =
-            Arguments.integer(value, 1, Long.MAX_VALUE, "ERR client-id should be greater than 0");
-        yield client -> client.id == id;
-      }
-      case "MAXAGE" -> {
-        long seconds = Arguments.integer(value, "ERR maxage is not an integer or out of range");
-        if (seconds <= 0) {
-          throw new CommandError("ERR maxage should be greater than 0");
-        }
-        long now = clients.host().nanoTime();
-        yield client -> TimeUnit.NANOSECONDS.toSeconds(now - client.connectedNanos) >= seconds;
-      }
-      case "TYPE" -> ofType(value);
-      case "ADDR" -> client -> client.address().equals(text);
-      case "LADDR" -> client -> client.localAddress().equals(text);
-      case "USER" -> client -> client.identity.user().equals(text);
-      case "SKIPME" ->
-          switch (Arguments.keyword(value)) {
-            case "YES" -> client -> client != caller;
-            case "NO" -> _ -> true;
-            default -> throw Errors.syntax();
-          };
-      default -> throw Errors.syntax();
-    };
-  }
-
-  private CompletableFuture<Integer> kill(RedisClient caller, Predicate<RedisClient> selector) {
-    Permit permit = caller.identity.permit();
-    if (permit.audit().mustRejectActions()) {
-      throw new CommandError("TRYAGAIN the audit log cannot be written");
-    }
-    Predicate<RedisClient> shouldKill = accessibleTo(caller, Privilege.OPERATE).and(selector);
-    return clients
-        .<Boolean>collect(client -> {
-          if (!shouldKill.test(client)) {
-            return null;
-          }
-          if (client == caller) {
-            client.quitsAfterReply = true;
-          } else {
-            client.connection.close(null);
-          }
-          return true;
-        })
-        .thenApply(killed -> {
-          if (!killed.isEmpty()) {
-            permit
-                .audit()
-                .logAdminAction(permit.caller(), "redis client kill", "closed " + killed.size());
-          }
-          return killed.size();
-        });
   }
 }

@@ -76,9 +76,13 @@ final class CommandService {
                 .withRemainingQuota(host.quotas()::remainingBytes)
                 .withValueSizes(ValueSizes.upTo(host.admission().limits().maxRedisValueBytes())),
             clients.metrics());
+    if (host.membership() != null) {
+      engine.broker().setRoster(new RosterSource(host.membership()));
+    }
     // The engine runs on a single event loop, to which each connection loop attaches.
     clients.loops().forEach(loop -> sessionContexts.put(loop, engine.attach(loop, loop.cache)));
     clients.engineLoop().execute(engine.notifications()::refresh);
+    clients.engineLoop().execute(engine.trackingLimit()::refresh);
   }
 
   /** Creates a service that has a different command table but shares the engine of {@code main}. */
@@ -101,13 +105,14 @@ final class CommandService {
   }
 
   /**
-   * Refreshes the keyspace notification setting, removes expired hash fields, and shares the
-   * Pub/Sub subscriber counts. Must be called once per second on the engine's event loop.
+   * Refreshes the stored settings, removes expired hash fields, and shares the Pub/Sub subscriber
+   * counts. Must be called once per second on the engine's event loop.
    */
   void runPeriodicTasks() {
     engine.notifications().refresh();
+    engine.trackingLimit().refresh();
     engine.removeExpiredHashFields();
-    engine.subscriberCounter().publishCounts(host.load().hasOtherBalancers());
+    engine.broker().maintainCounts(host.load().hasOtherBalancers());
   }
 
   private RedisEngine engine() {

@@ -94,7 +94,7 @@ final class ConnectionCommands {
     api.define("RESET", "Resets the connection's state.")
         .traits(NOSCRIPT, LOADING, STALE, FAST, NO_AUTH)
         .traits(CHANGES_CONNECTION, NOT_QUEUED_IN_MULTI, RUNS_WHILE_SUBSCRIBED)
-        .runs((client, _) -> reset(client));
+        .runsAsync((client, _) -> reset(client));
   }
 
   static Reply ping(List<ByteString> args) {
@@ -115,9 +115,8 @@ final class ConnectionCommands {
     return Reply.OK;
   }
 
-  private static Reply reset(RedisClient client) {
-    client.reset();
-    return Reply.status("RESET");
+  private static CompletableFuture<Reply> reset(RedisClient client) {
+    return client.endSubscriptionsBy(client::reset).thenApply(_ -> Reply.status("RESET"));
   }
 
   private static CompletableFuture<Reply> auth(RedisClient client, List<ByteString> args) {

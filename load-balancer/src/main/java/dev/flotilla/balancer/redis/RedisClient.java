@@ -10,6 +10,7 @@ import io.netty.channel.Channel;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -125,6 +126,13 @@ final class RedisClient {
       endMonitor.run();
       endMonitor = null;
     }
+  }
+
+  /** Runs what ends the subscriptions. The future completes when no balancer counts them. */
+  CompletableFuture<?> endSubscriptionsBy(Runnable action) {
+    boolean wasSubscriber = session.subscriptions().hasAny();
+    action.run();
+    return wasSubscriber ? session.whenSubscribersAreCounted() : CompletableFuture.allOf();
   }
 
   void reset() {

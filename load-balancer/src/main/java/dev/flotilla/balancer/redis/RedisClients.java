@@ -23,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -60,7 +59,8 @@ final class RedisClients {
   final SharedBuffers<Broadcast> broadcasts;
 
   private final long startNanos;
-  private final AtomicLong lastId = new AtomicLong();
+  final ClientIds ids = new ClientIds();
+  final OtherBalancers others;
   private final AtomicInteger closedSinceCheck = new AtomicInteger();
   private volatile boolean stopping;
 
@@ -81,6 +81,7 @@ final class RedisClients {
     this.loops = caches.stream().map(cache -> new ConnectionLoop(cache, host::nanoTime)).toList();
 
     this.metrics = metrics;
+    this.others = new OtherBalancers(host.environment());
     MemoryPool pool = host.admission().memory();
     this.inputLimits =
         InputLimits.forJobMemory(pool.plan().commandBytes())
@@ -218,15 +219,6 @@ final class RedisClients {
           remote,
           reason.text);
     }
-  }
-
-  /** Offsets this balancer's client ids, so that they are unlikely to match another balancer's. */
-  void skipClientIds(long count) {
-    lastId.addAndGet(count);
-  }
-
-  long nextId() {
-    return lastId.incrementAndGet();
   }
 
   /** Applies a function to each client on its loop. Returns the non-null results by client id. */

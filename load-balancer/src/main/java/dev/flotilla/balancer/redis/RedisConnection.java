@@ -133,7 +133,8 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     this.recorder = new RedisCommandRecorder(admission.recorder(), clients.metrics(), now());
     ClientIdentity identity = new ClientIdentity(admission, quota, tls, clients.isAnonymous(port));
     SessionContext sessions = service.sessionContextOf(loop);
-    this.client = new RedisClient(clients.nextId(), this, loop, channel, identity, sessions, port);
+    this.client =
+        new RedisClient(clients.ids.next(), this, loop, channel, identity, sessions, port);
     HeldMemory held = new HeldMemory(client, quota, reader, writer, buffers);
     this.memory = new ConnectionMemory(clients.memoryQueues, holdings, host, held, this);
     this.intake = new CommandIntake(client, clients, service, quota, memory, reader);

@@ -5,6 +5,7 @@ import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.view.QuotaWatch;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.redis.resp.Reply;
@@ -45,6 +46,10 @@ public record RedisHost(
         .filter(Quota::getEvicts)
         .map(quota -> quota.getOnlyVolatile() ? "volatile-lru" : "allkeys-lru")
         .orElse("noeviction");
+  }
+
+  boolean hasLevel9() {
+    return router.layout().level() >= Levels.V0_8;
   }
 
   boolean hasReachedCluster() {

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.redis;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.cache.CacheLoop;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.common.net.Listeners;
@@ -8,6 +9,7 @@ import dev.flotilla.common.task.PeriodicTask;
 import dev.flotilla.common.task.Tasks;
 import dev.flotilla.common.tls.Credentials;
 import dev.flotilla.common.tls.TlsDetector;
+import dev.flotilla.control.balancers.BalancerCalls;
 import dev.flotilla.control.balancers.BalancerMembership;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.bootstrap.ServerBootstrap;
@@ -99,6 +101,10 @@ public final class RedisPort implements AutoCloseable {
     this.clients =
         new RedisClients(
             options, host, loops, new RedisMetrics(registry, host.quotas(), host.load()));
+    if (host.membership() != null) {
+      clients.ids.startAtRandom(host.environment().random());
+      joinOtherBalancers(host.membership().calls());
+    }
     // All ports share the settings of the main port, or else of the stale-read port.
     Credentials credentials = options.sharedPortOptions().credentials();
     // On a public server, client certificates are optional.
@@ -307,6 +313,9 @@ public final class RedisPort implements AutoCloseable {
     if (loaded != null) {
       clients.engineLoop().execute(loaded::runPeriodicTasks);
     }
+    if (host.membership() != null && host.hasLevel9()) {
+      clients.ids.refill(host.membership()::uniqueNumber);
+    }
     if (membership != null && membership.isIsolated() != isolated) {
       isolated = membership.isIsolated();
       log.warn(
@@ -316,13 +325,18 @@ public final class RedisPort implements AutoCloseable {
     return isolated ? clients.closeAll() : clients.checkTimeouts();
   }
 
-  /**
-   * Starts client ids at a random multiple of one million. Behind a proxy, another balancer's id,
-   * as in CLIENT TRACKING REDIRECT, then causes an error instead of matching the wrong connection.
-   */
-  public RedisPort withRandomClientIds() {
-    clients.skipClientIds(1_000_000L * host.environment().random().nextInt(1_000));
-    return this;
+  /** Makes the CLIENT commands cover the other balancers too, which they do from level 9 on. */
+  private void joinOtherBalancers(BalancerCalls calls) {
+    calls.serve(this::answer);
+    clients.others.connect(request ->
+        host.hasLevel9()
+            ? calls.callOthers(request)
+            : CompletableFuture.completedFuture(List.of()));
+  }
+
+  /** Answers another balancer's request. */
+  CompletableFuture<ByteString> answer(ByteString request) {
+    return OtherBalancers.serve(request, new ClientDirectory(clients)::answer);
   }
 
   /** Stops accepting commands, answers the accepted ones, and closes the connections. */

@@ -39,10 +39,11 @@ import java.util.stream.Collectors;
 
 /**
  * Implements Redis's INFO, LATENCY and CONFIG RESETSTAT. The statistics describe this balancer,
- * except those about keys and quotas, which are cluster-wide.
+ * except the counts of clients and those about keys and quotas, which are cluster-wide.
  */
 final class ServerInfo {
 
+  private static final String CLIENTS = "Clients";
   private static final Set<String> SECTIONS_WITH_KEY_COUNTS = Set.of("Stats", "Keyspace");
 
   /**
@@ -56,7 +57,8 @@ final class ServerInfo {
       int database,
       boolean readsStale,
       Predicate<KeyInterval> visibleSizes,
-      Predicate<KeyInterval> visibleQuotas) {}
+      Predicate<KeyInterval> visibleQuotas,
+      CompletableFuture<OtherBalancers.ClientCounts> otherClients) {}
 
   private record Section(
       String title, boolean isDefault, BiConsumer<ClientSnapshot, Lines> fields) {}
@@ -86,7 +88,7 @@ final class ServerInfo {
   private final List<Section> sections =
       List.of(
           new Section("Server", /* isDefault= */ true, this::server),
-          new Section("Clients", /* isDefault= */ true, (_, out) -> clients(out)),
+          new Section(CLIENTS, /* isDefault= */ true, this::clients),
           new Section("Memory", /* isDefault= */ true, this::memory),
           new Section("Persistence", /* isDefault= */ true, (_, out) -> persistence(out)),
           new Section("Stats", /* isDefault= */ true, (_, out) -> stats(out)),
@@ -193,18 +195,22 @@ final class ServerInfo {
   }
 
   private CompletableFuture<Reply> info(RedisClient client, List<ByteString> args) {
+    List<Section> selected = select(args);
     ClientSnapshot snapshot =
         new ClientSnapshot(
             client.session.database(),
             client.port == PortKind.STALE_READS,
             client.identity.sizeVisibilityFilter(),
-            client.identity.quotaVisibilityFilter());
-    List<Section> selected = select(args);
+            client.identity.quotaVisibilityFilter(),
+            selected.stream().map(Section::title).anyMatch(CLIENTS::equals)
+                ? clients.others.clientCounts()
+                : CompletableFuture.completedFuture(OtherBalancers.ClientCounts.NONE));
     CompletableFuture<Void> keyCountsReady =
         selected.stream().map(Section::title).anyMatch(SECTIONS_WITH_KEY_COUNTS::contains)
             ? keyspace.refresh()
             : CompletableFuture.allOf();
-    return keyCountsReady.thenApplyAsync(_ -> render(snapshot, selected), clients.engineLoop());
+    return CompletableFuture.allOf(keyCountsReady, snapshot.otherClients)
+        .thenApplyAsync(_ -> render(snapshot, selected), clients.engineLoop());
   }
 
   private List<Section> select(List<ByteString> args) {
@@ -248,11 +254,12 @@ final class ServerInfo {
             client.readsStale ? RedisOptions.maxStalenessMillis(host.router().wanRttNanos()) : 0);
   }
 
-  private void clients(Lines out) {
-    out.add("connected_clients", metrics.connections.get())
-        .add("maxclients", clients.maxConnections())
-        .add("blocked_clients", metrics.blocked.get())
-        .add("tracking_clients", engine.get().trackedKeys().counts().clients())
+  private void clients(ClientSnapshot client, Lines out) {
+    OtherBalancers.ClientCounts others = client.otherClients.resultNow();
+    out.add("connected_clients", metrics.connections.get() + others.connected())
+        .add("maxclients", clients.maxConnections() + others.max())
+        .add("blocked_clients", metrics.blocked.get() + others.blocked())
+        .add("tracking_clients", engine.get().trackedKeys().counts().clients() + others.tracking())
         .add("total_blocking_keys", engine.get().blockingKeyCount());
   }
 

@@ -13,6 +13,7 @@ import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.info.MemoryInfo;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.Errors;
@@ -20,6 +21,7 @@ import dev.flotilla.redis.command.Pops;
 import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.redis.pubsub.EventFlags;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.view.CommandContext;
@@ -196,27 +198,32 @@ final class ServerSettings {
         throw new CommandError(failure(name, "it is fixed at '" + value + "' in Flotilla"));
       }
     }
-    limitTrackedKeys(client, trackedKeys);
+    CompletableFuture<Reply> limitResult = limitTrackedKeys(client, trackedKeys);
     CompletableFuture<Reply> slowLogResult =
         slowLogSettings.isEmpty()
             ? CompletableFuture.completedFuture(Reply.OK)
             : slowLog.set(client, slowLogSettings);
-    if (events == null) {
-      return slowLogResult;
-    }
-    return slowLogResult.thenCombine(
-        NotificationConfig.set(clients, engine.get().notifications(), client, events),
-        (slowLogReply, eventsReply) -> slowLogReply.equals(Reply.OK) ? eventsReply : slowLogReply);
+    CompletableFuture<Reply> result =
+        limitResult.thenCombine(slowLogResult, ServerSettings::firstError);
+    return events == null
+        ? result
+        : result.thenCombine(
+            NotificationConfig.set(clients, engine.get().notifications(), client, events),
+            ServerSettings::firstError);
+  }
+
+  private static Reply firstError(Reply first, Reply second) {
+    return first.equals(Reply.OK) ? second : first;
   }
 
   static String failure(String name, String reason) {
     return "ERR CONFIG SET failed (possibly related to argument '" + name + "') - " + reason;
   }
 
-  private void limitTrackedKeys(RedisClient client, long count) {
+  private CompletableFuture<Reply> limitTrackedKeys(RedisClient client, long count) {
     TrackedKeys tracked = engine.get().trackedKeys();
     if (count == tracked.maxKeys()) {
-      return;
+      return CompletableFuture.completedFuture(Reply.OK);
     }
     if (!client.identity.hasPrivilege(Privilege.OPERATE)) {
       throw new CommandError(failure(TRACKED_KEYS, "a change needs the privilege operate"));
@@ -226,7 +233,14 @@ final class ServerSettings {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }
     permit.audit().logAdminAction(permit.caller(), "redis config set", TRACKED_KEYS + " " + count);
-    tracked.setMaxKeys(count);
+    if (!host.hasLevel9()) {
+      tracked.setMaxKeys(count);
+      return CompletableFuture.completedFuture(Reply.OK);
+    }
+    return CompletableFuture.completedFuture(Long.toString(count))
+        .thenComposeAsync(engine.get().trackingLimit()::change, clients.engineLoop())
+        .thenApply(answer ->
+            answer instanceof KvAnswer.Failed failed ? EngineErrors.of(failed) : Reply.OK);
   }
 
   private Reply waitReply(List<ByteString> args) {

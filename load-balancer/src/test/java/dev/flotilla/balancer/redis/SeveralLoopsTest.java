@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
@@ -64,6 +65,7 @@ final class SeveralLoopsTest {
 
   @Test
   void eachLoopListsUnblocksAndKillsTheConnectionsOfTheOthers() throws IOException {
+    port.level = Levels.MINIMUM;
     List<RespSocket> all = connectAll();
     for (int i = 0; i < LOOPS; i++) {
       int next = (i + 1) % LOOPS;
@@ -105,6 +107,7 @@ final class SeveralLoopsTest {
 
   @Test
   void aPublishDoesNotOvertakeASubscriptionThatABusyLoopHasNotReadYet() throws IOException {
+    port.level = Levels.MINIMUM;
     List<RespSocket> all = connectAll();
     List<RedisClient> connections = connections();
     RedisMetrics metrics = port.port().clients().metrics();

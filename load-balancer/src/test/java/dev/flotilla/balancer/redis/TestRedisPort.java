@@ -43,7 +43,6 @@ import dev.flotilla.proto.kv.v1.DueKeyPage;
 import dev.flotilla.proto.kv.v1.KeyspaceCount;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.pubsub.NotificationSetting;
 import dev.flotilla.testing.RespSocket;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -102,6 +101,9 @@ final class TestRedisPort implements AutoCloseable {
 
   volatile boolean hasReachedCluster = true;
 
+  /** A subscription needs level 8 here, because this cluster reports no write to watches. */
+  volatile int level = Levels.NEWEST;
+
   private final AtomicLong nanos = new AtomicLong();
   private Network network;
   private final Deque<AutoCloseable> open = new ArrayDeque<>();
@@ -122,7 +124,8 @@ final class TestRedisPort implements AutoCloseable {
 
     @Override
     public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
-      if (request instanceof KvRequest.Read read && read.key().equals(NotificationSetting.KEY)) {
+      if (request instanceof KvRequest.Read read
+          && read.key().toStringUtf8().startsWith("redis/settings/")) {
         return CompletableFuture.completedFuture(new KvAnswer.Absent(1, 1));
       }
       if (request instanceof KvRequest.ExpiredFieldKeys) {
@@ -173,7 +176,7 @@ final class TestRedisPort implements AutoCloseable {
 
     @Override
     public Layout layout() {
-      return new Layout("test", layout.slots(), layout.groups(), Levels.NEWEST);
+      return new Layout("test", layout.slots(), layout.groups(), level);
     }
 
     @Override

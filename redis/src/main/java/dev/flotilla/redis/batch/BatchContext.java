@@ -16,7 +16,6 @@ import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.redis.tree.PageCache;
-import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.redis.waiting.Waiters;
@@ -42,7 +41,7 @@ public final class BatchContext {
 
   public final Waiters blockedClients;
 
-  final Channels channels;
+  final Broker broker;
 
   public final NotificationSetting notifications;
 
@@ -82,7 +81,7 @@ public final class BatchContext {
     this.events = events;
     this.listing = listing;
     this.blockedClients = blockedClients;
-    this.channels = broker.channels();
+    this.broker = broker;
     this.notifications = broker.notifications();
     this.random = random;
     this.fieldExpiryListener = fieldExpiryListener;

@@ -483,7 +483,7 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   @Override
   public Channels channels() {
-    return workspace.context.channels;
+    return workspace.context.broker.channels(new JobRecords(workspace, access, this));
   }
 
   @Override

@@ -21,7 +21,7 @@ public enum SessionAction implements CommandTrait {
    * but not yet confirmed, so that the message cannot overtake them.
    */
   PUBLISH,
-  /** Waits for the other balancers' subscriber counts, so that the reply covers the cluster. */
+  /** Waits until the subscriber counts that the reply needs are up to date. */
   COUNT_SUBSCRIBERS,
   /** Replies in the format of a Pub/Sub message if the connection is a RESP2 subscriber. */
   PING,

@@ -5,7 +5,12 @@ import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.redis.batch.BatchContext;
+import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.job.Invocation;
+import dev.flotilla.redis.job.Job;
+import dev.flotilla.redis.job.JobResult;
+import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.lane.DirectSets;
 import dev.flotilla.redis.lane.FieldReclaimer;
 import dev.flotilla.redis.lane.LaneScheduler;
@@ -13,9 +18,10 @@ import dev.flotilla.redis.lane.LargeMessages;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.pubsub.NotificationSetting;
-import dev.flotilla.redis.pubsub.SubscriberCounter;
+import dev.flotilla.redis.pubsub.StoredSetting;
 import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.resp.InputLimits;
+import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.runtime.IoLoop;
@@ -25,9 +31,11 @@ import dev.flotilla.redis.session.IdlePops;
 import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.view.Channels;
+import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.redis.waiting.Waiters;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
@@ -52,6 +60,7 @@ public final class RedisEngine {
   private final Broker broker;
 
   private final TrackedKeys trackedKeys;
+  private final StoredSetting trackingLimit;
 
   private final BatchContext batchContext;
 
@@ -90,8 +99,11 @@ public final class RedisEngine {
             tasks,
             RedisKeys.ALL_DATABASES,
             environment.memory(),
-            this::readMessage);
+            this::readMessage,
+            this::runInternal);
     trackedKeys = new TrackedKeys(environment.watches(), tasks, environment.memory());
+    trackingLimit =
+        new StoredSetting(router, tasks, TrackedKeys.MAX_KEYS_SETTING, trackedKeys::setMaxKeys);
     batchContext =
         new BatchContext(
             router,
@@ -124,6 +136,18 @@ public final class RedisEngine {
     LargeMessages.read(lanes, key, callback);
   }
 
+  private void runInternal(
+      CommandSpec spec, List<ByteString> arguments, Consumer<@Nullable Reply> callback) {
+    Invocation command =
+        new Invocation(spec, arguments, KeyPermissions.ALL, List.of(), /* local= */ false, null);
+    Consumer<JobResult> onResult =
+        result -> {
+          boolean isFinal = Reply.OK.equals(result.reply()) || result.exceededLimit != null;
+          callback.accept(isFinal ? result.reply() : null);
+        };
+    lanes.add(new Job(new JobSource(), List.of(command), 0, null, onResult), null);
+  }
+
   private RandomGenerator newRandom() {
     return new SplittableRandom(environment.router().random().nextLong());
   }
@@ -152,8 +176,8 @@ public final class RedisEngine {
     return batchContext.valueSizes();
   }
 
-  public SubscriberCounter subscriberCounter() {
-    return broker.subscriberCounter();
+  public Broker broker() {
+    return broker;
   }
 
   public Channels channels() {
@@ -166,6 +190,11 @@ public final class RedisEngine {
 
   public TrackedKeys trackedKeys() {
     return trackedKeys;
+  }
+
+  /** Returns the setting {@code tracking-table-max-keys}, which is stored from level 9 on. */
+  public StoredSetting trackingLimit() {
+    return trackingLimit;
   }
 
   public NotificationSetting notifications() {

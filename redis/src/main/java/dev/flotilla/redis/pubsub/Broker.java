@@ -3,15 +3,21 @@ package dev.flotilla.redis.pubsub;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * messages and keyspace notifications. Confined to the engine loop.
  */
 public final class Broker {
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
+  static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   final Subscriptions subscriptions;
 
@@ -36,6 +42,13 @@ public final class Broker {
   private final NotificationSetting notifications;
 
   private final KeyEvents keyEvents;
+  private final KvService router;
+  private final CountWriter counts;
+  private final CountSweep sweep;
+  private volatile Supplier<Roster> roster;
+
+  /** The {@link Roster#since} with which the counts are stored, or 0 if they are not yet. */
+  private long storedSince;
 
   /** Creates a broker. The range {@code keys} covers all Redis databases. */
   public Broker(
@@ -44,10 +57,12 @@ public final class Broker {
       TaskLoop loop,
       KeyInterval keys,
       MemoryPool memory,
-      MessageDelivery.TextReader texts) {
+      MessageDelivery.TextReader texts,
+      CountWriter.Runner runner) {
+    this.router = router;
     this.memory = memory;
     this.loop = loop;
-    this.subscriptions = new Subscriptions(router, loop);
+    this.subscriptions = new Subscriptions(router, loop, this::onCountChanged);
     this.messages =
         new MessageFeed(
             router, watches, loop, subscriptions, texts, memory, /* isSharded= */ false);
@@ -55,18 +70,76 @@ public final class Broker {
         new MessageFeed(router, watches, loop, subscriptions, texts, memory, /* isSharded= */ true);
     this.notifications = new NotificationSetting(router, loop);
     this.keyEvents = new KeyEvents(watches, loop, keys, subscriptions, notifications);
+    Roster unknown = Roster.unknown(loop.environment().random().nextLong());
+    this.roster = () -> unknown;
+    this.counts = new CountWriter(subscriptions, loop, runner, () -> roster.get(), this::feedOf);
+    this.sweep = new CountSweep(router, loop, subscriptions, counts);
+  }
+
+  /** Sets the thread-safe source of the roster, before the first subscription. */
+  public void setRoster(Supplier<Roster> source) {
+    roster = source;
+  }
+
+  /**
+   * Keeps the subscriber counts up to date. Must be called once per second. {@code othersExist}
+   * means that another balancer is known.
+   */
+  public void maintainCounts(boolean othersExist) {
+    if (!storesCounts()) {
+      subscriptions.counter.publishCounts(othersExist);
+    } else if (roster.get().revision() > 0) {
+      sweep.step(roster.get());
+    }
+  }
+
+  private boolean hasStoredCounts() {
+    return router.layout().level() >= Levels.V0_8;
+  }
+
+  /**
+   * Returns whether the cluster's level has stored counts. If the level has just risen, or this
+   * balancer has registered again after others may have removed its counts, stores them all.
+   */
+  boolean storesCounts() {
+    if (!hasStoredCounts()) {
+      return false;
+    }
+    long since = roster.get().since();
+    if (since != storedSince) {
+      storedSince = since;
+      subscriptions.forEachTopic(counts::onChanged);
+    }
+    return true;
+  }
+
+  private void onCountChanged(Topic topic) {
+    if (storedSince != 0) {
+      counts.onChanged(topic);
+    }
+  }
+
+  /** Returns a future for when closed subscriptions no longer count, or storing that has failed. */
+  public CompletableFuture<?> whenCountsAreStored() {
+    return Objects.requireNonNullElseGet(counts.whenStored(), CompletableFuture::allOf);
+  }
+
+  private MessageFeed feedOf(Topic topic) {
+    return topic.isSharded() ? shardedMessages : messages;
   }
 
   public NotificationSetting notifications() {
     return notifications;
   }
 
-  public SubscriberCounter subscriberCounter() {
-    return subscriptions.counter;
-  }
-
+  /** Returns the subscriptions of this balancer. */
   public Channels channels() {
     return subscriptions;
+  }
+
+  /** Returns the subscriptions that a command sees. Called on any thread. */
+  public Channels channels(StoredChannels.Source source) {
+    return hasStoredCounts() ? new StoredChannels(source, roster.get()) : subscriptions;
   }
 
   /**
@@ -76,10 +149,24 @@ public final class Broker {
   public @Nullable CompletableFuture<?> prerequisiteOf(
       CommandSpec spec, List<ByteString> arguments) {
     return switch (spec.sessionHandling()) {
-      case PUBLISH -> pending.pendingFor(arguments.get(1));
-      case COUNT_SUBSCRIBERS -> subscriberCounter().refresh();
+      case PUBLISH ->
+          prerequisiteOfMessage(
+              arguments.get(1), spec.keyPositions() instanceof KeyPositions.ShardedChannels);
+      case COUNT_SUBSCRIBERS ->
+          storesCounts() ? counts.whenStored() : subscriptions.counter.refresh();
       default -> null;
     };
+  }
+
+  private @Nullable CompletableFuture<?> prerequisiteOfMessage(
+      ByteString channel, boolean isSharded) {
+    CompletableFuture<?> confirmed = pending.pendingFor(channel);
+    Topic topic = new Topic(channel, isSharded ? Topic.Kind.SHARDED_CHANNEL : Topic.Kind.CHANNEL);
+    CompletableFuture<?> stored = storesCounts() ? counts.whenStored(topic) : null;
+    if (confirmed == null || stored == null) {
+      return confirmed == null ? stored : confirmed;
+    }
+    return CompletableFuture.allOf(confirmed, stored);
   }
 
   /**
@@ -87,9 +174,38 @@ public final class Broker {
    * been delivered and all later ones are certain to be, or with false on failure or timeout.
    */
   void catchUp(List<Topic> topics, boolean withKeyEvents, Consumer<Boolean> applyChange) {
+    awaitSafePoint(
+        topics,
+        withKeyEvents,
+        done -> feedOf(topics.getFirst()).catchUp(topics, done),
+        applyChange);
+  }
+
+  /**
+   * Like {@link #catchUp}, but also stores the new counts. The topics belong to one log, and {@link
+   * CountWriter.Change} explains the other arguments.
+   */
+  void commit(
+      List<Topic> topics,
+      boolean withKeyEvents,
+      Supplier<Map<Topic, Integer>> deltas,
+      Consumer<Reply> onRefusal,
+      Consumer<Boolean> applyChange) {
+    Topic first = topics.getFirst();
+    Consumer<OneShotCallback> commit =
+        done ->
+            runWithTimeout(
+                feedOf(first)::whenLive,
+                _ -> counts.submit(first, new CountWriter.Change(deltas, done, onRefusal)));
+    awaitSafePoint(topics, withKeyEvents, commit, applyChange);
+  }
+
+  private void awaitSafePoint(
+      List<Topic> topics,
+      boolean withKeyEvents,
+      Consumer<OneShotCallback> catchUp,
+      Consumer<Boolean> applyChange) {
     Runnable end = pending.begin(topics);
-    MessageFeed feed = topics.getFirst().isSharded() ? shardedMessages : messages;
-    Consumer<OneShotCallback> catchUp = done -> feed.catchUp(topics, done);
     Consumer<Boolean> callback =
         caughtUp -> {
           end.run();

@@ -28,6 +28,9 @@ public final class MessageDelivery {
 
     void onDelivered(MessageLog.Entry entry);
 
+    /** Reports that the waiting entries are about to be skipped. */
+    void onDropped();
+
     /** Reports that no further message can be delivered for now. */
     void onPause();
   }
@@ -75,6 +78,7 @@ public final class MessageDelivery {
   /** Drops the waiting messages, and tells the subscribers that they have missed some. */
   void disconnectAll() {
     subscriptions.all(isSharded).forEach(Subscriber::disconnectForMissedMessages);
+    positions.onDropped();
     currentRead = null;
     while (!waiting.isEmpty()) {
       endEntry();

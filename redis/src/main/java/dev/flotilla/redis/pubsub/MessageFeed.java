@@ -15,6 +15,7 @@ import dev.flotilla.redis.waiting.OnDemandWatch;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -54,6 +55,12 @@ final class MessageFeed implements OnDemandWatch.Listener, MessageDelivery.Posit
   /** The revision of each head up to which messages have been delivered or can be skipped. */
   private final Map<ByteString, Long> delivered = new HashMap<>();
 
+  /** The callers of {@link #whenLive}. */
+  private List<OneShotCallback> awaitingLive = new ArrayList<>();
+
+  /** The callers of {@link #awaitMarker}, by token. */
+  private final Map<ByteString, OneShotCallback> markers = new LinkedHashMap<>();
+
   MessageFeed(
       KvService router,
       Watches watches,
@@ -76,10 +83,33 @@ final class MessageFeed implements OnDemandWatch.Listener, MessageDelivery.Posit
             this);
   }
 
+  /** Completes the callback with true once every later message is certain to be delivered. */
+  void whenLive(OneShotCallback done) {
+    awaitingLive.add(done);
+    watch.ensureOpen();
+    if (watch.isLive()) {
+      onLive();
+    }
+  }
+
   /**
-   * Completes the callback on the event loop: with true once all previously acknowledged messages
-   * of the topics have been delivered and all later ones are certain to be, or with false if the
-   * cluster does not respond. The caller may complete the callback earlier.
+   * Completes the callback with true between the messages before and after a marker that is about
+   * to be written, or with false if that may be missed. The caller may complete it earlier.
+   */
+  void awaitMarker(ByteString token, OneShotCallback done) {
+    markers.values().removeIf(OneShotCallback::isDone);
+    if (watch.isLive()) {
+      markers.put(token, done);
+    } else {
+      done.complete(/* success= */ false);
+    }
+  }
+
+  /**
+   * Serves subscriptions below level 9, which write no marker. Completes the callback on the event
+   * loop: with true once all previously acknowledged messages of the topics have been delivered and
+   * all later ones are certain to be, or with false if the cluster does not respond. The caller may
+   * complete the callback earlier.
    */
   void catchUp(List<Topic> topics, OneShotCallback done) {
     queued.add(new Waiter(topics.stream().map(Topic::head).distinct().toList(), done));
@@ -146,11 +176,19 @@ final class MessageFeed implements OnDemandWatch.Listener, MessageDelivery.Posit
 
   @Override
   public boolean needsWatch() {
-    return !subscriptions.isEmpty(isSharded) || !queued.isEmpty() || !active.isEmpty();
+    markers.values().removeIf(OneShotCallback::isDone);
+    return !subscriptions.isEmpty(isSharded)
+        || !awaitingLive.isEmpty()
+        || !markers.isEmpty()
+        || !queued.isEmpty()
+        || !active.isEmpty();
   }
 
   @Override
   public void onLive() {
+    List<OneShotCallback> callbacks = awaitingLive;
+    awaitingLive = new ArrayList<>();
+    callbacks.forEach(done -> done.complete(/* success= */ true));
     advance();
   }
 
@@ -168,6 +206,18 @@ final class MessageFeed implements OnDemandWatch.Listener, MessageDelivery.Posit
   @Override
   public void onDelivered(MessageLog.Entry entry) {
     delivered.merge(entry.head(), entry.revision(), Math::max);
+    OneShotCallback marker = entry.token().isEmpty() ? null : markers.remove(entry.token());
+    if (marker != null) {
+      subscriptions.flush(); // the earlier messages precede the confirmations
+      marker.complete(/* success= */ true);
+    }
+  }
+
+  @Override
+  public void onDropped() {
+    List<OneShotCallback> missed = List.copyOf(markers.values());
+    markers.clear();
+    missed.forEach(marker -> marker.complete(/* success= */ false));
   }
 
   @Override
@@ -187,5 +237,6 @@ final class MessageFeed implements OnDemandWatch.Listener, MessageDelivery.Posit
   @Override
   public void onTickWhileInterrupted() {
     queued.removeIf(Waiter::isDone);
+    awaitingLive.removeIf(OneShotCallback::isDone);
   }
 }

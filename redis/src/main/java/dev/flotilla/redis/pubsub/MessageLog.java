@@ -6,6 +6,7 @@ import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.syntax.PackedStrings;
 import dev.flotilla.redis.tree.StoredString;
@@ -40,11 +41,14 @@ import java.util.concurrent.TimeUnit;
  * The references are in the key {@code redis/{pubsub}#references}, which is written after the
  * chunks. A sharded log cannot always write two keys at once. It ends with a message to a channel
  * whose name is too long for a subscription, which no pattern can match there either.
+ *
+ * <p>A write of a log's key {@code #marker} holds no message, but a token by which a balancer
+ * recognizes the place of its own commit among the messages.
  */
 public final class MessageLog {
   private static final ByteString PREFIX = ByteString.copyFromUtf8("redis/{pubsub}#");
   private static final ByteString PERMISSION_PREFIX = ByteString.copyFromUtf8("redis/{pubsub}/");
-  private static final long TTL_MILLIS = TimeUnit.MINUTES.toMillis(1);
+  static final long TTL_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
   static final KeyInterval KEYS = KeyInterval.ofPrefix(PREFIX);
 
@@ -53,6 +57,8 @@ public final class MessageLog {
   static final KeyInterval SHARDED_KEYS = KeyInterval.ofPrefix(SHARDED_PREFIX);
 
   private static final ByteString HEAD_SUFFIX = ByteString.copyFromUtf8("#0");
+
+  private static final ByteString MARKER_SUFFIX = ByteString.copyFromUtf8("#marker");
 
   /** The head key that all channels share, except the sharded channels of SPUBLISH. */
   public static final ByteString HEAD = PREFIX.concat(ByteString.copyFromUtf8("0"));
@@ -93,6 +99,10 @@ public final class MessageLog {
   /** Returns the key that represents a channel in permission checks, and stores nothing. */
   public static ByteString permissionKey(ByteString channel) {
     return PERMISSION_PREFIX.concat(channel);
+  }
+
+  static ByteString markerOf(ByteString head) {
+    return head.substring(0, head.size() - HEAD_SUFFIX.size()).concat(MARKER_SUFFIX);
   }
 
   static ByteString shardedHead(ByteString channel) {
@@ -158,8 +168,10 @@ public final class MessageLog {
    * The messages that one transaction wrote to one log.
    *
    * @param revision the revision of the head key
+   * @param token the value of a marker, whose key is then the {@code head}, or else empty
    */
-  record Entry(ByteString head, long revision, List<Message> messages, int bytes) {}
+  record Entry(
+      ByteString head, long revision, List<Message> messages, int bytes, ByteString token) {}
 
   /** Extracts the messages from watch events, which must cover complete Raft log entries. */
   static List<Entry> read(List<Event> events) {
@@ -182,7 +194,13 @@ public final class MessageLog {
                 head,
                 events.get(i).getKv().getVersion(),
                 unpack(packed, references, !head.equals(HEAD)),
-                packed.size() + references.size()));
+                packed.size() + references.size(),
+                ByteString.EMPTY));
+      } else if (head.endsWith(MARKER_SUFFIX) && isPut(events.get(i), head)) {
+        KeyValue marker = events.get(i).getKv();
+        entries.add(
+            new Entry(
+                head, marker.getVersion(), List.of(), marker.getValue().size(), marker.getValue()));
       }
     }
     return entries;

@@ -3,18 +3,12 @@ package dev.flotilla.redis.pubsub;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.EventFilter;
 import dev.flotilla.client.history.TaskLoop;
-import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
-import dev.flotilla.client.routing.request.KvRequest;
-import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.common.level.Levels;
-import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.redis.view.KeyEvent;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,15 +20,11 @@ public final class NotificationSetting {
   public static final ByteString KEY =
       ByteString.copyFromUtf8("redis/settings/notify-keyspace-events");
 
-  private static final int MAX_BYTES = 64;
   private static final EventFlags UNSET_AT_LEVEL_8 = new EventFlags("xE");
-
-  /** The time for a change to reach all balancers, which refresh the setting once per second. */
-  private static final long PROPAGATION_NANOS = TimeUnit.MILLISECONDS.toNanos(1_200);
 
   private final KvService router;
 
-  private final TaskLoop loop;
+  private final StoredSetting storage;
   private Runnable changeListener = () -> {};
 
   /** The stored flags, or null if the setting is unset. */
@@ -54,14 +44,10 @@ public final class NotificationSetting {
   private volatile boolean awaitingFirstRead;
 
   private boolean isKnown;
-  private boolean reading;
-
-  /** Counts this balancer's changes, so that a read that started earlier cannot undo one. */
-  private long changes;
 
   NotificationSetting(KvService router, TaskLoop loop) {
     this.router = router;
-    this.loop = loop;
+    this.storage = new StoredSetting(router, loop, KEY, this::update);
     chooseNotes();
   }
 
@@ -139,52 +125,17 @@ public final class NotificationSetting {
    */
   public void refresh() {
     awaitingFirstRead = !isKnown;
-    if (reading) {
-      return;
-    }
-    reading = true;
-
-    long changesBefore = changes;
-    KvRequest read = KvRequest.Read.ofValue(KEY.toByteArray(), MAX_BYTES, Consistency.LINEARIZABLE);
-    loop.whenDone(
-        router.execute(read, CallOptions.DEFAULT),
-        (answer, _) -> {
-          reading = false;
-          if (changes == changesBefore && answer instanceof KvAnswer.Found found) {
-            update(found.value() == null ? null : EventFlags.parse(found.value().toStringUtf8()));
-          } else if (changes == changesBefore && answer instanceof KvAnswer.Absent) {
-            update(null);
-          }
-        });
+    storage.refresh();
   }
 
-  /**
-   * Stores a new value, and returns the write's response. A successful response is delayed until
-   * the other balancers should have read the value.
-   */
+  /** Stores a new value, as {@link StoredSetting#change} describes. */
   public CompletableFuture<KvAnswer> change(EventFlags requested) {
-    CompletableFuture<KvAnswer> done = new CompletableFuture<>();
-    Put.Builder put =
-        Put.newBuilder().setKey(KEY).setValue(ByteString.copyFromUtf8(requested.text()));
-    loop.whenDone(
-        router.execute(new KvRequest.Write(Command.newBuilder().setPut(put)), CallOptions.DEFAULT),
-        (answer, failure) -> {
-          if (failure != null) {
-            done.completeExceptionally(failure);
-          } else if (answer instanceof KvAnswer.Written) {
-            changes++;
-            update(requested);
-            loop.after(PROPAGATION_NANOS, () -> done.complete(answer));
-          } else {
-            done.complete(answer);
-          }
-        });
-    return done;
+    return storage.change(requested.text());
   }
 
-  private void update(@Nullable EventFlags flags) {
+  private void update(@Nullable String text) {
     isKnown = true;
-    stored = flags;
+    stored = text == null ? null : EventFlags.parse(text);
     chooseNotes();
     awaitingFirstRead = false;
     changeListener.run();

@@ -78,8 +78,8 @@ public final class PubSubCommands {
     api.container("PUBSUB", "Describes subscriptions.");
     api.define(
             "PUBSUB|SHARDCHANNELS [pattern]",
-            "Lists the sharded channels that have subscribers at this balancer.")
-        .traits(PUBSUB, LOADING, STALE)
+            "Lists the sharded channels that have subscribers at any balancer.")
+        .traits(PUBSUB, LOADING, STALE, SessionAction.COUNT_SUBSCRIBERS)
         .runs((context, arguments) ->
             channels(context, arguments, context.channels().shardedNames()));
     api.define(
@@ -89,16 +89,16 @@ public final class PubSubCommands {
         .runs((context, arguments) -> numsub(context, arguments, /* isSharded= */ true));
     api.define(
             "PUBSUB|CHANNELS [pattern]",
-            "Lists the channels that have subscribers at this balancer.")
-        .traits(PUBSUB, LOADING, STALE)
+            "Lists the channels that have subscribers at any balancer.")
+        .traits(PUBSUB, LOADING, STALE, SessionAction.COUNT_SUBSCRIBERS)
         .runs((context, arguments) -> channels(context, arguments, context.channels().names()));
     api.define(
             "PUBSUB|NUMSUB [channel [channel ...]]",
             "Counts the subscribers of channels at all balancers.")
         .traits(PUBSUB, LOADING, STALE, SessionAction.COUNT_SUBSCRIBERS)
         .runs((context, arguments) -> numsub(context, arguments, /* isSharded= */ false));
-    api.define("PUBSUB|NUMPAT", "Counts the different patterns at this balancer.")
-        .traits(PUBSUB, LOADING, STALE)
+    api.define("PUBSUB|NUMPAT", "Counts the different patterns at all balancers.")
+        .traits(PUBSUB, LOADING, STALE, SessionAction.COUNT_SUBSCRIBERS)
         .runs((context, _) -> Reply.integer(context.channels().patterns()));
   }
 

@@ -14,16 +14,22 @@ import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The pub/sub subscriptions of one connection. Before a subscription starts or ends, the {@link
- * Broker} catches up: it delivers all earlier messages. Confined to the engine loop.
+ * Broker} catches up: it delivers all earlier messages, and from level 9 on stores the new counts.
+ * Confined to the engine loop.
  */
 public final class Subscriber {
   public static final long MAX_UNREAD_BYTES = 32 << 20;
@@ -118,10 +124,16 @@ public final class Subscriber {
   private long lastReceivedNumber;
 
   /**
-   * The sequence number of the last command that had arrived before the latest catch-up started.
-   * Nonzero only during the callback of a successful catch-up.
+   * The sequence number of the last command that shares the latest catch-up. Nonzero only during
+   * the callback of a successful catch-up.
    */
   private long caughtUpThrough;
+
+  /** The sequence number of the last command that shares the catch-up in progress. */
+  private long sharedThrough;
+
+  /** The error for the running command if its subscriptions can never be stored, or null. */
+  private @Nullable Reply refusal;
 
   /** Creates a subscriber, on any thread, because this does not modify the broker. */
   public Subscriber(Broker broker, Connection connection, LimitListener limits) {
@@ -170,11 +182,15 @@ public final class Subscriber {
   private void run(CommandSpec spec, List<ByteString> command, Consumer<Reply> onReply) {
     SessionAction action = spec.sessionHandling();
     Topic.Kind topicKind = Topic.Kind.of(action);
-    List<Topic> requested =
-        command.stream().skip(1).map(argument -> new Topic(argument, topicKind)).toList();
+    List<Topic> requested = topicsOf(spec, command);
     Reply commandName = Reply.bulk(spec.name());
     if (action.subscribes()) {
-      subscribe(commandName, requested, broker.loop.nanoTime() + TIMEOUT_NANOS, onReply);
+      Reply error = validate(requested);
+      if (error == null) {
+        subscribe(commandName, requested, broker.loop.nanoTime() + TIMEOUT_NANOS, onReply);
+      } else {
+        onReply.accept(error);
+      }
       return;
     }
     List<Topic> ended =
@@ -188,31 +204,36 @@ public final class Subscriber {
     }
   }
 
+  private static List<Topic> topicsOf(CommandSpec spec, List<ByteString> command) {
+    Topic.Kind kind = Topic.Kind.of(spec.sessionHandling());
+    return command.stream().skip(1).map(argument -> new Topic(argument, kind)).toList();
+  }
+
   private void subscribe(
       Reply commandName, List<Topic> requested, long deadlineNanos, Consumer<Reply> onReply) {
     if (closed) {
       return;
     }
-    Reply error = validate(requested);
-    if (error != null) {
-
-      onReply.accept(error);
-      return;
-    }
+    List<Topic> step = firstStep(requested, _ -> true);
+    List<Topic> rest = requested.subList(step.size(), requested.size());
+    refusal = null;
     catchUp(
-        requested,
-        requested.stream().anyMatch(KeyEvents::canMatch),
+        step,
+        /* subscribes= */ true,
+        rest.isEmpty(),
         caughtUp -> {
           if (closed) {
             return;
           }
-          if (caughtUp) {
-
-            Reply lateError =
-                // other clients may have reached the memory limit for subscriptions meanwhile
-                validate(requested);
-            onReply.accept(
-                lateError != null ? lateError : confirm(commandName, requested, this::add));
+          // Other clients may have reached the memory limit for subscriptions meanwhile.
+          Reply error = caughtUp ? validate(step) : refusal;
+          if (error != null) {
+            onReply.accept(error);
+          } else if (caughtUp && rest.isEmpty()) {
+            onReply.accept(confirm(commandName, step, this::add));
+          } else if (caughtUp) {
+            connection.push(confirm(commandName, step, this::add));
+            subscribe(commandName, rest, broker.loop.nanoTime() + TIMEOUT_NANOS, onReply);
           } else if (broker.loop.nanoTime() - deadlineNanos < 0) {
             connection.onWaiting();
             broker.loop.after(
@@ -223,30 +244,96 @@ public final class Subscriber {
         });
   }
 
-  /**
-   * Waits for the broker to catch up, which costs a read from the cluster. Commands that arrived
-   * together share one read: Celery pipelines hundreds of them, and would miss a task result if its
-   * SUBSCRIBE had to wait for one read per command.
-   */
-  private void catchUp(List<Topic> changing, boolean withKeyEvents, Consumer<Boolean> callback) {
-    if (changing.getFirst().isSharded()) {
-      // no shared read: each slot stores its own messages
-      broker.catchUp(changing, /* withKeyEvents= */ false, callback);
-      return;
+  /** Returns the first topics, of which those that change fit one commit to one log. */
+  private List<Topic> firstStep(List<Topic> requested, Predicate<Topic> isChanging) {
+    if (!broker.storesCounts()) {
+      return requested;
     }
-    if (runningNumber <= caughtUpThrough && !withKeyEvents) {
+    ByteString head = null;
+    long bytes = 0;
+    for (int i = 0; i < requested.size(); i++) {
+      Topic topic = requested.get(i);
+      if (isChanging.test(topic)) {
+        bytes += topic.bytes();
+        if (head != null && (bytes > CountWriter.ROUND_BYTES || !head.equals(topic.head()))) {
+          return requested.subList(0, i);
+        }
+        head = topic.head();
+      }
+    }
+    return requested;
+  }
+
+  /**
+   * Waits for the broker to catch up, which costs a commit, or a read below level 9. Commands that
+   * arrived together share it: Celery pipelines hundreds of them, and would miss a task result if
+   * its SUBSCRIBE had to wait for one request per command.
+   */
+  private void catchUp(
+      List<Topic> changing, boolean subscribes, boolean endsCommand, Consumer<Boolean> callback) {
+    boolean withKeyEvents = subscribes && changing.stream().anyMatch(KeyEvents::canMatch);
+    // Each slot stores its own sharded messages.
+    boolean isShared = endsCommand && !changing.getFirst().isSharded();
+    if (isShared && runningNumber <= caughtUpThrough && !withKeyEvents) {
       callback.accept(true);
       return;
     }
-    long arrived = lastReceivedNumber;
-    broker.catchUp(
-        changing,
-        withKeyEvents,
+    Consumer<Boolean> onCaughtUp =
         caughtUp -> {
-          caughtUpThrough = caughtUp ? arrived : 0;
+          caughtUpThrough = caughtUp && isShared ? sharedThrough : 0;
           callback.accept(caughtUp); // runs the next commands, until one has to wait
           caughtUpThrough = 0;
-        });
+        };
+    caughtUpThrough = 0;
+    if (broker.storesCounts()) {
+      Supplier<Map<Topic, Integer>> deltas = () -> deltas(changing, subscribes, isShared);
+      broker.commit(changing, withKeyEvents, deltas, error -> refusal = error, onCaughtUp);
+    } else {
+      sharedThrough = lastReceivedNumber;
+      broker.catchUp(changing, withKeyEvents, onCaughtUp);
+    }
+  }
+
+  /** Returns how the running command, and the queued ones that share its commit, change counts. */
+  private Map<Topic, Integer> deltas(List<Topic> changing, boolean subscribes, boolean isShared) {
+    Map<Topic, Integer> deltas = new LinkedHashMap<>();
+    BiConsumer<Topic, Boolean> change =
+        (topic, adds) -> deltas.put(topic, (adds ? 1 : 0) - (topics.contains(topic) ? 1 : 0));
+    changing.forEach(topic -> change.accept(topic, subscribes));
+    sharedThrough = runningNumber;
+    long bytes = changing.stream().mapToLong(Topic::bytes).sum();
+    for (Change next : isShared ? changes : List.<Change>of()) {
+      List<Topic> requested = topicsOf(next.spec, next.arguments);
+      boolean adds = next.spec.sessionHandling().subscribes();
+      bytes += requested.stream().mapToLong(Topic::bytes).sum();
+      if (requested.isEmpty()
+          || bytes > CountWriter.ROUND_BYTES
+          || !requested.stream().allMatch(topic -> mayShare(topic, adds))) {
+        break;
+      }
+      requested.forEach(topic -> change.accept(topic, adds));
+      sharedThrough = next.number;
+    }
+    return closed ? Map.of() : deltas;
+  }
+
+  /** A new pattern may be refused for its key's size, which must not fail another command. */
+  private boolean mayShare(Topic topic, boolean adds) {
+    return !topic.isSharded()
+        && !(adds && (topic.isPattern() || KeyEvents.canMatch(topic) || !isAllowed(topic)));
+  }
+
+  /** Permissions on a channel are checked as permissions on a key that is derived from its name. */
+  private static ByteString permissionKey(Topic topic) {
+    return MessageLog.permissionKey(
+        topic.isPattern() ? Glob.of(topic.name()).literalPrefix() : topic.name());
+  }
+
+  private boolean isAllowed(Topic topic) {
+    ByteString key = permissionKey(topic);
+    return topic.name().size() <= Topic.MAX_NAME_BYTES
+        && connection.mayRead(
+            topic.isPattern() ? KeyInterval.ofPrefix(key) : KeyInterval.ofKey(key));
   }
 
   private @Nullable Reply validate(List<Topic> requested) {
@@ -255,13 +342,8 @@ public final class Subscriber {
       if (topic.name().size() > Topic.MAX_NAME_BYTES) {
         return refuse(RedisLimit.OTHER, "ERR a channel or pattern exceeds the limit of 4 KiB");
       }
-      // Permissions on a channel are checked as permissions on a key that is derived from its name.
-      ByteString key =
-          MessageLog.permissionKey(
-              topic.isPattern() ? Glob.of(topic.name()).literalPrefix() : topic.name());
-      if (!connection.mayRead(
-          topic.isPattern() ? KeyInterval.ofPrefix(key) : KeyInterval.ofKey(key))) {
-        connection.onDenied(key);
+      if (!isAllowed(topic)) {
+        connection.onDenied(permissionKey(topic));
         return Reply.error(PubSubCommands.NO_PERMISSION);
       }
       addedBytes += topics.contains(topic) ? 0 : topic.bytes();
@@ -281,15 +363,25 @@ public final class Subscriber {
   }
 
   private void unsubscribe(Reply commandName, List<Topic> requested, Consumer<Reply> onReply) {
-    List<Topic> subscribed = requested.stream().filter(topics::contains).toList();
+    List<Topic> step = firstStep(requested, topics::contains);
+    List<Topic> rest = requested.subList(step.size(), requested.size());
+    List<Topic> subscribed = step.stream().filter(topics::contains).toList();
     if (subscribed.isEmpty()) {
       onReply.accept(confirm(commandName, requested, _ -> {}));
-    } else {
-      catchUp(
-          subscribed,
-          /* withKeyEvents= */ false,
-          _ -> onReply.accept(confirm(commandName, requested, this::remove)));
+      return;
     }
+    catchUp(
+        subscribed,
+        /* subscribes= */ false,
+        rest.isEmpty(),
+        caughtUp -> {
+          if (!caughtUp || closed || rest.isEmpty()) {
+            onReply.accept(confirm(commandName, requested, this::remove));
+          } else {
+            connection.push(confirm(commandName, step, this::remove));
+            unsubscribe(commandName, rest, onReply);
+          }
+        });
   }
 
   /** Applies a change to each topic. Pushes all confirmations but the last, which it returns. */

@@ -22,10 +22,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts a channel's subscribers across all balancers, for PUBSUB NUMSUB. The library socket.io
- * needs the total: it publishes a request, and then waits for one response per reported subscriber.
- * Each balancer stores its counts in a key with a TTL, and reads the other balancers' keys on
- * demand. A balancer without peers does neither. Thread-safe.
+ * Counts a channel's subscribers across all balancers, for PUBSUB NUMSUB below level 9, where
+ * balancers of the previous release may be serving. The library socket.io needs the total: it
+ * publishes a request, and then waits for one response per reported subscriber. Each balancer
+ * stores its counts in a key with a TTL, and reads the other balancers' keys on demand. A balancer
+ * without peers does neither. Thread-safe.
  */
 public final class SubscriberCounter {
   /** The hash tag keeps these keys in one group. */

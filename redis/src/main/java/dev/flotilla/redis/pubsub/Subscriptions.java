@@ -12,6 +12,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,7 +49,11 @@ final class Subscriptions implements Channels {
   /** The number of subscriptions whose topic can match a keyspace notification. */
   private int keyEventSubscriptions;
 
-  Subscriptions(KvService router, TaskLoop loop) {
+  /** Is told of each topic whose number of subscribers has changed. */
+  private final Consumer<Topic> changeListener;
+
+  Subscriptions(KvService router, TaskLoop loop, Consumer<Topic> changeListener) {
+    this.changeListener = changeListener;
     counter = new SubscriberCounter(router, loop, this);
   }
 
@@ -95,6 +100,7 @@ final class Subscriptions implements Channels {
 
     keyEventSubscriptions += KeyEvents.canMatch(topic) ? 1 : 0;
     countByHead.merge(topic.head(), 1, Integer::sum);
+    changeListener.accept(topic);
   }
 
   synchronized void remove(Topic topic, Subscriber subscriber) {
@@ -103,6 +109,7 @@ final class Subscriptions implements Channels {
 
       keyEventSubscriptions -= KeyEvents.canMatch(topic) ? 1 : 0;
       countByHead.computeIfPresent(topic.head(), (_, count) -> count == 1 ? null : count - 1);
+      changeListener.accept(topic);
       if (subscribers.isEmpty()) {
         mapOf(topic).remove(topic.name());
         if (topic.isPattern()) {
@@ -112,8 +119,22 @@ final class Subscriptions implements Channels {
     }
   }
 
+  int count(Topic topic) {
+    return mapOf(topic).getOrDefault(topic.name(), Set.of()).size();
+  }
+
+  void forEachTopic(Consumer<Topic> action) {
+    for (Topic.Kind kind : Topic.Kind.values()) {
+      mapOf(kind).keySet().forEach(name -> action.accept(new Topic(name, kind)));
+    }
+  }
+
   private Map<ByteString, Set<Subscriber>> mapOf(Topic topic) {
-    return switch (topic.kind()) {
+    return mapOf(topic.kind());
+  }
+
+  private Map<ByteString, Set<Subscriber>> mapOf(Topic.Kind kind) {
+    return switch (kind) {
       case CHANNEL -> channels;
       case PATTERN -> patterns;
       case SHARDED_CHANNEL -> sharded;

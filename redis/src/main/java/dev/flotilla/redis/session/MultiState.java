@@ -50,6 +50,10 @@ final class MultiState {
     return queue == null ? -1 : queue.commands().size();
   }
 
+  int watchedKeyCount() {
+    return watched.size();
+  }
+
   boolean watchesKeys() {
     return !watched.isEmpty();
   }

@@ -12,6 +12,7 @@ import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.KeyPermissions;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -140,6 +141,15 @@ public final class RedisSession {
   /** Ends a blocked command as if timed out, or with an error. Returns false if there is none. */
   public boolean unblock(boolean asError) {
     return queue.isBlocked() && dispatcher.unblock(asError ? BlockingJob.UNBLOCKED : null);
+  }
+
+  /** Returns a future for when the subscriptions that have ended so far are no longer counted. */
+  public CompletableFuture<?> whenSubscribersAreCounted() {
+    return subscriptions.whenCounted();
+  }
+
+  public int watchedKeyCount() {
+    return multi.watchedKeyCount();
   }
 
   public SessionTracking tracking() {

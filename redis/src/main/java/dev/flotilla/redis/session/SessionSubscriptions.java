@@ -4,6 +4,7 @@ import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +58,10 @@ final class SessionSubscriptions {
   private void confirm(PendingCommand command, Reply reply, Subscriber.Counts newCounts) {
     counts = newCounts;
     queue.complete(command, reply, CommandOutcome.ofUnexecuted(reply));
+  }
+
+  CompletableFuture<?> whenCounted() {
+    return context.callOnEngine(() -> context.broker().whenCountsAreStored().thenApply(_ -> true));
   }
 
   /** Ends all subscriptions without a confirmation. No further message is delivered. */

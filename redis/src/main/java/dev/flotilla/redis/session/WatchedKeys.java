@@ -40,6 +40,10 @@ final class WatchedKeys {
     failed = true;
   }
 
+  int size() {
+    return revisions.size();
+  }
+
   boolean isEmpty() {
     return revisions.isEmpty() && !failed;
   }

@@ -10,6 +10,7 @@ import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.redis.pubsub.ChangeNote;
 import dev.flotilla.redis.resp.Broadcast;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.waiting.OnDemandWatch;
 import dev.flotilla.redis.waiting.Watches;
@@ -25,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The tracking table of CLIENT TRACKING: records which {@linkplain Tracker connections} of one
@@ -32,6 +34,9 @@ import java.util.function.Function;
  * invalidations for them. Confined to the engine loop, unless documented otherwise.
  */
 public final class TrackedKeys implements OnDemandWatch.Listener {
+
+  public static final ByteString MAX_KEYS_SETTING =
+      ByteString.copyFromUtf8("redis/settings/tracking-table-max-keys");
 
   /** Statistics. The {@code items} are the pairs of a key and a connection that tracks it. */
   public record Counts(int clients, int keys, long items, long prefixes) {}
@@ -192,6 +197,15 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
   public void setMaxKeys(long count) {
     maxKeys = count;
     loop.execute(this::shrink);
+  }
+
+  /** Sets the limit from the stored setting, unless that is unset or no number. */
+  public void setMaxKeys(@Nullable String text) {
+    long count =
+        text == null ? maxKeys : Integers.parse(ByteString.copyFromUtf8(text)).orElse(maxKeys);
+    if (count != maxKeys) {
+      setMaxKeys(count);
+    }
   }
 
   private void shrink() {

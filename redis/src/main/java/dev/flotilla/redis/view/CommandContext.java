@@ -168,7 +168,7 @@ public interface CommandContext extends KeyView {
       Reply onTimeout,
       List<ByteString> retryArguments);
 
-  /** Publishes a message if this run commits, and returns how many local subscribers get it. */
+  /** Publishes a message if this run commits, and returns how many subscribers get it. */
   long publish(ByteString channel, ByteString message, boolean isSharded);
 
   /**
@@ -177,7 +177,7 @@ public interface CommandContext extends KeyView {
    */
   void notifyKeyEvent(ByteString key, KeyEvent event);
 
-  /** Returns a read-only view of this balancer's Pub/Sub subscriptions. */
+  /** Returns a read-only view of the Pub/Sub subscriptions of all balancers. */
   Channels channels();
 
   /** Returns whether the client has permission to read a key, given by its stored name. */

@@ -2,6 +2,7 @@ package dev.flotilla.redis.pubsub;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.redis.engine.MemoryGroups;
 import dev.flotilla.redis.engine.PrefixRights;
 import dev.flotilla.redis.engine.RedisFixture;
@@ -27,34 +28,39 @@ class ShardedChannelsTest {
   }
 
   @Test
-  void subscribersAreCountedAtAllBalancersWhileThoseLive() {
-    RedisFixture.Client there = other.connect();
+  void atLevel8SubscribersAreCountedAtAllBalancersWhileThoseLive() {
+    redis.level = Levels.MINIMUM;
+    RedisFixture.Balancer first = redis.addBalancer();
+    RedisFixture.Balancer second = redis.addBalancer();
+    RedisFixture.Client there = second.connect();
     run(there, "SSUBSCRIBE a b", "SUBSCRIBE b");
-    run(redis.connect(), "SSUBSCRIBE a");
+    run(first.connect(), "SSUBSCRIBE a");
     Runnable shareBoth =
         () -> {
-          redis.balancer().engine.subscriberCounter().publishCounts(true);
-          other.engine.subscriberCounter().publishCounts(true);
+          first.engine.broker().maintainCounts(true);
+          second.engine.broker().maintainCounts(true);
           redis.advance(Duration.ofSeconds(1));
         };
-    for (int second = 0; second < 15; second++) {
+    for (int i = 0; i < 15; i++) {
       shareBoth.run();
     }
-    assertThat(run(redis.connect(), "PUBSUB SHARDNUMSUB a b c", "PUBSUB NUMSUB a b"))
+    assertThat(run(first.connect(), "PUBSUB SHARDNUMSUB a b c", "PUBSUB NUMSUB a b"))
         .containsExactly("[a, :2, b, :1, c, :0]", "[a, :0, b, :1]");
 
     run(there, "SUNSUBSCRIBE b");
     shareBoth.run();
-    assertThat(run(redis.connect(), "PUBSUB SHARDNUMSUB a b")).containsExactly("[a, :2, b, :0]");
+    assertThat(run(first.connect(), "PUBSUB SHARDNUMSUB a b")).containsExactly("[a, :2, b, :0]");
 
     redis.advance(Duration.ofSeconds(11));
-    assertThat(run(redis.connect(), "PUBSUB SHARDNUMSUB a")).containsExactly("[a, :1]");
+    assertThat(run(first.connect(), "PUBSUB SHARDNUMSUB a")).containsExactly("[a, :1]");
   }
 
   @Test
-  void aBalancerThatIsAloneStoresNoCounts() {
-    run(other.connect(), "SSUBSCRIBE a");
-    other.engine.subscriberCounter().publishCounts(false);
+  void atLevel8ABalancerThatIsAloneStoresNoCounts() {
+    redis.level = Levels.MINIMUM;
+    RedisFixture.Balancer alone = redis.addBalancer();
+    run(alone.connect(), "SSUBSCRIBE a");
+    alone.engine.broker().maintainCounts(false);
     redis.advance(Duration.ofSeconds(1));
     assertThat(redis.groups.storedKeys("redis/{subscribers}/")).isZero();
   }
@@ -104,7 +110,7 @@ class ShardedChannelsTest {
     }
     redis.groups.set(2, MemoryGroups.Trouble.DOWN);
     assertThat(channels.stream().map(name -> redis.connect().run("SPUBLISH " + name + " x")))
-        .contains(Reply.ZERO)
+        .contains(Reply.ONE)
         .anyMatch(Reply.Failure.class::isInstance);
   }
 

@@ -392,4 +392,16 @@ class TrackingTest {
 
     assertThat(received(client)).contains("[invalidate, [{t}k]]");
   }
+
+  @Test
+  void theLimitOfTheTableAppliesToAllBalancers() {
+    RedisFixture.Client client = tracker();
+    client.pipeline("GET a", "GET b");
+
+    var changed = redis.balancer().engine.trackingLimit().change("1");
+    redis.loop.runUntil(changed::isDone);
+    other.engine.trackingLimit().refresh();
+
+    assertThat(received(client)).containsExactly("[invalidate, [a]]");
+  }
 }

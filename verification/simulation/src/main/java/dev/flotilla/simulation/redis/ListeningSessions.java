@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.redis;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.redis.pubsub.EventFlags;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.simulation.world.CoverageMark;
@@ -31,19 +32,23 @@ final class ListeningSessions {
   /** The number of not yet created keys among which a listener picks one to read and track. */
   private static final int READ_AHEAD = 6;
 
-  private static final EventFlags FLAGS = Objects.requireNonNull(EventFlags.parse("Es"));
-  private static final String KEY_EVENTS = "__keyevent@0__:sadd";
-
   /** The channel for PUBLISH, whereas the shard channels are for SPUBLISH. */
   private static final String PLAIN_CHANNEL = "news";
 
   private static final List<String> SHARD_CHANNELS = List.of("shard:a", "shard:b", "shard:c");
+  private static final Pattern NUMBER = Pattern.compile("\\d+");
   private static final Pattern KEY = Pattern.compile("item:(\\d+)");
 
   private static final class Item {
     final String key;
     final long beganNanos;
-    final List<String> channels = new ArrayList<>(List.of(KEY_EVENTS));
+    final List<String> channels = new ArrayList<>();
+
+    /** By channel, the count that PUBLISH has returned, and how many listeners got the message. */
+    final Map<String, Long> counted = new TreeMap<>();
+
+    final Map<String, Long> heard = new TreeMap<>();
+
     long ackedNanos = Long.MAX_VALUE;
     boolean isRefused;
 
@@ -60,6 +65,15 @@ final class ListeningSessions {
   private final List<Listener> listeners = new ArrayList<>();
   private int inFlight;
 
+  /** False once a balancer has served below level 9, where it counts only its own subscribers. */
+  private boolean storesCounts = true;
+
+  /** Whether only the generic events are enabled, for which writers keep no full trace. */
+  private final boolean hasGenericEvents;
+
+  private final EventFlags flags;
+  private final String keyEvents;
+
   /**
    * Creates the workload.
    *
@@ -69,6 +83,9 @@ final class ListeningSessions {
     this.world = world;
     this.random = random;
     this.ports = ports;
+    this.hasGenericEvents = random.nextBoolean();
+    this.flags = Objects.requireNonNull(EventFlags.parse(hasGenericEvents ? "Eg" : "Es"));
+    this.keyEvents = "__keyevent@0__:" + (hasGenericEvents ? "expire" : "sadd");
   }
 
   boolean isIdle() {
@@ -78,9 +95,10 @@ final class ListeningSessions {
   void begin() {
     pollListeners();
     SimulatedRedisPort port = pick(ports);
+    storesCounts &= port.process.router().layout().level() >= Levels.V0_8;
     // If keyspace notifications are off, ensureNotifications starts enabling them and returns
     // false.
-    if (inFlight >= MAX_IN_FLIGHT || !port.ensureNotifications(FLAGS)) {
+    if (inFlight >= MAX_IN_FLIGHT || !port.ensureNotifications(flags)) {
       return;
     }
     if (listeners.size() < LISTENERS) {
@@ -112,6 +130,9 @@ final class ListeningSessions {
     Item item = new Item("item:" + items.size(), now());
     items.add(item);
     List<String> lines = new ArrayList<>(List.of("SADD " + item.key + " x"));
+    if (hasGenericEvents) {
+      lines.add("EXPIRE " + item.key + " 1000000");
+    }
     for (String channel :
         Stream.concat(Stream.of(PLAIN_CHANNEL), SHARD_CHANNELS.stream()).toList()) {
       if (random.nextInt(3) == 0) {
@@ -120,6 +141,8 @@ final class ListeningSessions {
             (SHARD_CHANNELS.contains(channel) ? "S" : "") + "PUBLISH " + channel + " " + item.key);
       }
     }
+    List<String> published = List.copyOf(item.channels);
+    item.channels.add(keyEvents);
     if (lines.size() > 1) {
       lines.addFirst("MULTI");
       lines.add("EXEC");
@@ -130,7 +153,27 @@ final class ListeningSessions {
         reply -> {
           item.isRefused = reply.startsWith("-") && !reply.startsWith("-TIMEOUT");
           item.ackedNanos = reply.startsWith("-") ? Long.MAX_VALUE : now();
+          if (!reply.startsWith("-") && storesCounts) {
+            List<Long> numbers =
+                NUMBER.matcher(reply).results().map(it -> Long.valueOf(it.group())).toList();
+            List<Long> counts = numbers.subList(numbers.size() - published.size(), numbers.size());
+            for (int i = 0; i < published.size(); i++) {
+              item.counted.put(published.get(i), counts.get(i));
+            }
+            checkCounts(item);
+          }
         });
+  }
+
+  /** A count may be higher, because it includes subscribers that are disconnected afterwards. */
+  private static void checkCounts(Item item) {
+    item.counted.forEach((channel, count) -> {
+      if (item.heard.getOrDefault(channel, 0L) > count) {
+        throw new Violation(
+            "PUBLISH counts every subscriber that gets the message",
+            channel + " " + item.key + " was counted " + count + " times");
+      }
+    });
   }
 
   /**
@@ -175,7 +218,7 @@ final class ListeningSessions {
         return;
       }
       String channel =
-          random.nextBoolean() ? pick(SHARD_CHANNELS) : pick(List.of(PLAIN_CHANNEL, KEY_EVENTS));
+          random.nextBoolean() ? pick(SHARD_CHANNELS) : pick(List.of(PLAIN_CHANNEL, keyEvents));
       int number = items.size() + random.nextInt(READ_AHEAD);
       if (!subscribedNanos.containsKey(channel)) {
         String line = (SHARD_CHANNELS.contains(channel) ? "S" : "") + "SUBSCRIBE " + channel;
@@ -243,9 +286,11 @@ final class ListeningSessions {
       if (item.isRefused || !item.channels.contains(channel) || !received.add(message)) {
         throw new Violation("a message comes once, and only if it was published", message);
       }
+      item.heard.merge(channel, 1L, Long::sum);
+      checkCounts(item);
       // Keyspace notifications for different keys are unordered.
       List<String> overtaken =
-          channel.equals(KEY_EVENTS)
+          channel.equals(keyEvents)
               ? List.of()
               : missingMessages(channel, item.beganNanos).toList();
       if (!overtaken.isEmpty()) {

@@ -311,6 +311,12 @@ enum Focus {
   /** Redis's clients compete for few keys through two balancers. */
   BUSY_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.busy(seed)))),
 
+  /** As BUSY_REDIS, with subscribers and clients that cache. */
+  SUBSCRIBED_REDIS(
+      new Script(seed ->
+          ContendedRuns.ofRedis(ContendedRuns.busy(seed))
+              .with(Scenario.Feature.REDIS_SUBSCRIBERS))),
+
   /** The responses to commits of Redis commands are lost. */
   LATE_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.lateSteps(seed)))),
 

@@ -49,6 +49,25 @@ final class RedisMutants {
                 "callback.accept(value)"),
         of("redis-watch-ignored", Focus.BUSY_REDIS, "EXEC misses a change since its WATCH")
             .edit("JobContext", "key.changeRevision != entry.getValue()", "false"),
+        of("redis-count-of-one-balancer", Focus.SUBSCRIBED_REDIS, "PUBLISH counts one balancer")
+            .edit(
+                "Broker", "hasStoredCounts() ? new StoredChannels(", "false ? new StoredChannels("),
+        of("redis-count-unchecked", Focus.SUBSCRIBED_REDIS, "PUBLISH does not validate its count")
+            .within(30)
+            .edit("JobRecords", "workspace.recordRead(key);", ""),
+        of(
+                "redis-subscribed-before-marker",
+                Focus.SUBSCRIBED_REDIS,
+                "a subscription precedes its count")
+            .edit("CountWriter", "log.feed.awaitMarker(token, marker);", "marker.complete(true);"),
+        of(
+                "redis-generic-event-lost",
+                Focus.SUBSCRIBED_REDIS,
+                "a write lacks the note of its EXPIRE")
+            .edit(
+                "GenericEvents",
+                "else if (!isInferred(key, events))",
+                "else if (key.stored != null)"),
         of("redis-stale-page", Focus.BUSY_REDIS, "the cache ignores the stamp of a page")
             .edit("PageCache", "part != null && hasStamp(part, stamp) ? part : null", "part"),
         of("redis-unknown-repeated", Focus.LATE_REDIS, "a batch in doubt runs again")
