@@ -216,6 +216,7 @@ final class FlushSteps {
       table.addPending(database, slots);
     }
     state.databaseCounters().onFlushed(databases);
+    state.nameSnapshots().clear();
     state.watchHistory().beginFlush(databases);
     // A repeated flush takes a full step, because it has marked the swept slots again.
     sweepUpTo(isLarge && !isRepeated ? FIRST_SWEEP_RECORDS : SWEEP_RECORDS);

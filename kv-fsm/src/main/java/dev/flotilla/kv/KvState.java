@@ -48,6 +48,7 @@ final class KvState extends MovableState implements QuotaGroup {
   private final RecentWatches watches = new RecentWatches();
   private final ResolveThrottle resolveThrottle = new ResolveThrottle();
   private final ReservationTable reservations;
+  private final NameSnapshots nameSnapshots = new NameSnapshots(this);
   private final DatabaseCounters databaseCounters;
   private final InvalidationLog invalidationLog;
   private final QuotaLedger quotas;
@@ -82,6 +83,7 @@ final class KvState extends MovableState implements QuotaGroup {
     Arrays.fill(slotRevisions, NOT_LOADED);
     super.load();
     invalidationLog.stop();
+    nameSnapshots.clear();
     summaries.load();
     fieldExpiryIndex.load();
     sessionFilter.reset();
@@ -226,7 +228,7 @@ final class KvState extends MovableState implements QuotaGroup {
             table,
             locks,
             summaries,
-            quotas.andThen(databaseCounters).andThen(fieldExpiryIndex),
+            quotas.andThen(databaseCounters).andThen(fieldExpiryIndex).andThen(nameSnapshots),
             watchHistory::expire,
             (key, record) ->
                 watchHistory.removeFlushed(
@@ -236,6 +238,10 @@ final class KvState extends MovableState implements QuotaGroup {
             invalidationLog,
             this::storePendingTombstone);
     return records;
+  }
+
+  NameSnapshots nameSnapshots() {
+    return nameSnapshots;
   }
 
   ResolveThrottle resolveThrottle() {
@@ -264,6 +270,7 @@ final class KvState extends MovableState implements QuotaGroup {
    */
   @Override
   protected void servedSlotsChanged() {
+    nameSnapshots.clear();
     invalidationLog.stop();
   }
 

@@ -135,6 +135,9 @@ final class QueryExecutor {
   private QueryResult list(Query query, QueryTime time) {
     boolean isBusy = countListing(time.nowMillis());
     long nowMillis = time.expiryMillis();
+    if (query.getList().getAsOf() != 0) {
+      return listSnapshot(query, nowMillis, isBusy);
+    }
     ByteString end = query.getList().getTo();
     KeyLock flush =
         records
@@ -151,6 +154,18 @@ final class QueryExecutor {
     return state.slotMigrations().hasEverMoved() && !query.getList().getFollowsMoves()
         ? invalid(nowMillis, OUTDATED_CLIENT_MESSAGE)
         : new KeyListing(engine, state, records, query, nowMillis, isBusy).run();
+  }
+
+  /** Lists the names of an earlier instant, to which no present lock matters. */
+  private QueryResult listSnapshot(Query query, long nowMillis, boolean isBusy) {
+    NameSnapshots.Snapshot snapshot = state.nameSnapshots().find(query.getList().getAsOf());
+    if (snapshot == null) {
+      return invalid(nowMillis, "the listing's snapshot has ended");
+    }
+    Query unlocked = query.toBuilder().setIgnoresLocks(true).build();
+    QueryResult page =
+        new KeyListing(engine, state, records, unlocked, snapshot.millis(), isBusy).run();
+    return page.getStatus() == Status.STATUS_OK ? snapshot.undo(query.getList(), page) : page;
   }
 
   /** Counts a listing as a request, and returns whether others are likely to wait behind it. */

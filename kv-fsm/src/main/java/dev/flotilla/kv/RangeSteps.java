@@ -48,6 +48,9 @@ import org.jspecify.annotations.Nullable;
  * everything that could observe it. Only the messages that its Commit publishes have no intent. A
  * holder with messages therefore prepares the lock, which then lasts like any prepared lock.
  *
+ * <p>A holder that only lists many keys exchanges its lock for a {@linkplain NameSnapshots
+ * snapshot}.
+ *
  * <p>An attempt probes all groups before it locks any, so that it holds nothing while it waits for
  * a silent group, a long transaction or its {@linkplain RangeLockQueue turn}.
  */
@@ -98,7 +101,16 @@ final class RangeSteps {
     }
     boolean isHeld = lock != null && lock.number() == step.getLock().getNumber();
     switch (step.getKind()) {
-      case KIND_RELEASE -> end(slot, step.getAttempt(), step.getPauseFactor());
+      case KIND_RELEASE -> {
+        state.nameSnapshots().drop(step.getAttempt().getRandom());
+        end(slot, step.getAttempt(), step.getPauseFactor());
+      }
+      case KIND_SNAPSHOT -> {
+        if (lock != null && isHeld && lock.isGranted()) {
+          state.nameSnapshots().take(step.getAttempt().getRandom(), lock);
+        }
+        end(slot, step.getAttempt(), step.getPauseFactor());
+      }
       case KIND_RENEW, KIND_PREPARE -> {
         if (lock != null && isHeld) {
           boolean renews = step.getKind() == RangeStep.Kind.KIND_RENEW;

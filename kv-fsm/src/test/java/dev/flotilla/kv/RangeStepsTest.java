@@ -31,14 +31,20 @@ import dev.flotilla.proto.kv.v1.LargeStep;
 import dev.flotilla.proto.kv.v1.ListUnfinished;
 import dev.flotilla.proto.kv.v1.PrepareFlush;
 import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.RangeStep;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.AppliedPosition;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The replica audits its indexes and counters after every entry. */
 final class RangeStepsTest {
@@ -105,10 +111,10 @@ final class RangeStepsTest {
     return group.apply(put(key, "v")).getStatus();
   }
 
-  private Status prepareFlush() {
+  private CommandResult prepareFlush() {
     PrepareFlush.Builder step =
         PrepareFlush.newBuilder().setAttempt(attempt(2, "flush")).setDatabases(1);
-    return group.apply(Command.newBuilder().setPrepareFlush(step).build()).getStatus();
+    return group.apply(Command.newBuilder().setPrepareFlush(step).build());
   }
 
   @Test
@@ -124,7 +130,7 @@ final class RangeStepsTest {
             prepare(attempt(9, "x"), put(KEY, "")))) {
       assertThat(group.apply(refused).getLocked().getAttempt()).isEqualTo(holder.id);
     }
-    assertThat(prepareFlush()).isEqualTo(STATUS_SLOT_MOVING);
+    assertThat(prepareFlush().getStatus()).isEqualTo(STATUS_SLOT_MOVING);
     assertThat(group.value(KEY)).isEqualTo("v");
     assertThat(write(OUTSIDE)).isEqualTo(STATUS_OK);
 
@@ -188,7 +194,7 @@ final class RangeStepsTest {
 
   @Test
   void aFlushKeepsALockOut() {
-    assertThat(prepareFlush()).isEqualTo(STATUS_OK);
+    assertThat(prepareFlush().getStatus()).isEqualTo(STATUS_OK);
     assertThat(new Holder(5).send(KIND_LOCK)).isEqualTo(STATUS_IN_PROGRESS);
     new Holder(6, "redis/1/", "").lock();
   }
@@ -250,6 +256,83 @@ final class RangeStepsTest {
     own.getSnapshotBuilder().setOwner(holder.id);
     assertThat(group.query(own.build()).getEvaluated().getResults(0).getValue())
         .isEqualTo(utf8("v"));
+  }
+
+  private List<String> listAsOf(long snapshot, int limit, Runnable betweenPages) {
+    List<String> names = new ArrayList<>();
+    Query.Builder list = Commands.list(DATABASE, limit).toBuilder().setKnowsTypes(true);
+    list.getListBuilder().setNamesOnly(true).setAsOf(snapshot);
+    do {
+      betweenPages.run();
+      QueryResult page = group.query(list.build());
+      assertThat(page.getStatus()).isEqualTo(STATUS_OK);
+      assertThat(page.getKeysCount()).isLessThanOrEqualTo(limit);
+      page.getKeysList().forEach(key -> names.add(key.getKey().toStringUtf8()));
+      list.getListBuilder().setFrom(page.getNextKey());
+    } while (!list.getList().getFrom().isEmpty());
+    return names;
+  }
+
+  private void changeRandomKeys(Random random, int count, boolean mayLock) {
+    for (int i = 0; i < count; i++) {
+      String key = PREFIX + random.nextInt(30);
+      switch (random.nextInt(mayLock ? 7 : 6)) {
+        case 0 -> write(key);
+        case 1, 2 -> group.apply(putFor(key, "v", 1 + random.nextInt(60)));
+        case 3 -> group.apply(Commands.delete(key));
+        case 4 -> group.waitMillis(random.nextInt(10));
+        case 5 -> group.tickAfter(random.nextInt(10));
+        default -> {
+          Attempt txn = attempt(10 + random.nextInt(1_000_000), "x");
+          CommandResult prepared = group.apply(prepare(txn, put(key, "new")));
+          if (random.nextBoolean()) {
+            group.apply(resolve(txn, prepared));
+          }
+        }
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
+  void aSnapshotHasTheNamesThatItsLockHad(int seed) {
+    Random random = new Random(seed);
+    changeRandomKeys(random, 60, /* mayLock= */ false);
+    Holder holder = new Holder(5).lock();
+    List<String> expected = listAsOf(0, 100, () -> {});
+    group.waitMillis(10);
+    assertThat(holder.send(RangeStep.Kind.KIND_SNAPSHOT)).isEqualTo(STATUS_OK);
+
+    for (int limit = 1; limit < 9; limit *= 2) {
+      assertThat(listAsOf(5, limit, () -> changeRandomKeys(random, 4, /* mayLock= */ true)))
+          .isNotEmpty()
+          .isEqualTo(expected);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"release", "flush", "move", "age", "size"})
+  void aSnapshotEndsRatherThanShowOtherNames(String cause) {
+    Holder holder = new Holder(5).lock();
+    holder.send(RangeStep.Kind.KIND_SNAPSHOT);
+    switch (cause) {
+      case "release" -> holder.send(KIND_RELEASE);
+      case "flush" -> group.apply(resolve(attempt(2, "flush"), prepareFlush()));
+      case "move" -> new MoveSteps(group, MoveSteps.withoutSlots(KvSettings.DEFAULT), 2).run();
+      case "age" -> {
+        group.waitMillis(200_000);
+        write(KEY);
+      }
+      default ->
+          group.applyEntry(
+              IntStream.range(0, 2_100)
+                  .mapToObj(i -> put(PREFIX + i + "k".repeat(4_000), ""))
+                  .toArray(Command[]::new));
+    }
+
+    Query.Builder list = Commands.list(DATABASE, 1).toBuilder();
+    list.getListBuilder().setAsOf(5);
+    assertThat(group.query(list.build()).getStatus()).isEqualTo(STATUS_INVALID);
   }
 
   @Test

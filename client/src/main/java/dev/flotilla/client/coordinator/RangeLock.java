@@ -116,7 +116,7 @@ public final class RangeLock {
     Attempt attempt =
         Attempt.newBuilder()
             .setBallot(TxnLimits.LARGE_BALLOT)
-            .setRandom(environment.random().nextLong())
+            .setRandom(environment.random().nextLong() | 1) // 0 names no snapshot
             .build();
     RangeStep.Builder step = step(attempt, patterns, startMillis);
     return new RangeLock(router, environment, step.setPauseFactor(SNAPSHOT_PAUSE_FACTOR), losses);
@@ -166,6 +166,15 @@ public final class RangeLock {
   public CompletableFuture<Boolean> prepare() {
     needsRenewal = false;
     return sendToGrants(RangeStep.Kind.KIND_PREPARE);
+  }
+
+  /**
+   * Like {@link #release}, but the groups keep a snapshot of the matching names until that call. A
+   * scan reads it by the random number of {@link #attempt}, and fails if a group has dropped it.
+   */
+  public CompletableFuture<Boolean> exchangeForSnapshot() {
+    needsRenewal = false;
+    return sendToGrants(RangeStep.Kind.KIND_SNAPSHOT);
   }
 
   /** A round begins only after all groups have answered, so a silent one ends all leases. */

@@ -32,6 +32,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -222,7 +223,7 @@ public final class DatabaseListing {
 
     this.cursors = new ScanCursors(router, environment);
     this.loop = engine.loop();
-    this.locked = new LockedListings(router, engine, this::list);
+    this.locked = new LockedListings(router, engine, this::listPages);
   }
 
   /** Returns whether the cluster's level permits range locks. Thread-safe. */
@@ -235,10 +236,17 @@ public final class DatabaseListing {
    * of the result so far, and returns false to abandon the listing.
    */
   public CompletableFuture<Result> list(Query query, LongPredicate reserveMemory) {
-    if (query.takesLock) {
-      return locked.list(query.underLock(), reserveMemory);
-    }
+    return query.takesLock
+        ? locked.list(query.underLock(), reserveMemory)
+        : listPages(query, reserveMemory, null);
+  }
+
+  private CompletableFuture<Result> listPages(
+      Query query,
+      LongPredicate reserveMemory,
+      @Nullable Supplier<CompletableFuture<Long>> takeSnapshot) {
     Lister lister = new Lister(query, reserveMemory);
+    lister.takeSnapshot = takeSnapshot;
     if (query.isDatabaseSize()) {
       lister.readCounters();
     } else if (query.cursor == 0) {
@@ -284,6 +292,11 @@ public final class DatabaseListing {
     final Result result;
     final CompletableFuture<Result> done = new CompletableFuture<>();
     int countSteps;
+
+    /** Unless null, gives the snapshot from which to read the pages after the first. */
+    @Nullable Supplier<CompletableFuture<Long>> takeSnapshot;
+
+    long snapshot;
 
     Lister(Query query, LongPredicate reserveMemory) {
       this.query = query;
@@ -335,7 +348,7 @@ public final class DatabaseListing {
               : new KvRequest.Scan(rest, keys, /* withValues= */ false);
       long skipNanos = query.returnsCursor() ? MAX_SKIP_NANOS : Long.MAX_VALUE;
       then(
-          scan.page(request.withInfix(infix), options(retryPolicy), skipNanos),
+          scan.page(request.withInfix(infix).withAsOf(snapshot), options(retryPolicy), skipNanos),
           done,
           answer -> {
             if (answer instanceof KvAnswer.Keys page) {
@@ -365,6 +378,14 @@ public final class DatabaseListing {
       } else if (next == null) {
         cursors.end(query.user, query.cursor);
         done.complete(result);
+      } else if (result.examined < query.limit && takeSnapshot != null && snapshot == 0) {
+        then(
+            takeSnapshot.get(),
+            done,
+            taken -> {
+              snapshot = taken;
+              readPage(result.covered.startingAt(next));
+            });
       } else if (result.examined < query.limit) {
         readPage(result.covered.startingAt(next));
       } else if (query.within != null) {

@@ -18,29 +18,36 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.LongPredicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the listings of single commands, such as KEYS and DBSIZE, each under a {@link RangeLock}.
- * Equal listings that wait share the next lock and its result. This class is confined to the event
- * loop.
+ * Equal listings that wait share the next lock and its result. A listing of several pages exchanges
+ * its lock for a snapshot after the first, and keeps the lock only if a snapshot has failed. This
+ * class is confined to the event loop.
  */
 final class LockedListings {
   private static final int MAX_LOST_LOCKS = 3;
   private static final long COUNTER_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
+  /** Lists without a lock, from the second page on in the given snapshot unless that is null. */
+  interface PageReader {
+    CompletableFuture<Result> list(
+        Query query,
+        LongPredicate reserveMemory,
+        @Nullable Supplier<CompletableFuture<Long>> takeSnapshot);
+  }
+
   private final KvService router;
   private final EngineEnvironment environment;
-  private final BiFunction<Query, LongPredicate, CompletableFuture<Result>> lister;
+  private final PageReader lister;
 
   /** The listings that have read nothing yet, so that their instant is still to come. */
   private final Map<Query, Listing> waiting = new HashMap<>();
 
-  LockedListings(
-      KvService router,
-      EngineEnvironment environment,
-      BiFunction<Query, LongPredicate, CompletableFuture<Result>> lister) {
+  LockedListings(KvService router, EngineEnvironment environment, PageReader lister) {
     this.router = router;
     this.environment = environment;
     this.lister = lister;
@@ -62,6 +69,11 @@ final class LockedListings {
     private final LongPredicate reserveMemory;
     private final long startMillis = environment.wallMillis().getAsLong();
     private final long startNanos = environment.nanoTime();
+
+    private boolean usesSnapshot = true;
+
+    /** Whether the lock was held until the attempt exchanged it, or null if it has not. */
+    private @Nullable CompletableFuture<Boolean> exchanged;
 
     Listing(Query query, LongPredicate reserveMemory) {
       this.query = query;
@@ -129,16 +141,33 @@ final class LockedListings {
     }
 
     private CompletableFuture<Result> listUnder(RangeLock lock, int losses) {
-      CompletableFuture<Result> listed = lister.apply(query, reserveMemory);
+      exchanged = null;
+      CompletableFuture<Result> listed =
+          lister.list(query, reserveMemory, usesSnapshot ? () -> exchange(lock) : null);
       return listed
           .handle((result, _) -> {
-            CompletableFuture<Boolean> wasHeld = onLoop(lock.release());
-            if (result == null || result.error() != null || result.lacksMemory()) {
+            CompletableFuture<Boolean> released = onLoop(lock.release());
+            if (result == null
+                || result.transientFailure() != null
+                || result.isTooLarge()
+                || result.lacksMemory()) {
               return listed;
             }
-            return wasHeld.thenCompose(isValid -> isValid ? listed : retry(losses + 1));
+            CompletableFuture<Boolean> wasHeld = exchanged == null ? released : exchanged;
+            return wasHeld.thenCompose(isValid -> {
+              if (isValid && exchanged != null && result.error() != null) {
+                usesSnapshot = false;
+                return attempt(losses);
+              }
+              return isValid ? listed : retry(losses + 1);
+            });
           })
           .thenCompose(next -> next);
+    }
+
+    private CompletableFuture<Long> exchange(RangeLock lock) {
+      exchanged = onLoop(lock.exchangeForSnapshot());
+      return exchanged.thenApply(_ -> lock.attempt().getRandom());
     }
 
     private CompletableFuture<Result> retry(int losses) {

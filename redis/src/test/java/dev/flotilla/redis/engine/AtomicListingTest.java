@@ -212,6 +212,30 @@ class AtomicListingTest {
     assertThat(other.await()).containsExactly(Reply.bulk("1"));
   }
 
+  /** A flush of another database ends the snapshots, so that the listing starts again. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLongListingIsOneInstantAndLetsWritersGoOn(boolean losesSnapshot) {
+    redis.call("EVAL", "for i = 1001, 5000 do redis.call('SET', 'k' .. i, 1) end", "0");
+    other.run("SELECT 1");
+    Client writer = second.connect();
+    groups.roundTrip = Duration.ofMillis(1);
+    groups.recording = true;
+    Client lister = redis.connect();
+    lister.send("KEYS *");
+    redis.loop.runUntil(() -> groups.queries.stream().anyMatch(it -> it.getList().getAsOf() != 0));
+    groups.roundTrip = Duration.ZERO;
+    assertThat(writer.run("RENAME k5000 k1000")).isEqualTo(Reply.OK);
+    if (losesSnapshot) {
+      other.run("FLUSHDB");
+    }
+    assertThat(lister.take()).isEmpty();
+
+    assertThat(((Reply.Array) lister.await().getFirst()).items())
+        .hasSize(4_000)
+        .anyMatch(Reply.bulk(losesSnapshot ? "k1000" : "k5000")::equals);
+  }
+
   @Test
   void callsThatWaitShareOneLockAndAScanTakesNone() {
     groups.roundTrip = Duration.ofMillis(1);

@@ -340,6 +340,7 @@ public sealed interface KvRequest {
    *     record
    * @param infix keys that do not contain these bytes may be omitted; empty to list all keys
    * @param slots the slots to list one after another, or null to list in key order
+   * @param asOf the snapshot of names that a range lock has left, or 0 to list the present keys
    */
   record Scan(
       int group,
@@ -349,7 +350,8 @@ public sealed interface KvRequest {
       int maxValueBytes,
       boolean namesOnly,
       ByteString infix,
-      @Nullable SlotRun slots)
+      @Nullable SlotRun slots,
+      long asOf)
       implements KvRequest {
     /** The group id of a scan that {@code MergingScan} runs over all groups. */
     public static final int ALL_GROUPS = 0;
@@ -370,7 +372,8 @@ public sealed interface KvRequest {
           withValues ? MAX_VALUE_BYTES : 0,
           /* namesOnly= */ false,
           ByteString.EMPTY,
-          null);
+          null,
+          /* asOf= */ 0);
     }
 
     /** Creates a request for a page of the key names of all groups. */
@@ -383,11 +386,17 @@ public sealed interface KvRequest {
           0,
           /* namesOnly= */ true,
           ByteString.EMPTY,
-          null);
+          null,
+          /* asOf= */ 0);
     }
 
     public Scan withInfix(ByteString wanted) {
-      return new Scan(group, range, limit, maxBytes, maxValueBytes, namesOnly, wanted, slots);
+      return new Scan(group, range, limit, maxBytes, maxValueBytes, namesOnly, wanted, slots, asOf);
+    }
+
+    public Scan withAsOf(long snapshot) {
+      return new Scan(
+          group, range, limit, maxBytes, maxValueBytes, namesOnly, infix, slots, snapshot);
     }
 
     /** Creates a request to the first slot's group for a page with values, in storage order. */
@@ -405,7 +414,8 @@ public sealed interface KvRequest {
           MAX_VALUE_BYTES,
           /* namesOnly= */ false,
           ByteString.EMPTY,
-          run);
+          run,
+          /* asOf= */ 0);
     }
 
     @Override

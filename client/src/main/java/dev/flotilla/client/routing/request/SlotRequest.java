@@ -104,6 +104,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
                       .setMaxValueBytes(scan.maxValueBytes())
                       .setNamesOnly(scan.namesOnly())
                       .setInfix(scan.infix())
+                      .setAsOf(scan.asOf())
                       .setFollowsMoves(true))
               .setKnowsTypes(true)
               .build()

@@ -230,7 +230,8 @@ public final class MergingScan implements PagedScan {
                 scan.maxValueBytes(),
                 scan.namesOnly(),
                 scan.infix(),
-                null),
+                null,
+                scan.asOf()),
             left);
       }
 

@@ -151,7 +151,8 @@ final class RangeLockChecker {
       boolean prepares = range.getKind() == RangeStep.Kind.KIND_PREPARE;
       lock.untilMillis = prepares ? Long.MAX_VALUE : Math.max(lock.untilMillis, untilMillis);
     }
-    if (range.getKind() == RangeStep.Kind.KIND_RELEASE) {
+    if (range.getKind() == RangeStep.Kind.KIND_RELEASE
+        || range.getKind() == RangeStep.Kind.KIND_SNAPSHOT) {
       locks.remove(id);
     }
   }
