@@ -54,7 +54,7 @@ final class RangeStepsTest {
   private static final String OUTSIDE = DATABASE + "{t}other";
   private static final int LEASE_MILLIS = 800;
 
-  private final KvReplica group = KvReplica.owningAll();
+  private KvReplica group = KvReplica.owningAll();
 
   /** A lock's coordinator. A lower age is older. */
   private final class Holder {
@@ -175,6 +175,17 @@ final class RangeStepsTest {
     assertThat(group.apply(holder.command(KIND_LOCK)).getMustAbort()).isTrue();
     assertThat(write(PREFIX + "new")).isEqualTo(STATUS_OK);
     assertThat(new Holder(6, PREFIX + "2", "").hasTurn()).isTrue();
+  }
+
+  @Test
+  void anIntentIsFoundAfterARestartBesideNewerOnes() {
+    Holder large = new Holder(4);
+    large.lockKey(KEY);
+    group = new KvReplica(group.engine, KvOptions.unassigned());
+    large.lockKey(OUTSIDE);
+
+    assertThat(new Holder(5).send(KIND_LOCK)).isEqualTo(STATUS_IN_PROGRESS);
+    new Holder(6, "redis/1/", "").lock();
   }
 
   @Test

@@ -159,6 +159,9 @@ public final class IntentSteps {
         result.addWaitingOps(i).setMustAbort(result.getMustAbort() || dies);
         continue;
       }
+      if (ownIntent == null) {
+        intents.addToSpan(attempt, key);
+      }
       addedBySlot.merge(slot, ownIntent == null ? 1 : 0, Integer::sum);
       // The intent queues behind an ordinary lock, and is granted by a later Lock step.
       if (records.locks().hasOrdinaryLock(key)) {

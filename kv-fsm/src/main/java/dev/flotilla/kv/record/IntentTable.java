@@ -9,6 +9,7 @@ import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +24,20 @@ import org.jspecify.annotations.Nullable;
 public final class IntentTable {
   private final ReplicatedState state;
   private final Map<Integer, Map<Attempt, IntentHeader>> bySlot = new LinkedHashMap<>();
+
+  /** Spares a search of every header for keys that are far from an attempt's own. */
+  private final Map<Attempt, Span> spans = new HashMap<>();
+
   private int count;
+
+  /** The bounds of one attempt's intents. */
+  private static final class Span {
+    @Nullable KeyInterval keys;
+    int headers;
+
+    /** The intents that came with a restart or a move, and may lie outside the bounds. */
+    long unknownIntents;
+  }
 
   IntentTable(ReplicatedState state) {
     this.state = state;
@@ -34,6 +48,7 @@ public final class IntentTable {
 
   void clear() {
     bySlot.clear();
+    spans.clear();
     count = 0;
   }
 
@@ -43,10 +58,36 @@ public final class IntentTable {
     Map<Attempt, IntentHeader> headers =
         bySlot.computeIfAbsent(slot, _ -> LinkedHashMap.newLinkedHashMap(1));
     IntentHeader before = after == null ? headers.remove(attempt) : headers.put(attempt, after);
-    count += (after == null ? 0 : after.intents()) - (before == null ? 0 : before.intents());
+    int added = (after == null ? 0 : after.intents()) - (before == null ? 0 : before.intents());
+    count += added;
+    Span span = spans.computeIfAbsent(attempt, _ -> new Span());
+    span.unknownIntents += Math.max(0, added);
+    span.headers += (after == null ? 0 : 1) - (before == null ? 0 : 1);
+    if (span.headers == 0) {
+      spans.remove(attempt);
+    }
     if (headers.isEmpty()) {
       bySlot.remove(slot);
     }
+  }
+
+  /** Notes the key of a new intent, which the caller then counts in its header. */
+  public void addToSpan(Attempt attempt, ByteString key) {
+    Span span = spans.computeIfAbsent(attempt, _ -> new Span());
+    span.unknownIntents--;
+    if (span.keys == null || !span.keys.contains(key)) {
+      // The key of a command would keep all of it in memory.
+      KeyInterval added = KeyInterval.ofKey(ByteString.copyFrom(key.asReadOnlyByteBuffer()));
+      span.keys = span.keys == null ? added : span.keys.span(added);
+    }
+  }
+
+  /** Returns false only if the range has no intent. */
+  boolean mayHaveAnyIn(KeyInterval range) {
+    return spans.values().stream()
+        .anyMatch(span ->
+            span.unknownIntents > 0
+                || (span.keys != null && !span.keys.intersect(range).isEmpty()));
   }
 
   public int count() {

@@ -293,6 +293,9 @@ public final class LockTable {
         return lock;
       }
     }
+    if (!intents.mayHaveAnyIn(range)) {
+      return null;
+    }
     for (Locks held : locks().values()) {
       int slot = held.lock().getSlot();
       if (held.isIntentHeader()

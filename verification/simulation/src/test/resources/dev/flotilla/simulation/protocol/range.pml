@@ -100,7 +100,7 @@ inline list(s) {
 }
 
 /* The holder forgets what it knew, which keeps the states few. */
-inline end() {
+inline stop() {
   holder = ENDED;
   known[0] = 0; known[1] = 0;
   covered[0] = false; covered[1] = false;
@@ -139,11 +139,11 @@ inline end() {
         :: publishes && RULE(MESSAGES_NEED_PREPARED_LOCKS) -> prepared[i] = lock[i] != 0 \
         :: else -> drop(i) \
         fi \
-     :: else -> end() \
+     :: else -> stop() \
      fi \
   :: RULE(GROUP_ENDS_LEASES) && lock[i] != 0 && !prepared[i] -> drop(i) \
   /* The resolver's Abort ends the holder's attempt, if that has not committed. */ \
-  :: RULE(RESOLVER_ENDS_PREPARED_LOCKS) && prepared[i] -> end(); drop(i)
+  :: RULE(RESOLVER_ENDS_PREPARED_LOCKS) && prepared[i] -> stop(); drop(i)
 
 active proctype cluster() {
   do
@@ -153,8 +153,8 @@ active proctype cluster() {
        STEPS(1)
 
        :: holder == IDLE -> holder = LOCKED; if :: hasTag = true :: skip fi
-       :: holder == LOCKED && (known[0] != 0 || known[1] != 0)
-            && ((covered[1] && (covered[0] || hasTag)) || !RULE(GRANTS_COVER_ALL_SLOTS)) ->
+       :: (holder == LOCKED && (known[0] != 0 || known[1] != 0)
+            && ((covered[1] && (covered[0] || hasTag)) || !RULE(GRANTS_COVER_ALL_SLOTS))) ->
           holder = LISTING;
           covered[0] = false;
           covered[1] = false
@@ -164,8 +164,8 @@ active proctype cluster() {
           if :: publishes = true :: skip fi
        :: holder == CONFIRMING && known[0] == 0 && known[1] == 0 ->
           assert(!isWrong && !(publishes && (DIFFERS(0) || DIFFERS(1))));
-          end()
-       :: holder != IDLE && holder != ENDED -> end()
+          stop()
+       :: holder != IDLE && holder != ENDED -> stop()
 
        /* A large transaction that deletes the key of slot 1. Listings pass an intent without a write. */
        :: txn == IDLE && WRITABLE(1, LOCK_REFUSES_INTENTS) -> txn = LOCKED
@@ -197,8 +197,8 @@ active proctype cluster() {
         * A restore of the first state, which the holder may outlive. It removes the holder's
         * primary lock too, so that only a holder without a Commit can still succeed.
         */
-       :: restoresLeft > 0 && !flushLock[0] && !flushLock[1] && !IN_HANDOVER(1)
-            && holder != CONFIRMING ->
+       :: (restoresLeft > 0 && !flushLock[0] && !flushLock[1] && !IN_HANDOVER(1)
+            && holder != CONFIRMING) ->
           restoresLeft--;
           WHEN(txn != IDLE, txn = ENDED);
           record[1] = true;
