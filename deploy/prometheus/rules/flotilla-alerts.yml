@@ -161,7 +161,7 @@ groups:
           summary: The time of group {{ $labels.group }} is ahead of the clocks.
           description: >-
             The time of {{ $labels.group }} is {{ $value | humanizeDuration }} ahead of its nodes' clocks, so its keys
-            expire late.
+            live up to a seventh longer.
           runbook_url: docs/operate/runbook.md#flotillatimeahead
 
   - name: flotilla-storage

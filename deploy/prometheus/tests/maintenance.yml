@@ -76,7 +76,7 @@ tests:
             exp_annotations:
               summary: The time of group g1 is ahead of the clocks.
               description: >-
-                The time of g1 is 30d 0h 0m 0s ahead of its nodes' clocks, so its keys expire late.
+                The time of g1 is 30d 0h 0m 0s ahead of its nodes' clocks, so its keys live up to a seventh longer.
               runbook_url: docs/operate/runbook.md#flotillatimeahead
 
   - name: tasks of a node and of a backup service fail

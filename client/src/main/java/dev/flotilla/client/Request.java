@@ -320,7 +320,11 @@ public abstract sealed class Request<T>
      */
     public Put ttl(Duration timeToLive) {
       return new Put(
-          put.toBuilder().clearExpiresAtMillis().setTtlMillis(millis(timeToLive)).build());
+          put.toBuilder()
+              .clearExpiresAtMillis()
+              .clearUnixTime()
+              .setTtlMillis(millis(timeToLive))
+              .build());
     }
 
     /**
@@ -334,7 +338,8 @@ public abstract sealed class Request<T>
      */
     public Put expireAt(Instant time) {
       long millis = Math.clamp(time.toEpochMilli(), 1, TxnLimits.MAX_EXPIRES_AT_MILLIS);
-      return new Put(put.toBuilder().clearTtlMillis().setExpiresAtMillis(millis).build());
+      return new Put(
+          put.toBuilder().clearTtlMillis().setExpiresAtMillis(millis).setUnixTime(true).build());
     }
 
     /**

@@ -199,7 +199,7 @@ final class MaintenanceFindings {
           Phrase.of(
               "{its|their} time is "
                   + formatRoughDuration(aheadMillis)
-                  + " ahead of {its|their} nodes' clocks, so keys expire late"),
+                  + " ahead of {its|their} nodes' clocks, so times to live last up to a seventh longer"),
           Phrase.plain(
               "check the clocks; if they are right, that ends by itself in "
                   + formatRoughDuration(CATCH_UP_FACTOR * aheadMillis)),

@@ -493,7 +493,8 @@ final class DiagnosisTest {
     firstReplica(N1).setTimeAheadMillis(30 * DAY_MILLIS - 5_000);
     assertThat(texts())
         .containsExactly(
-            "g1: its time is 30 days ahead of its nodes' clocks, so keys expire late;"
+            "g1: its time is 30 days ahead of its nodes' clocks, so times to live last up to a"
+                + " seventh longer;"
                 + " check the clocks; if they are right, that ends by itself in 240 days");
   }
 

@@ -283,7 +283,7 @@ paths:
                         size: {type: integer, description: The value's size in bytes; 0 for a collection.}
                         bytes: {type: integer, format: int64, description: "Only for a Redis collection: the bytes of its name and its internal records, as `/api/sizes` counts them."}
                         type: {type: string, description: "Only for a Redis collection or a Redis string of more than 4 MiB, which have no value here: `hash`, `list`, `set`, `zset`, `stream` or `large_string`."}
-                        expires_at_millis: {type: integer, format: int64, description: "The expiry time, on the group's clock; only for a key with a TTL."}
+                        expires_at_millis: {type: integer, format: int64, description: "The expiry time, by the nodes' clocks; only for a key with a TTL."}
                         expires_in_millis: {type: integer, format: int64, description: "The remaining TTL; only for a key with a TTL."}
                         value: {type: string, description: Present if the bytes are valid UTF-8.}
                         value_base64: {type: string, description: Present if the bytes are not valid UTF-8.}
@@ -1773,7 +1773,7 @@ components:
         value_base64: {type: string, description: Present in a put if the bytes are not valid UTF-8.}
         value_type: {type: string, description: "Only for a Redis collection or a Redis string of more than 4 MiB, which have no value here; for example `hash` or `large_string`."}
         cause: {type: string, enum: [deleted, expired, evicted], description: Only for a delete.}
-        expires_at_millis: {type: integer, format: int64, description: "The expiry time, on the group's clock; only for a put of a key with a TTL."}
+        expires_at_millis: {type: integer, format: int64, description: "The expiry time, by the nodes' clocks; only for a put of a key with a TTL."}
         expires_in_millis: {type: integer, format: int64, description: "The TTL that remained at the time of the put."}
     Member:
       type: object

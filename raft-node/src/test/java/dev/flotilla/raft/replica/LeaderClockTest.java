@@ -2,6 +2,7 @@ package dev.flotilla.raft.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.raft.env.ManualClock;
 import org.junit.jupiter.api.Test;
 
@@ -33,6 +34,15 @@ final class LeaderClockTest {
     quorumAheadMillis = HOUR;
 
     assertThat(groupAt(0).millis()).isEqualTo(NOON + HOUR);
+  }
+
+  @Test
+  void timesAreTranslatedOnlyOnceAllReplicasUnderstandThat() {
+    LeaderClock group = groupAt(NOON + HOUR);
+    group.millis();
+
+    assertThat(group.publishedAheadMillis(Levels.V0_8)).isEqualTo(HOUR);
+    assertThat(group.publishedAheadMillis(Levels.MINIMUM)).isZero();
   }
 
   @Test

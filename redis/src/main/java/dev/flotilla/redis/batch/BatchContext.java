@@ -7,6 +7,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.common.expiry.FieldExpiry;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.listing.DatabaseListing;
@@ -97,6 +98,11 @@ public final class BatchContext {
   /** Returns the sizes of values that the cluster allows now. Called on any thread. */
   public ValueSizes valueSizes() {
     return largeJobOptions.valueSizes().inCluster(maxValueBytes.getAsInt());
+  }
+
+  /** Returns whether the cluster's level lets WATCH mark absent keys. Called on any thread. */
+  boolean hasMarks() {
+    return router.layout().level() >= Levels.V0_8;
   }
 
   public long nanoTime() {

@@ -3,6 +3,7 @@ package dev.flotilla.redis.batch;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.cache.CachedRecord;
 import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +61,21 @@ final class BatchKey {
   /** The clock of the key's group, as first reported by a read, or 0 if unknown. */
   long clockMillis;
 
+  /** How far the clock of the key's group is ahead of the wall clock, or 0 if the key is unread. */
+  long aheadMillis;
+
+  /** Whether the next read must ask the key's leader for {@link #absentSince}. */
+  boolean wantsAbsentSince;
+
+  /**
+   * The revision of its slot since which the key has not been created, 0 if that was not read, or
+   * {@link Long#MAX_VALUE} if that read found the key present.
+   */
+  long absentSince;
+
+  /** Whether a mark keeps {@link #absentSince} the same while other keys are written. */
+  boolean isMarked;
+
   /** An estimate of {@link #clockMillis} for a cached record, which errs on the late side. */
   long estimatedMillis;
 
@@ -90,6 +106,15 @@ final class BatchKey {
 
   /** Whether the commit must validate that the key is unchanged. */
   boolean needsValidation;
+
+  /** Whether the commit must also validate {@link #absentSince}, on which an EXEC relies. */
+  boolean validatesAbsentSince;
+
+  /** Whether the run has deleted what it wrote before, which a WATCH of the key must notice. */
+  boolean wasCreatedAndDeleted;
+
+  /** Whether the run has given the key an expiry before {@link #aheadMillis} was known. */
+  boolean gotExpiryUnread;
 
   /**
    * Whether a client's command has read the key's stored state. A read-only batch need not check
@@ -124,8 +149,23 @@ final class BatchKey {
    * Records the group's clock. Only the first value is kept, so that no hash field expires in the
    * middle of a MULTI or script.
    */
-  void recordClock(long groupMillis) {
-    clockMillis = clockMillis == 0 ? groupMillis : clockMillis;
+  void recordClock(long groupMillis, long groupAheadMillis) {
+    if (clockMillis == 0) {
+      clockMillis = groupMillis;
+      aheadMillis = groupAheadMillis;
+    }
+  }
+
+  /**
+   * Returns whether the expiry time of the current version is on the wall clock, so that the key's
+   * group must translate it. Any other is on the group's clock, as are those of a hash's fields.
+   */
+  boolean expiresInUnixTime() {
+    return gotExpiryUnread
+        && version != null
+        && version.partsDropped
+        && version.item != null
+        && version.item.type() != KeyType.HASH;
   }
 
   /** Returns {@link #clockMillis} if known, otherwise the estimate, or 0 if there is neither. */
@@ -177,6 +217,9 @@ final class BatchKey {
   void resetRunState() {
     version = null;
     needsValidation = false;
+    validatesAbsentSince = false;
+    wasCreatedAndDeleted = false;
+    gotExpiryUnread = false;
     observed = false;
     trackedAfterWrite = false;
     hasUntracedWrite = false;

@@ -128,7 +128,7 @@ final class BatchWorkspace {
     if (memory != null) {
       memory.beginRun(reads::bytes);
     }
-    this.writes = new WriteBuffer(null);
+    this.writes = new WriteBuffer(null, context.hasMarks());
     this.waitsForPages = tier == ExecutionTier.BLOCKING_WORKER;
     this.waitsForKeys = waitsForPages;
   }
@@ -148,7 +148,7 @@ final class BatchWorkspace {
     this.stamps = new SplittableRandom(context.random.nextLong());
     this.tier = job.tier;
     this.memory = lockingReader.memory;
-    this.writes = new WriteBuffer(memory);
+    this.writes = new WriteBuffer(memory, context.hasMarks());
     memory.beginRun(() -> lockingReader.heapBytes() + writtenBytesBeyond(argumentBytes));
     this.waitsForPages = waitsForPages;
     this.waitsForKeys = waitsForKeys;
@@ -376,8 +376,17 @@ final class BatchWorkspace {
     }
   }
 
+  /** Returns whether the key's {@link BatchKey#absentSince} is read, or else discards the run. */
+  boolean requireAbsentSince(BatchKey key) {
+    if (key.absentSince == 0) {
+      reads.requestAbsentSince(key);
+      recordKeyMiss();
+    }
+    return key.absentSince != 0;
+  }
+
   /**
-   * Returns the time by which the Raft groups expire keys, in milliseconds, as reported with read
+   * Returns the time of the wall clock in milliseconds, as the Raft groups report it with read
    * responses. Discards the run if no read has reported it yet.
    */
   long now() {

@@ -217,6 +217,7 @@ final class CommitPlan {
           || key.lacksValue()
           || op.hasTouch()
           || op.getPut().getTtlMillis() != 0
+          || op.getPut().getUnixTime()
           || (op.hasPut() && key.committedRevision == 0)) {
         context.speculativeReads.forget(key.name);
       } else {
@@ -287,16 +288,21 @@ final class CommitPlan {
     Command.Builder op = Command.newBuilder();
     Condition condition =
         key.needsValidation
-            ? Condition.newBuilder().setChangeRevisionIs(key.changeRevision).build()
+            ? Condition.newBuilder()
+                .setChangeRevisionIs(key.changeRevision)
+                .setAbsentSince(key.validatesAbsentSince ? key.absentSince : 0)
+                .build()
             : null;
     Item item = key.current();
-    if (version == null || (item == null && key.needsValidation && key.stored == null)) {
+    boolean staysAbsent = item == null && key.needsValidation && key.stored == null;
+    if (version == null || (staysAbsent && !key.wasCreatedAndDeleted)) {
       return condition == null
           ? null
           : op.setCheck(Check.newBuilder().setKey(key.name).setCondition(condition)).build();
     }
     if (item == null) {
-      Delete.Builder delete = Delete.newBuilder().setKey(key.name);
+      Delete.Builder delete =
+          Delete.newBuilder().setKey(key.name).setAfterCreation(key.wasCreatedAndDeleted);
       return op.setDelete(condition == null ? delete : delete.setCondition(condition)).build();
     }
     // The response to a Touch (an expiry-only update) lacks the key's new revision, which is needed
@@ -306,7 +312,7 @@ final class CommitPlan {
           Touch.newBuilder().setKey(key.name).setExpiresAtMillis(item.expiresAtMillis());
       return op.setTouch(condition == null ? touch : touch.setCondition(condition)).build();
     }
-    Put.Builder put = put(key.name, item, version, withEdits);
+    Put.Builder put = put(key.name, item, version, withEdits).setUnixTime(key.expiresInUnixTime());
     return op.setPut(condition == null ? put : put.setCondition(condition)).build();
   }
 

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.expiry.TimeAhead;
 import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.redis.command.PlainSet;
 import dev.flotilla.redis.job.ExecutionTier;
@@ -81,7 +82,44 @@ class DatabaseView implements KeyView {
     Item item = key.current();
     return item == null || version == null || version.ttlMillis() == 0
         ? item
-        : new Item(item.type(), item.value(), now() + version.ttlMillis());
+        : new Item(
+            item.type(), item.value(), toStoredTime(key, item.type(), now() + version.ttlMillis()));
+  }
+
+  /** Returns the expiry time of the key's current item on the wall clock, which commands use. */
+  private static long expiryOf(BatchKey key, Item item) {
+    return TimeAhead.toWallClock(
+        item.expiresAtMillis(), key.expiresInUnixTime() ? 0 : key.aheadMillis);
+  }
+
+  /** Converts an expiry time of the wall clock for a key that keeps its present version. */
+  private long toStoredTime(BatchKey key, KeyType type, long wallMillis) {
+    return toStoredTime(key, type, wallMillis, key.version != null && key.version.partsDropped());
+  }
+
+  /**
+   * Converts an expiry time of the wall clock to the clock of the key's group. A blind write needs
+   * no read for that, because it leaves the conversion to the group.
+   */
+  private long toStoredTime(BatchKey key, KeyType type, long wallMillis, boolean isReplaced) {
+    if (wallMillis == 0) {
+      return 0;
+    }
+    if (isReplaced && type != KeyType.HASH && (key.gotExpiryUnread || !key.isRead())) {
+      key.gotExpiryUnread = true;
+      return TimeAhead.toGroupTime(wallMillis, 0);
+    }
+    return TimeAhead.toGroupTime(wallMillis, key.isRead() ? key.aheadMillis : aheadOf(key));
+  }
+
+  private long aheadOf(BatchKey key) {
+    var _ = workspace.clockOf(key);
+    return key.aheadMillis;
+  }
+
+  @Override
+  public long aheadOf(ByteString key) {
+    return aheadOf(workspace.use(prefix.concat(key)));
   }
 
   @Override
@@ -97,7 +135,12 @@ class DatabaseView implements KeyView {
       access.recordLookup(item != null);
       access.countBytes(item == null ? 0 : item.value().size());
     }
-    return source.lacksValue() ? null : item;
+    if (item == null || source.lacksValue()) {
+      return null;
+    }
+    return source.aheadMillis == 0
+        ? item
+        : new Item(item.type(), item.value(), expiryOf(source, item));
   }
 
   /** Like {@link #get}, but does not need the value. Both count a keyspace hit or miss. */
@@ -112,7 +155,7 @@ class DatabaseView implements KeyView {
       return null;
     }
     int valueBytes = source.lacksValue() ? source.omittedValueBytes : item.value().size();
-    return new ItemSummary(item.type(), valueBytes, item.expiresAtMillis());
+    return new ItemSummary(item.type(), valueBytes, expiryOf(source, item));
   }
 
   @Override
@@ -120,7 +163,10 @@ class DatabaseView implements KeyView {
     BatchKey target = open(key, /* write= */ true);
     checkSize(countBytes(value));
     Item item =
-        isPast(expiresAtMillis) ? null : new Item(type, value, clampExpiry(expiresAtMillis));
+        isPast(expiresAtMillis)
+            ? null
+            : new Item(
+                type, value, toStoredTime(target, type, expiresAtMillis, /* isReplaced= */ true));
     workspace.writes.replace(target, item, 0);
   }
 
@@ -157,7 +203,7 @@ class DatabaseView implements KeyView {
     } else {
       workspace.writes.change(
           target,
-          new Item(old.type(), old.value(), clampExpiry(expiresAtMillis)),
+          new Item(old.type(), old.value(), toStoredTime(target, old.type(), expiresAtMillis)),
           /* valueChanged= */ false);
     }
   }
@@ -195,10 +241,6 @@ class DatabaseView implements KeyView {
 
   private boolean isPast(long expiresAtMillis) {
     return expiresAtMillis != 0 && expiresAtMillis <= now();
-  }
-
-  private static long clampExpiry(long expiresAtMillis) {
-    return Math.min(expiresAtMillis, TxnLimits.MAX_EXPIRES_AT_MILLIS);
   }
 
   private void checkSize(ByteString value) {

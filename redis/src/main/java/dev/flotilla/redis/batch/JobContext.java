@@ -8,6 +8,7 @@ import dev.flotilla.redis.command.PlainSet;
 import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobResult;
+import dev.flotilla.redis.job.WatchedVersion;
 import dev.flotilla.redis.large.LargeAttempt;
 import dev.flotilla.redis.large.ReplyPredictor;
 import dev.flotilla.redis.pubsub.MessageLog;
@@ -129,13 +130,25 @@ final class JobContext extends DatabaseView implements CommandContext {
       BatchKey key = workspace.use(entry.getKey());
       workspace.requireLoaded(key);
       // A key that the batch has overwritten need not have been read from its group.
-      if (key.version != null || (key.isRead() && key.changeRevision != entry.getValue())) {
+      if (key.version != null
+          || (key.isRead()
+              && key.changeRevision != WatchedVersion.changeRevision(entry.getValue()))) {
+        return true;
+      }
+      long absentSince = WatchedVersion.absentSince(entry.getValue());
+      if (absentSince != 0 && workspace.requireAbsentSince(key) && key.absentSince > absentSince) {
         return true;
       }
       keys.add(key);
     }
     // The reply depends on these keys, so the commit must validate them.
-    keys.forEach(workspace::recordRead);
+    for (BatchKey key : keys) {
+      workspace.recordRead(key);
+      // A large job has locked the key instead.
+      key.validatesAbsentSince |=
+          workspace.lockingReader == null
+              && WatchedVersion.absentSince(Objects.requireNonNull(watched.get(key.name))) != 0;
+    }
     return false;
   }
 
@@ -367,11 +380,25 @@ final class JobContext extends DatabaseView implements CommandContext {
   @Override
   public void watch(List<ByteString> keys) {
     Map<ByteString, Long> revisions = new LinkedHashMap<>();
+    List<ByteString> unmarked = new ArrayList<>();
     for (ByteString name : keys) {
       BatchKey key = workspace.use(RedisKeys.of(database(), name));
       workspace.requireLoaded(key);
-      revisions.put(key.name, key.changeRevision);
+      long version = key.changeRevision;
+      if (version == 0
+          && key.isRead()
+          && workspace.context.hasMarks()
+          && workspace.requireAbsentSince(key)) {
+        // If the key was created between the two reads, the oldest revision makes the EXEC fail.
+        version =
+            WatchedVersion.ofAbsentKey(key.absentSince == Long.MAX_VALUE ? 1 : key.absentSince);
+        if (!key.isMarked) {
+          unmarked.add(key.name);
+        }
+      }
+      revisions.put(key.name, version);
     }
+    result.unmarkedKeys = unmarked;
     result.watchedRevisions = revisions;
   }
 

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.cache.CachedRecord;
 import dev.flotilla.client.routing.cache.Lookup;
 import dev.flotilla.common.expiry.FieldExpiry;
+import dev.flotilla.common.expiry.TimeAhead;
 import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.kv.v1.Command;
@@ -15,6 +16,7 @@ import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.job.Job;
+import dev.flotilla.redis.job.WatchedVersion;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.Item;
@@ -143,7 +145,7 @@ final class ReadSet {
     return keys.values();
   }
 
-  /** Returns the latest time that any group has reported, or 0 if none has. */
+  /** Returns the latest time that any group has reported, on the wall clock, or 0 if none has. */
   long clockMillis() {
     return clockMillis;
   }
@@ -177,10 +179,22 @@ final class ReadSet {
     key.maxStringBytes = Integer.MAX_VALUE;
   }
 
+  /** Requests the key's {@link BatchKey#absentSince}, which no cache has. */
+  void requestAbsentSince(BatchKey key) {
+    request(key);
+    key.wantsAbsentSince = true;
+  }
+
   /** Requests the job's WATCHed keys, and the keys that its commands name in their arguments. */
   void requestDeclaredKeys(Job job, boolean maySkipReads) {
     if (job.watched != null) {
-      job.watched.keySet().forEach(key -> request(key(key)));
+      job.watched.forEach((name, version) -> {
+        if (WatchedVersion.absentSince(version) != 0) {
+          requestAbsentSince(key(name));
+        } else {
+          request(key(name));
+        }
+      });
     }
     for (Invocation command : job.commands) {
       if (command.spec().has(CommandFlag.CALLS_FUNCTION)) {
@@ -280,9 +294,12 @@ final class ReadSet {
       BatchKey key = pendingKeys.get(i);
       CachedRecord record = records.get(i);
       if (record != null && (hasAll || speculativeReads.isFromOwnCommit(key.name))) {
+        key.aheadMillis = speculativeReads.aheadMillis(key.name);
         if (!speculative) {
           speculative = true;
-          estimatedMillis = speculativeReads.estimateClockMillis(key.name);
+          estimatedMillis =
+              TimeAhead.toWallClock(
+                  speculativeReads.estimateClockMillis(key.name), key.aheadMillis);
           requests++;
         }
         key.speculative = true;
@@ -298,7 +315,9 @@ final class ReadSet {
   }
 
   private static boolean needsOnlyRecord(BatchKey key) {
-    return key.omittedValueBytes == 0 && Objects.requireNonNull(key.pendingParts).isEmpty();
+    return key.omittedValueBytes == 0
+        && !key.wantsAbsentSince
+        && Objects.requireNonNull(key.pendingParts).isEmpty();
   }
 
   private void loadFromCache(BatchKey key, CachedRecord record) {
@@ -322,10 +341,11 @@ final class ReadSet {
   void accept(List<BatchKey> lookupKeys, Lookup lookup, boolean snapshot) {
     requests++;
     firstIsSnapshot |= snapshot && requests == 1;
-    clockMillis = Math.max(clockMillis, lookup.groupMillis());
+
+    clockMillis = Math.max(clockMillis, lookup.wallMillis());
     for (int i = 0; i < lookupKeys.size(); i++) {
       BatchKey key = lookupKeys.get(i);
-      key.recordClock(lookup.groupMillis(i));
+      key.recordClock(lookup.groupMillis(i), lookup.aheadMillis(i));
       if (!key.isRead()) {
         loadFromCache(key, lookup.record(i));
       }
@@ -380,7 +400,11 @@ final class ReadSet {
           || parts == maxParts) {
         break;
       }
-      Read.Builder read = Read.newBuilder().setKey(key.name).setAnyType(true);
+      Read.Builder read =
+          Read.newBuilder()
+              .setKey(key.name)
+              .setAnyType(true)
+              .setWithAbsentSince(key.wantsAbsentSince);
       if (key.isRead()) {
         read.setOmitValue(key.omittedValueBytes == 0 || key.omittedValueBytes > key.maxStringBytes);
       } else if (key.maxStringBytes != Integer.MAX_VALUE) {
@@ -430,8 +454,13 @@ final class ReadSet {
 
   private void accept(BatchKey key, CommandResult result) {
     boolean present = result.getStatus() == Status.STATUS_OK;
-    clockMillis = Math.max(clockMillis, result.getClockMillis());
-    key.recordClock(result.getClockMillis());
+    clockMillis = Math.max(clockMillis, result.getClockMillis() - result.getAheadMillis());
+    key.recordClock(result.getClockMillis(), result.getAheadMillis());
+    if (key.wantsAbsentSince) {
+      key.wantsAbsentSince = false;
+      key.absentSince = present ? Long.MAX_VALUE : result.getAbsentSince();
+      key.isMarked = result.getMarked();
+    }
     if (!key.isRead()) {
       key.requestNumber = requests;
       key.changeRevision = revisionOf(result);

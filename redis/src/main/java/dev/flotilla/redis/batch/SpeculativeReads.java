@@ -66,6 +66,10 @@ public final class SpeculativeReads {
     return cache.latestMillis(key);
   }
 
+  long aheadMillis(ByteString key) {
+    return cache.aheadMillis(key);
+  }
+
   /** Caches the state in which a commit has left the key, and whether it may have parts. */
   void remember(BatchKey key, long changeRevision) {
     Item item = key.current();

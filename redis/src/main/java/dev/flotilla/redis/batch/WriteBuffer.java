@@ -82,8 +82,12 @@ final class WriteBuffer {
   /** The memory budget of a large job, or null for an ordinary batch. */
   private final @Nullable JobMemory memory;
 
-  WriteBuffer(@Nullable JobMemory memory) {
+  /** Whether keys may have marks, which a key that is created and deleted must then remove. */
+  private final boolean hasMarks;
+
+  WriteBuffer(@Nullable JobMemory memory, boolean hasMarks) {
     this.memory = memory;
+    this.hasMarks = hasMarks;
   }
 
   long bytes() {
@@ -245,6 +249,8 @@ final class WriteBuffer {
   private void set(BatchKey key, BatchKey.Version version) {
     BatchKey.Version old = key.version;
     undos.add(new KeyUndo(key, old));
+    key.wasCreatedAndDeleted |=
+        hasMarks && version.item() == null && old != null && old.item() != null;
     key.version = version;
     deletions += version.item() == null ? 1 : 0;
     grow(sizeOf(version) - sizeOf(old));

@@ -27,6 +27,11 @@ public enum TimeScale {
    * take a request.
    */
   public long origin(LongSupplier nowMillis) {
-    return relative ? nowMillis.getAsLong() : 0;
+    return origin(nowMillis, () -> 0);
+  }
+
+  /** Like {@link #origin(LongSupplier)}, on a clock that is ahead of the wall clock. */
+  public long origin(LongSupplier nowMillis, LongSupplier aheadMillis) {
+    return (relative ? nowMillis : aheadMillis).getAsLong();
   }
 }

@@ -3,6 +3,7 @@ package dev.flotilla.redis.dump;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.expiry.TimeAhead;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.redis.dump.ElementTransfer.Step;
 import dev.flotilla.redis.tree.CollectionHeader;
@@ -30,6 +31,10 @@ public final class CollectionReader {
   private final Item initialItem;
 
   private final long revision;
+
+  /** How far the time of the key's group is ahead of the wall clock, on which callers get times. */
+  private final long aheadMillis;
+
   private final RemoteKey view;
   private final List<Element> buffered = new ArrayList<>();
   private final @Nullable CollectionHeader header;
@@ -41,7 +46,12 @@ public final class CollectionReader {
   private boolean replaced;
 
   private CollectionReader(
-      Function<KvRequest, KvAnswer> cluster, ByteString key, Item initialItem, long revision) {
+      Function<KvRequest, KvAnswer> cluster,
+      ByteString key,
+      Item initialItem,
+      long revision,
+      long aheadMillis) {
+    this.aheadMillis = aheadMillis;
     this.key = key;
     this.initialItem = initialItem;
     this.revision = revision;
@@ -107,7 +117,9 @@ public final class CollectionReader {
       Function<KvRequest, KvAnswer> cluster, ByteString key, KvAnswer answer) {
     CommandResult result = RemoteKey.resultOf(answer);
     return Optional.ofNullable(RemoteKey.itemOf(result))
-        .map(item -> new CollectionReader(cluster, key, item, result.getRevision()));
+        .map(item ->
+            new CollectionReader(
+                cluster, key, item, result.getRevision(), result.getAheadMillis()));
   }
 
   public KeyType type() {
@@ -120,7 +132,7 @@ public final class CollectionReader {
 
   /** Returns the key's expiry time, or 0 if the key does not expire. */
   public long expiresAtMillis() {
-    return initialItem.expiresAtMillis();
+    return TimeAhead.toWallClock(initialItem.expiresAtMillis(), aheadMillis);
   }
 
   /** Returns the collection's metadata, or null if the type has none. */
@@ -157,7 +169,7 @@ public final class CollectionReader {
       shifted |= started && view.rootChanges() > changesBefore && isOrderedByPosition();
       replaced |= view.rootChanges() > changesBefore && !view.run(this::isSameCollection);
       started = true;
-      buffered.addAll(step.elements());
+      buffered.addAll(Element.withFieldsPostponed(step.elements(), -aheadMillis));
       nextStep = step.next();
     }
     List<Element> chunk = buffered.subList(0, Element.firstChunkSize(buffered));

@@ -77,7 +77,8 @@ public final class CollectionWriter {
         ? step
         : step.setValue(root.getValue())
             .clearTtlMillis()
-            .setExpiresAtMillis(root.getExpiresAtMillis());
+            .setExpiresAtMillis(root.getExpiresAtMillis())
+            .setUnixTime(root.getUnixTime());
   }
 
   private static final class Batches {

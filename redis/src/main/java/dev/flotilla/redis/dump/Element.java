@@ -129,4 +129,19 @@ public sealed interface Element {
       return (long) group.size() + consumer.size();
     }
   }
+
+  /** Moves the deadlines of hash fields to a clock that is ahead, or behind if it is negative. */
+  static List<Element> withFieldsPostponed(List<? extends Element> elements, long millis) {
+    if (millis == 0) {
+      return List.copyOf(elements);
+    }
+    return elements.stream()
+        .<Element>map(element ->
+            element instanceof Field field && field.expiresAtMillis() != 0
+                ? field.withExpiry(
+                    Math.clamp(
+                        field.expiresAtMillis() + millis, 1, HashField.MAX_EXPIRES_AT_MILLIS))
+                : element)
+        .toList();
+  }
 }

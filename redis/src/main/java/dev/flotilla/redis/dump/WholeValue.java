@@ -38,6 +38,11 @@ public record WholeValue(KeyType type, List<Element> elements, @Nullable Collect
     return new WholeValue(item.type().forClients(), elements, transfer.header());
   }
 
+  /** Returns this value with the deadlines of its hash fields on a clock that is so far ahead. */
+  public WholeValue withFieldsPostponed(long millis) {
+    return new WholeValue(type, Element.withFieldsPostponed(elements, millis), header);
+  }
+
   /**
    * Creates the key with this value and no expiry. The key must not exist.
    *

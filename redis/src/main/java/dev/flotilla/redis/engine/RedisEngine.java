@@ -15,6 +15,7 @@ import dev.flotilla.redis.lane.DirectSets;
 import dev.flotilla.redis.lane.FieldReclaimer;
 import dev.flotilla.redis.lane.LaneScheduler;
 import dev.flotilla.redis.lane.LargeMessages;
+import dev.flotilla.redis.lane.WatchMarks;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.pubsub.NotificationSetting;
@@ -164,6 +165,7 @@ public final class RedisEngine {
         link,
         new ReadPath(cache, batchContext, events, newRandom()),
         new DirectSets(batchContext, lanes, link),
+        new WatchMarks(batchContext.router, loop),
         lanes,
         listing,
         blockedClients,

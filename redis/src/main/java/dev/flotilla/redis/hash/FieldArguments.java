@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +24,7 @@ final class FieldArguments {
   /** The field names. In HSETEX, each name is followed by its value. */
   List<ByteString> fields = List.of();
 
-  /** The new expiry time in Unix milliseconds, which may be in the past. */
+  /** The new expiry time on the clock of the key's group, which may be in the past. */
   OptionalLong deadline = OptionalLong.empty();
 
   /** Whether the PERSIST option of HGETEX or the KEEPTTL option of HSETEX was given. */
@@ -38,12 +38,14 @@ final class FieldArguments {
 
   private final String command;
   private final Options options;
-  private final LongSupplier nowMillis;
 
-  FieldArguments(List<ByteString> arguments, LongSupplier nowMillis) {
+  /** Gives the time on the clock of the key's group that a value of 0 stands for. */
+  private final ToLongFunction<TimeScale> origins;
+
+  FieldArguments(List<ByteString> arguments, ToLongFunction<TimeScale> origins) {
     this.command = arguments.getFirst().toStringUtf8().toLowerCase(Locale.ROOT);
     this.options = new Options(arguments, 2);
-    this.nowMillis = nowMillis;
+    this.origins = origins;
   }
 
   /** Parses and returns the fields of a command that takes no options. */
@@ -152,7 +154,7 @@ final class FieldArguments {
     require(options.hasNext(), "ERR missing expire time");
     long amount = options.integer();
     require(amount >= 0, "ERR invalid expire time, must be >= 0");
-    long origin = scale.origin(nowMillis);
+    long origin = origins.applyAsLong(scale);
     if (amount > (HashField.MAX_EXPIRES_AT_MILLIS - origin) / scale.unitMillis) {
       throw Errors.invalidExpireTime(command);
     }

@@ -100,7 +100,9 @@ public final class FieldExpiryCommands {
         replies.add(field == null ? FieldWrites.NO_FIELD : FieldWrites.NO_DEADLINE);
       } else {
         long millis =
-            field.expiresAtMillis() - scale.origin(() -> LazyFieldExpiry.now(context, key, hash));
+            field.expiresAtMillis()
+                - scale.origin(
+                    () -> LazyFieldExpiry.now(context, key, hash), () -> context.aheadOf(key));
         replies.add(Reply.integer(Math.ceilDiv(millis, scale.unitMillis)));
       }
     }

@@ -48,8 +48,12 @@ final class FieldWrites {
     return LazyFieldExpiry.now(context, key, hash);
   }
 
+  private long origin(TimeScale scale) {
+    return scale.origin(this::now, () -> context.aheadOf(key));
+  }
+
   Reply hexpire(TimeScale scale) {
-    FieldArguments parsed = new FieldArguments(arguments, this::now).parseHexpire(scale);
+    FieldArguments parsed = new FieldArguments(arguments, this::origin).parseHexpire(scale);
     long deadline = parsed.deadline.orElseThrow();
     return applyToFields(
         parsed.fields,
@@ -69,7 +73,7 @@ final class FieldWrites {
   }
 
   Reply hgetex() {
-    FieldArguments parsed = new FieldArguments(arguments, this::now).parseHgetex();
+    FieldArguments parsed = new FieldArguments(arguments, this::origin).parseHgetex();
     return getAndApply(
         parsed.fields,
         field -> {
@@ -87,12 +91,12 @@ final class FieldWrites {
    * reports an invalid argument before a wrong key type.
    */
   static Reply hsetex(CommandContext context, List<ByteString> arguments) {
-    new FieldArguments(arguments, () -> 0).parseHsetex();
+    new FieldArguments(arguments, _ -> 0).parseHsetex();
     return new FieldWrites(context, arguments).setFields();
   }
 
   private Reply setFields() {
-    FieldArguments parsed = new FieldArguments(arguments, this::now).parseHsetex();
+    FieldArguments parsed = new FieldArguments(arguments, this::origin).parseHsetex();
     boolean conditionFailed =
         parsed.conditions.contains(hash.exists() ? ExpiryCondition.NX : ExpiryCondition.XX);
     for (int i = 0; parsed.fieldsMustExist != null && i < parsed.fields.size(); i += 2) {

@@ -38,7 +38,7 @@ public final class Job {
   public final List<Invocation> commands;
   public final int database;
 
-  /** The revision at WATCH time of each key that a MULTI watches, or null for a single command. */
+  /** The {@link WatchedVersion} of each key that a MULTI watches, or null for a single command. */
   public final @Nullable Map<ByteString, Long> watched;
 
   /**

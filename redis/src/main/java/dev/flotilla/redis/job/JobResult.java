@@ -41,6 +41,10 @@ public final class JobResult {
 
   public boolean needsRegularRun;
   public Map<ByteString, Long> watchedRevisions = Map.of();
+
+  /** The absent keys of a WATCH that have no fresh mark. */
+  public List<ByteString> unmarkedKeys = List.of();
+
   public Map<ByteString, Long> keysRead = Map.of();
   public Map<ByteString, Long> keysChanged = Map.of();
   public Map<ByteString, Long> scriptReads = Map.of();
@@ -79,7 +83,7 @@ public final class JobResult {
     return database;
   }
 
-  /** Returns the change revisions that a WATCH has read. */
+  /** Returns the {@link WatchedVersion} of each key of a WATCH. */
   public Map<ByteString, Long> watchedRevisions() {
     return watchedRevisions;
   }

@@ -12,6 +12,7 @@ import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.dump.WholeValue;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeCopy;
@@ -29,6 +30,9 @@ import java.util.List;
 public final class GenericCommands {
   private static final Reply NONE = Reply.status("none");
   private static final String SAME_KEY = "ERR source and destination objects are the same";
+
+  /** Groups that are ahead by the same time report it a little differently. */
+  private static final long MAX_CLOCK_SKEW_MILLIS = 1_000;
 
   private GenericCommands() {}
 
@@ -175,10 +179,20 @@ public final class GenericCommands {
     }
     if (item.type() == KeyType.STRING) {
       target.put(to, KeyType.STRING, item.value(), item.expiresAtMillis());
+      return true;
+    }
+    long clockDifference =
+        item.fieldExpiry() == null ? 0 : target.aheadOf(to) - source.aheadOf(from);
+    if (Math.abs(clockDifference) >= MAX_CLOCK_SKEW_MILLIS) {
+      // The pages have the fields' deadlines on the clock of the source's group.
+      WholeValue value = WholeValue.read(source, from, item).withFieldsPostponed(clockDifference);
+      target.delete(to);
+      value.write(target, to);
     } else if (!TreeCopy.copy(source, from, target, to)) {
       // Some of the source's B+tree pages are not loaded. The command runs again once they are.
       throw NotReadYet.INSTANCE;
-    } else if (item.expiresAtMillis() != 0) {
+    }
+    if (item.expiresAtMillis() != 0) {
       target.expire(to, item.expiresAtMillis());
     }
     return true;

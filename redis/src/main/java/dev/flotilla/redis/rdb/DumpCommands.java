@@ -72,7 +72,9 @@ public final class DumpCommands {
       return Reply.NULL;
     }
     context.chargeWork(item.type() == KeyType.STRING ? 0 : StoredCollection.storedBytes(item));
-    WholeValue whole = WholeValue.read(context, key, item);
+    WholeValue whole =
+        WholeValue.read(context, key, item)
+            .withFieldsPostponed(item.fieldExpiry() == null ? 0 : -context.aheadOf(key));
     if (context.isDiscarded() && item.type() != KeyType.STRING) {
       throw NotReadYet.INSTANCE;
     }
@@ -129,7 +131,7 @@ public final class DumpCommands {
     try {
       WholeValue value = read(context, key, arguments.get(3));
       context.delete(key);
-      value.write(context, key);
+      value.withFieldsPostponed(context.aheadOf(key)).write(context, key);
     } catch (RdbException | DumpException e) {
       throw new CommandError("ERR Bad data format: " + e.getMessage());
     }
@@ -147,7 +149,8 @@ public final class DumpCommands {
     // largeBody() is the same body with a much higher limit on decompressed bytes.
     RdbInput in = context.limits().isLarge() ? payload.largeBody() : payload.body();
     RdbValueReader reader =
-        new RdbValueReader(in, payload.version(), limits(context), context.clockOf(key));
+        new RdbValueReader(
+            in, payload.version(), limits(context), context.clockOf(key) - context.aheadOf(key));
     boolean[] isCopied = {false};
     in.beforeLargeAllocation(count -> {
       isCopied[0] = true;

@@ -270,13 +270,19 @@ final class CommandDispatcher {
   private void watch(PendingCommand command, Invocation call) {
     multi.checkWatch(call);
     Consumer<JobResult> onResult =
-        result -> {
-          multi.watch(result.watchedRevisions());
-          if (result.reply() instanceof Reply.Failure) {
-            multi.recordFailure(call.spec());
-          }
-          complete(command, result, result.reply(), /* sentAlone= */ false);
-        };
+        result ->
+            context
+                .watchMarks()
+                .mark(
+                    result.unmarkedKeys,
+                    result.watchedRevisions(),
+                    () -> {
+                      multi.watch(result.watchedRevisions());
+                      if (result.reply() instanceof Reply.Failure) {
+                        multi.recordFailure(call.spec());
+                      }
+                      complete(command, result, result.reply(), /* sentAlone= */ false);
+                    });
     send(command, job(call, onResult));
   }
 

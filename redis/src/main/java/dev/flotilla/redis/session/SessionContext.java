@@ -3,6 +3,7 @@ package dev.flotilla.redis.session;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.lane.DirectSets;
 import dev.flotilla.redis.lane.LaneScheduler;
+import dev.flotilla.redis.lane.WatchMarks;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.read.ReadPath;
@@ -28,6 +29,7 @@ import java.util.function.Supplier;
  * @param reads serves read-only commands from this event loop's cache
  * @param directSets sends SET commands that have no option but EX or PX to their groups' leaders,
  *     bypassing the lanes
+ * @param watchMarks marks the absent keys that a connection watches
  * @param lanes queues commands and runs them in batches
  * @param listing lists and deletes the keys of whole databases
  * @param waiters the wait queues of blocked commands
@@ -45,6 +47,7 @@ public record SessionContext(
     LoopLink link,
     ReadPath reads,
     DirectSets directSets,
+    WatchMarks watchMarks,
     LaneScheduler lanes,
     DatabaseListing listing,
     Waiters waiters,
@@ -71,6 +74,7 @@ public record SessionContext(
         link,
         reads,
         directSets,
+        watchMarks,
         lanes,
         listing,
         waiters,

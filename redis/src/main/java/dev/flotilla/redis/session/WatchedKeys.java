@@ -26,11 +26,11 @@ final class WatchedKeys {
         : null;
   }
 
-  void add(ByteString key, long changeRevision) {
+  void add(ByteString key, long version) {
     if (revisions.isEmpty()) {
       revisions = new LinkedHashMap<>();
     }
-    if (revisions.putIfAbsent(key, changeRevision) == null) {
+    if (revisions.putIfAbsent(key, version) == null) {
       nameBytes += key.size();
     }
   }
@@ -52,7 +52,7 @@ final class WatchedKeys {
     return failed;
   }
 
-  /** Returns the revision of each key's last change, as of the time it was first watched. */
+  /** Returns each key's {@code WatchedVersion}, as of the time it was first watched. */
   Map<ByteString, Long> revisions() {
     return revisions;
   }

@@ -62,7 +62,8 @@ public interface CommandContext extends KeyView {
 
   /**
    * Returns the current time of the key's own Raft group, which determines when the key's hash
-   * fields expire. {@link #now} may come from another group's clock.
+   * fields expire. That time is {@link #aheadOf ahead of} the wall clock after a jump of the nodes'
+   * clocks.
    */
   long clockOf(ByteString key);
 

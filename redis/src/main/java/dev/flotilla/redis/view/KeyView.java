@@ -117,6 +117,14 @@ public interface KeyView {
    */
   long now();
 
+  /**
+   * Returns how far the time of the key's group is ahead of {@link #now}, as after a jump of the
+   * nodes' clocks. The view translates a key's expiry, but not the deadlines of a hash's fields.
+   */
+  default long aheadOf(ByteString key) {
+    return 0;
+  }
+
   default JobLimits limits() {
     return JobLimits.ORDINARY;
   }

@@ -29,12 +29,6 @@ public final class TxnScenarios {
         .filter(feature -> feature.mix != null)
         // The product does not pass the following mixes yet.
         .filter(feature -> feature != Scenario.Feature.REDIS_WAITERS)
-        //
-        .filter(feature -> feature != Scenario.Feature.REDIS_WATCHES)
-        //
-        .filter(feature -> feature != Scenario.Feature.REDIS_EXPIRY)
-        //
-        .filter(feature -> feature != Scenario.Feature.REDIS_DEADLINES)
         .toList();
   }
 

@@ -54,6 +54,7 @@ final class GroupCache {
   private long minFillNumber;
 
   private long groupMillis;
+  private long aheadMillis;
   private boolean hasReservations;
 
   /** The time at which the newest of the answered roll calls was sent. */
@@ -77,6 +78,11 @@ final class GroupCache {
   /** Returns the group's time, against which keys expire, as the leader last reported it. */
   long groupMillis() {
     return groupMillis;
+  }
+
+  /** Returns how far {@link #groupMillis} is ahead of the wall clock. */
+  long aheadMillis() {
+    return aheadMillis;
   }
 
   /** Returns an upper estimate of the leader's current clock. */
@@ -144,6 +150,7 @@ final class GroupCache {
     if (!continues || sentNanos - lastSentNanos >= 0) {
       leadership = reply.getLeadership();
       term = reply.getTerm();
+      aheadMillis = reply.getAheadMillis();
       lastSentNanos = sentNanos;
       hasReservations = page.getHasClaims();
     }

@@ -418,7 +418,8 @@ final class GroupRollCaller {
    * needs the ordinary path. {@code groupMillis} is the leader's clock, by which keys expire.
    */
   private boolean copyRecords(Lookup lookup, RollCallRound round) {
-    lookup.groupMillis = Math.max(lookup.groupMillis, groupCache.groupMillis());
+    lookup.wallMillis =
+        Math.max(lookup.wallMillis, groupCache.groupMillis() - groupCache.aheadMillis());
     for (int i = 0; i < lookup.groups.length; i++) {
       if (lookup.groups[i] != this || !lookup.needsRecord(i)) {
         continue;

@@ -49,7 +49,7 @@ public abstract class Lookup {
   int fetchedKeys;
 
   int valueBytes;
-  long groupMillis;
+  long wallMillis;
 
   /** Unless {@code atomic} is set, each group may be read at a different instant. */
   protected Lookup(List<ByteString> keys, boolean atomic) {
@@ -76,14 +76,19 @@ public abstract class Lookup {
     return records[index];
   }
 
-  /** Returns the latest clock value among the keys' groups. */
-  public final long groupMillis() {
-    return groupMillis;
+  /** Returns the latest time among the keys' groups, on the wall clock. */
+  public final long wallMillis() {
+    return wallMillis;
   }
 
   /** Returns the last reported clock of one key's group. Call on the event loop. */
   public final long groupMillis(int index) {
     return groups[index].groupCache.groupMillis();
+  }
+
+  /** Returns how far that clock is ahead of the wall clock. Call on the event loop. */
+  public final long aheadMillis(int index) {
+    return groups[index].groupCache.aheadMillis();
   }
 
   public final int group(int index) {

@@ -173,7 +173,7 @@ public final class RollCalls {
       }
       CachedRecord record = cache.read(address, lookup.hashes[i], key);
       long groupMillis = group.groupCache.latestMillis(now);
-      millis = Math.max(millis, groupMillis);
+      millis = Math.max(millis, groupMillis - group.groupCache.aheadMillis());
       valueBytes += record.value().size();
       if (record.isExpired(groupMillis) || valueBytes > Lookup.MAX_VALUE_BYTES) {
         return false;
@@ -182,7 +182,7 @@ public final class RollCalls {
       // Report the hit to the leader, which may evict the least recently used keys for a quota.
       group.servedKeys.add(lookup.hashes[i]);
     }
-    lookup.groupMillis = millis;
+    lookup.wallMillis = millis;
     events.onStaleRead(lookup.groups.length);
     countServed(lookup);
     return true;
@@ -350,6 +350,11 @@ public final class RollCalls {
   public long latestMillis(ByteString key) {
     GroupCache view = ownerOf(key, layout()).groupCache;
     return view.leadership() == null ? 0 : view.latestMillis(now());
+  }
+
+  /** Returns how far the key's group last reported its clock to be ahead of the wall clock. */
+  public long aheadMillis(ByteString key) {
+    return ownerOf(key, layout()).groupCache.aheadMillis();
   }
 
   /** Returns whether the key's group recently had no reservations for a write to yield to. */

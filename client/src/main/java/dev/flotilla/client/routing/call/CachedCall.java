@@ -7,6 +7,7 @@ import dev.flotilla.client.routing.cache.CachedRecord;
 import dev.flotilla.client.routing.cache.Lookup;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.expiry.TimeAhead;
 import dev.flotilla.proto.kv.v1.ValueType;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -100,8 +101,8 @@ final class CachedCall extends Lookup {
         record.revision(),
         Integer.compareUnsigned(value.size(), read.maxValueBytes()) <= 0 ? value : ByteString.EMPTY,
         value.size(),
-        record.expiresAtMillis(),
-        groupMillis(),
+        TimeAhead.toWallClock(record.expiresAtMillis(), aheadMillis(0)),
+        wallMillis(),
         record.changeRevision());
   }
 

@@ -80,7 +80,7 @@ public sealed interface KvAnswer extends GroupAnswer {
    *
    * @param value empty when it exceeds the request's {@code maxValueBytes}
    * @param valueBytes size of the stored value
-   * @param expiresAtMillis the expiry time on the group's clock, or 0 if the key never expires
+   * @param expiresAtMillis the expiry time on the wall clock, or 0 if the key never expires
    * @param changeRevision the revision of the last change to the value or the expiry
    */
   record Found(
@@ -214,12 +214,13 @@ public sealed interface KvAnswer extends GroupAnswer {
    * A key listed by a scan.
    *
    * @param sizeBytes the size of the value
-   * @param expiresAtMillis the expiry time on the group's clock, or 0 if the key never expires
+   * @param expiresAtMillis the expiry time on the wall clock, or 0 if the key never expires
    * @param value the value, or null if it was not requested, is too large for a scan, or is not a
    *     string
    * @param collectionBytes the size of a Redis collection, including its name and its separately
    *     stored B+tree pages; 0 for a string
-   * @param clockMillis the group's clock, or 0 if the key has come through a balancer
+   * @param clockMillis the time of the read on the wall clock, or 0 if the key has come through a
+   *     balancer
    */
   record Key(
       ByteString name,

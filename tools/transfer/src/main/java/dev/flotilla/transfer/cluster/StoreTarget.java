@@ -80,6 +80,7 @@ public final class StoreTarget implements KeyTarget {
       put.setCondition(Conditions.ABSENT);
     }
     put.setExpiresAtMillis(Math.min(key.expiresAtMillis(), TxnLimits.MAX_EXPIRES_AT_MILLIS));
+    put.setUnixTime(key.expiresAtMillis() != 0 || key.type() == KeyType.HASH);
     // Only the Redis port can read a large value, so other keys keep the limit of one record.
     ValueSizes sizes =
         key.name().startsWith(RedisKeys.ROOT) ? ValueSizes.STANDARD : ValueSizes.INLINE;

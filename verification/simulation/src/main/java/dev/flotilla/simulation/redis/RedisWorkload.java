@@ -296,12 +296,8 @@ public final class RedisWorkload {
   }
 
   /**
-   * Sends GET, WATCH and GET for a key, and then writes in a MULTI. If the EXEC succeeds, the key
-   * must still have had the value of the second GET.
-   *
-   * <p>There is one exception: the key is absent at the WATCH, is created before the second GET,
-   * and is deleted before the EXEC. The EXEC finds the key absent as at the WATCH, and succeeds. No
-   * value is written twice, so this sequence is possible only if the two GETs differ.
+   * Sends WATCH and GET for a key, and then writes in a MULTI. If the EXEC succeeds, the key must
+   * still have had that value.
    */
   private void watchAndWrite(SimulatedRedisPort.Connection connection, RedisKeySet keySet) {
     String watched = generator.pick(keySet.strings);
@@ -309,21 +305,20 @@ public final class RedisWorkload {
         RedisStepGenerator.multi(List.of(generator.set(generator.pick(keySet.strings))));
     exchange(
         connection,
-        List.of("GET " + watched, "WATCH " + watched, "GET " + watched),
+        List.of("WATCH " + watched, "GET " + watched),
         read -> {
-          if (read.size() < 3
+          if (read.size() < 2
               || read.stream().anyMatch(it -> it.startsWith("-"))
               || keySet.history.isFull()) {
             return;
           }
-          boolean hadValueBeforeWatch = read.getFirst().equals(read.getLast());
+
           RedisStep exec =
               new RedisStep(
                   RedisStep.Kind.WRITE,
                   write.lines(),
                   model ->
                       read.getLast().equals(String.valueOf(model.get(watched)))
-                              || (!hadValueBeforeWatch && model.get(watched) == null)
                           ? write.effect().apply(model)
                           : "the watched key " + watched + " is no longer " + read.getLast());
           send(connection, keySet, List.of(exec));

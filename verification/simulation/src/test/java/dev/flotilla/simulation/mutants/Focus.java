@@ -366,6 +366,17 @@ enum Focus {
   MIXED_PIPELINES(
       new Script(
           seed -> ContendedRuns.ofMix(Scenario.Feature.REDIS_PIPELINES, ContendedRuns.busy(seed)))),
+
+  /** Absent keys are watched while others create and delete them. */
+  WATCHED_ABSENT_KEYS(
+      new Script(
+          seed -> ContendedRuns.ofMix(Scenario.Feature.REDIS_WATCHES, ContendedRuns.busy(seed)))),
+
+  /** Keys get deadlines after the clocks were ahead. */
+  DEADLINES_AFTER_A_JUMP(
+      new Script(seed ->
+          ContendedRuns.ofMix(Scenario.Feature.REDIS_DEADLINES, ContendedRuns.wrongClock(seed)))),
+
   /** Many Redis clients with disjoint keys share transactions, and a node restarts. */
   SHARED_COMMITS(new Script(ContendedRuns::sharedCommits)),
 

@@ -29,6 +29,7 @@ final class Mutants {
             KeyCountMutants.all(),
             FlushMutants.all(),
             RangeMutants.all(),
+            MarkMutants.all(),
             CacheMutants.all(),
             SiteMutants.all(),
             IntentMutants.all(),

@@ -63,6 +63,12 @@ final class ReadMutants {
                 "ClientRequests",
                 "batch.time().expiringBy(proposals.oldestStampMillis())",
                 "batch.time()"),
+        Mutant.of(
+                "deadline-ignores-time-ahead",
+                "H57",
+                "a deadline is not translated for a group whose time is ahead")
+            .in(Focus.DEADLINES_AFTER_A_JUMP)
+            .edit("LeaderClock", "level >= Levels.V0_8 ? publishedAheadMillis : 0", "0"),
         Mutant.of("time-by-the-wall-clock", "H5", "timeouts and leases follow the wall clock")
             .in(Focus.LEASES)
             .edit(

@@ -48,7 +48,10 @@ final class RedisMutants {
                 "fromEngine.execute(() -> callback.accept(value))",
                 "callback.accept(value)"),
         of("redis-watch-ignored", Focus.BUSY_REDIS, "EXEC misses a change since its WATCH")
-            .edit("JobContext", "key.changeRevision != entry.getValue()", "false"),
+            .edit(
+                "JobContext",
+                "key.changeRevision != WatchedVersion.changeRevision(entry.getValue())",
+                "false"),
         of("redis-count-of-one-balancer", Focus.SUBSCRIBED_REDIS, "PUBLISH counts one balancer")
             .edit(
                 "Broker", "hasStoredCounts() ? new StoredChannels(", "false ? new StoredChannels("),

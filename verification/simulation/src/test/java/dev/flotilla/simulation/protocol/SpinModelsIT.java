@@ -22,7 +22,7 @@ class SpinModelsIT {
   private static final Pattern RULE = Pattern.compile("(?m)^  ([A-Z]+(_[A-Z]+){2,}),$");
 
   static List<String> models() {
-    return List.of("flush.pml", "range.pml", "cache.pml");
+    return List.of("flush.pml", "range.pml", "cache.pml", "marks.pml");
   }
 
   private static String source(String model) throws IOException {
