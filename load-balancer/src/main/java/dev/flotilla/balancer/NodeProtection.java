@@ -27,6 +27,7 @@ final class NodeProtection implements AutoCloseable {
   private final BalancerOptions options;
   private final Network network;
   private final PeriodicTask task;
+  private final PeriodicTask refreshTask;
 
   /** The users that the cluster stores, or null if they come from a file. */
   private final @Nullable ClusterAccess stored;
@@ -43,6 +44,7 @@ final class NodeProtection implements AutoCloseable {
     this.options = options;
     this.network = network;
     this.task = environment.task("cluster-secret");
+    this.refreshTask = environment.task("access-rules");
     MetaStore meta = MetaStore.of(options.cluster().groups(), router, environment).orElse(null);
     AccessSource file = options.access();
     ClusterSecret secret = network.secret();
@@ -57,6 +59,10 @@ final class NodeProtection implements AutoCloseable {
                 /* fromFile= */ file != null);
     if (guard != null) {
       task.repeat(INTERVAL, guard::reconcile);
+    }
+    if (stored instanceof ClusterAccess access) {
+      refreshTask.repeat(
+          Duration.ofSeconds(1), () -> access.refresh(environment.ticker().nanoTime()));
     }
   }
 
@@ -99,6 +105,7 @@ final class NodeProtection implements AutoCloseable {
   @Override
   public void close() {
     task.close();
+    refreshTask.close();
     if (stored != null) {
       stored.close();
     }

@@ -321,7 +321,8 @@ public final class AccessCommand implements Callable<Integer> {
 
   private static JsonNode send(ClientOptions options, Map<String, @Nullable Object> fields) {
     fields.values().removeIf(Objects::isNull); // Omits the options that were not given.
-    HttpApi.Response reply = options.client().post(PATH, fields);
+    boolean grantsAll = "".equals(fields.get("read")) || "".equals(fields.get("write"));
+    HttpApi.Response reply = options.client().post(grantsAll ? PATH + "?all=true" : PATH, fields);
     if (reply.status() != 200) {
       throw new CommandFailure(
           reply.status() == 404 ? ExitCode.NOT_FOUND : ExitCode.FAILED,

@@ -53,6 +53,7 @@ final class UnclearArgumentsTest {
     try (FakeBalancer balancer = new FakeBalancer()) {
       run(new CommandRun(), "access grant all --read-all --write a/ -c $URL", balancer);
 
+      assertThat(balancer.requests).contains("POST /api/access?all=true");
       assertThat(balancer.lastBody).contains("\"read\":\"\"", "\"write\":\"a/\"");
     }
   }

@@ -7,20 +7,29 @@ import dev.flotilla.client.meta.MetaStore;
 import dev.flotilla.client.meta.MetaTransaction;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.access.v1.AccessTable;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the users and roles under one key in the metadata group, and updates them with optimistic
  * concurrency control. Every balancer watches the key, so a change quickly applies everywhere. The
- * last known rules apply while the metadata group is unavailable.
+ * last known rules apply for a while when the metadata group is unavailable. After that nobody is
+ * admitted, because a balancer that is cut off would never learn of a revocation.
  */
 public final class ClusterAccess implements AccessSource, AutoCloseable {
   private static final String KEY = StateKeys.ACCESS;
 
   private static final int MAX_ATTEMPTS = 16;
+
+  private static final long CONFIRM_EVERY_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** Long enough for an election, and for a restart of most of the metadata group's nodes. */
+  private static final long TRUST_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   private final MetaStore meta;
 
@@ -33,6 +42,12 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
   private final AtomicBoolean confirming = new AtomicBoolean();
   private volatile boolean closed;
 
+  // Guarded by this.
+  private @Nullable Long confirmedNanos;
+  private boolean isRefreshing;
+
+  private volatile boolean isOutdated;
+
   public ClusterAccess(MetaStore meta) {
     this.meta = meta;
     this.follower = meta.follow(KEY, this::updateRules);
@@ -40,7 +55,37 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
 
   @Override
   public AccessRules current() {
-    return rules;
+    AccessRules known = rules;
+    // A cluster without access control has nothing to revoke, and outlives any outage of the group.
+    return isOutdated && !known.isAuthDisabled() ? AccessRules.NOT_LOADED : known;
+  }
+
+  /**
+   * Confirms the rules with a linearizable read, and withholds them if none has succeeded for too
+   * long. The watch proves nothing, because any replica serves it. Call this about once a second.
+   */
+  public void refresh(long nowNanos) {
+    synchronized (this) {
+      confirmedNanos = Objects.requireNonNullElse(confirmedNanos, nowNanos);
+      long ageNanos = nowNanos - confirmedNanos;
+      isOutdated = ageNanos >= TRUST_NANOS;
+      if (isRefreshing || ageNanos < CONFIRM_EVERY_NANOS) {
+        return;
+      }
+      isRefreshing = true;
+    }
+    var _ =
+        meta.get(KEY)
+            .thenAccept(this::updateRules)
+            .whenComplete((_, failure) -> onRefreshed(nowNanos, failure == null));
+  }
+
+  private synchronized void onRefreshed(long sentNanos, boolean isConfirmed) {
+    isRefreshing = false;
+    if (isConfirmed) {
+      confirmedNanos = sentNanos;
+      isOutdated = false;
+    }
   }
 
   private void updateRules(MetaCopy copy) {

@@ -15,6 +15,7 @@ import dev.flotilla.balancer.access.Tokens;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
+import dev.flotilla.balancer.http.QueryString;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.request.KvService;
@@ -75,6 +76,14 @@ public final class AccessController {
     if (action.equals("test")) {
       return CompletableFuture.completedFuture(
           testPermissions(user, fields.getOrDefault("key", "")));
+    }
+    // An unset variable in a script must not grant all keys.
+    boolean hasEmptyPrefix = "".equals(fields.get("read")) || "".equals(fields.get("write"));
+    if (action.equals("grant")
+        && hasEmptyPrefix
+        && !QueryString.parse(request.query(), Set.of("all")).flag("all")) {
+      throw HttpProblem.badRequest(
+          "the prefix is empty; to grant every key, add ?all=true to the URL");
     }
     String token = access.createToken();
     ByteString hash = Tokens.hash(token);

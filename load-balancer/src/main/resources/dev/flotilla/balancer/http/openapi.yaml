@@ -1212,6 +1212,8 @@ paths:
       summary: Change users and roles
       operationId: changeAccess
       description: The equivalent of `flotilla access`. A new token appears only in this response.
+      parameters:
+        - {name: all, in: query, description: "Allows `grant` an empty prefix, which stands for all keys.", schema: {type: boolean, default: false}}
       requestBody:
         required: true
         content:

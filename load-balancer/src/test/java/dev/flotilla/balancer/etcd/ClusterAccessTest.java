@@ -19,6 +19,8 @@ import java.util.concurrent.ExecutionException;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two balancers with the users and roles of one cluster. */
 final class ClusterAccessTest {
@@ -78,6 +80,33 @@ final class ClusterAccessTest {
       keyspace.trouble(LocalKeyspace.Trouble.NONE);
       world.pass(Duration.ofSeconds(5).toNanos());
       assertThat(late.current().isAuthDisabled()).isTrue();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aBalancerThatIsCutOffStopsTrustingItsUsersAfterFiveMinutes(boolean isEnabled) {
+    if (isEnabled) {
+      one.change(AccessChanges.enableWithRootToken(Tokens.hash("first"))).join();
+    }
+    refreshEverySecond(0, 600);
+    keyspace.trouble(LocalKeyspace.Trouble.NO_LEADER);
+
+    refreshEverySecond(600, 880);
+    assertThat(other.current().isLoaded()).isTrue();
+    refreshEverySecond(880, 901);
+    assertThat(other.current().identify("first")).isEmpty();
+    assertThat(other.current().isLoaded()).isEqualTo(!isEnabled);
+
+    keyspace.trouble(LocalKeyspace.Trouble.NONE);
+    refreshEverySecond(901, 902);
+    assertThat(other.current().isLoaded()).isTrue();
+    assertThat(other.current().identify("first").isPresent()).isEqualTo(isEnabled);
+  }
+
+  private void refreshEverySecond(int from, int until) {
+    for (int second = from; second < until; second++) {
+      other.refresh(Duration.ofSeconds(second).toNanos());
     }
   }
 
