@@ -15,7 +15,10 @@ import dev.flotilla.redis.view.NotReadYet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** A job's reads of the internal keys that count subscribers. */
+/**
+ * A job's reads of the internal keys that count subscribers. A large job neither locks them, which
+ * would stop every PUBLISH, nor validates them, which a busy channel would never let it finish.
+ */
 record JobRecords(BatchWorkspace workspace, JobAccess access, DatabaseView view)
     implements StoredChannels.Source {
   private static final int PAGE_KEYS = 1_000;

@@ -105,7 +105,7 @@ final class ListeningSessions {
       listeners.add(new Listener(port.connectWithTracking()));
     }
     pick(listeners).subscribeOrRead();
-    publishItem(port.connect());
+    publishItem(port);
   }
 
   private void pollListeners() {
@@ -126,7 +126,7 @@ final class ListeningSessions {
     return world.timeline().nowNanos();
   }
 
-  private void publishItem(SimulatedRedisPort.Connection connection) {
+  private void publishItem(SimulatedRedisPort port) {
     Item item = new Item("item:" + items.size(), now());
     items.add(item);
     List<String> lines = new ArrayList<>(List.of("SADD " + item.key + " x"));
@@ -148,12 +148,13 @@ final class ListeningSessions {
       lines.add("EXEC");
     }
     send(
-        connection,
+        port.connect(),
         lines,
         reply -> {
           item.isRefused = reply.startsWith("-") && !reply.startsWith("-TIMEOUT");
           item.ackedNanos = reply.startsWith("-") ? Long.MAX_VALUE : now();
-          if (!reply.startsWith("-") && storesCounts) {
+          // A large job does not validate the counts that it has read.
+          if (!reply.startsWith("-") && storesCounts && !port.prefersLargeJobs) {
             List<Long> numbers =
                 NUMBER.matcher(reply).results().map(it -> Long.valueOf(it.group())).toList();
             List<Long> counts = numbers.subList(numbers.size() - published.size(), numbers.size());

@@ -93,6 +93,9 @@ final class SimulatedRedisPort {
 
   long endedBatches;
 
+  /** Whether even small commands may run as large jobs. */
+  final boolean prefersLargeJobs;
+
   private final boolean hasFaults;
   private final boolean usesLargeValues;
   private final World world;
@@ -123,6 +126,7 @@ final class SimulatedRedisPort {
     this.world = world;
     this.usesLargeValues = valueSizes.allowsLargeValues();
     this.process = process;
+    this.prefersLargeJobs = jobMode == JobMode.LARGE || jobMode == JobMode.LARGE_WITHOUT_FAULTS;
     this.hasFaults = jobMode == JobMode.ORDINARY || jobMode == JobMode.LARGE;
     long skewMillis = random.nextInt(-20, 20);
     this.loops = new SimulatedLoops(world, process, random.split());

@@ -151,6 +151,17 @@ final class DeterminismTest {
               + "Ljava/util/concurrent/Executor;)Ljava/util/concurrent/CompletableFuture;",
           "runs on the timer that it is given");
     }
+    for (String use :
+        List.of(
+            " uses java/util/concurrent/CompletableFuture.handleAsync(Ljava/util/function/BiFunction;",
+            "$Call uses java/util/concurrent/CompletableFuture.thenComposeAsync(Ljava/util/function/Function;",
+            "$Call uses java/util/concurrent/CompletableFuture.whenCompleteAsync(Ljava/util/function/BiConsumer;")) {
+      HARMLESS.put(
+          "dev/flotilla/control/balancers/BalancerCalls"
+              + use
+              + "Ljava/util/concurrent/Executor;)Ljava/util/concurrent/CompletableFuture;",
+          "runs on the timer that it is given");
+    }
   }
 
   private final SortedMap<String, ClassModel> ours = ours();
