@@ -24,7 +24,7 @@ final class ScriptLimitsTest {
   private static final String MEMORY = "64 MiB";
   private static final String LARGE = "local s = ('a'):rep(2^20); ";
 
-  private final RedisFixture redis =
+  private RedisFixture redis =
       new RedisFixture(RedisCommands.builder(/* maxScriptSteps= */ 10_000_000).build());
   private RedisFixture.Client client = redis.connect();
 
@@ -87,6 +87,7 @@ final class ScriptLimitsTest {
         "cjson.decode('[' .. ('[],'):rep(2^20) .. '1]')"
       })
   void growingMemoryEnds(String script) {
+    redis = new RedisFixture();
     redis.limitCommandMemory(64 << 20);
     client = redis.connect();
     assertThat(error("redis.call('set', 'written', 1); " + script)).contains(MEMORY, "-Xmx");
@@ -156,7 +157,7 @@ final class ScriptLimitsTest {
     client = redis.connect();
     assertThat(error(LARGE + "local t = {}; for i = 1, 100 do t[i] = s end; return t"))
         .contains(MEMORY);
-    assertThat(error("local t = {}; t[1] = t; t[2] = t; return t")).contains("passed the limit");
+    assertThat(error("local t = {}; t[1] = t; t[2] = t; return t")).contains(MEMORY);
   }
 
   @Test

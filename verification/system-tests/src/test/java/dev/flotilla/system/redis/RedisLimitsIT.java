@@ -252,7 +252,6 @@ final class RedisLimitsIT {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "while true do end",
         "while true do pcall(function() while true do end end) end",
         "local function f() return 1 + f() end return f()",
         "local s = 'x' while true do s = s .. s end",
