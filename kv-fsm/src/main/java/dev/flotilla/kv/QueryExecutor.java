@@ -218,7 +218,9 @@ final class QueryExecutor {
       return result.setStatus(Status.STATUS_SLOT_MOVING).setLocked(lock.toProto()).build();
     }
     DataRecord record = records.data(KeyCodec.dataKey(slot, key));
-    if (record == null || !(record.isLive(nowMillis) || mayBeRenewed(state, query, slot, key))) {
+    if (record != null && !record.isLive(nowMillis) && mayBeRenewed(state, query, slot, key)) {
+      result.setClockMillis(record.expiresAtMillis() - 1); // Its time stands still under the lock.
+    } else if (record == null || !record.isLive(nowMillis)) {
       return result.setStatus(Status.STATUS_NOT_FOUND).build();
     }
     state.quotas().recordRead(key, record);

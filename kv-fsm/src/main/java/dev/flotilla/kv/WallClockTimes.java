@@ -48,9 +48,14 @@ final class WallClockTimes {
     if (time.aheadMillis() == 0 && result.getClockMillis() == time.nowMillis()) {
       return result;
     }
+    // The time that comes with a present key is before its expiry.
+    long nowMillis =
+        result.getExpiresAtMillis() > result.getClockMillis()
+            ? Math.min(time.nowMillis(), result.getExpiresAtMillis() - 1)
+            : time.nowMillis();
     QueryResult.Builder builder =
         result.toBuilder()
-            .setClockMillis(translate(time.nowMillis(), time))
+            .setClockMillis(translate(nowMillis, time))
             .setExpiresAtMillis(translate(result.getExpiresAtMillis(), time));
     if (time.aheadMillis() != 0) {
       for (KeyInfo.Builder key : builder.getKeysBuilderList()) {

@@ -44,6 +44,7 @@ final class QueryTimeTest {
     QueryTime time = new QueryTime(start + 1_000, start + 50, 0);
 
     assertThat(query(Commands.get("brief"), time).getStatus()).isEqualTo(Status.STATUS_OK);
+    assertThat(query(Commands.get("brief"), time).getClockMillis()).isEqualTo(start + 99);
     assertThat(query(Commands.list("", 10), time).getKeysCount()).isEqualTo(2);
     assertThat(read("brief", time).getExpiresInMillis()).isEqualTo(1);
     assertThat(query(Commands.get("long"), time).getClockMillis()).isEqualTo(start + 1_000);
@@ -59,6 +60,7 @@ final class QueryTimeTest {
     replica.tickAfter(200);
 
     assertThat(replica.query(stale(Commands.get("k"))).getStatus()).isEqualTo(Status.STATUS_OK);
+    assertThat(replica.query(stale(Commands.get("k"))).getClockMillis()).isEqualTo(start + 99);
     assertThat(replica.query(stale(Commands.list("", 10))).getKeysCount()).isEqualTo(1);
   }
 

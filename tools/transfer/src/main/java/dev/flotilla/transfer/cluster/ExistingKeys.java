@@ -105,8 +105,9 @@ final class ExistingKeys {
 
   private Result compare(Candidate candidate, CommandResult found) {
     Put put = candidate.put;
+    long nowMillis = found.getClockMillis() - found.getAheadMillis();
     if (found.getStatus() == Status.STATUS_NOT_FOUND) {
-      return put.getExpiresAtMillis() != 0 && put.getExpiresAtMillis() <= found.getClockMillis()
+      return put.getExpiresAtMillis() != 0 && put.getExpiresAtMillis() <= nowMillis
           ? Result.EXPIRED
           : Result.ABSENT;
     }
@@ -128,7 +129,7 @@ final class ExistingKeys {
       isEqual =
           stored.type() == wanted.type()
               && Objects.equals(stored.header(), wanted.header())
-              && digest(stored, found.getClockMillis()) == digest(wanted, found.getClockMillis());
+              && digest(stored, nowMillis) == digest(wanted, nowMillis);
     }
     return isEqual ? Result.EQUAL : Result.DIFFERENT;
   }
