@@ -175,8 +175,13 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
   }
 
   @Override
-  public OpenWatch watch(KeyInterval range, WatchPosition from, KeyWatch.Listener listener) {
-    RemoteWatch watch = service.watch(range, from, listener);
+  public OpenWatch watch(
+      KeyInterval range,
+      WatchPosition from,
+      @Nullable WatchPosition awaited,
+      boolean namesOnly,
+      KeyWatch.Listener listener) {
+    RemoteWatch watch = service.watch(range, from, awaited, namesOnly, listener);
     return new OpenWatch(watch::resume, watch::close);
   }
 

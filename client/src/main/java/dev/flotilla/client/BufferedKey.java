@@ -50,10 +50,16 @@ final class BufferedKey {
   }
 
   void write(Command write) {
-    if (isBlindWrite(write)) {
+    // The commit must test a bound even if its sum is overwritten.
+    if (isBlindWrite(write) && writes.stream().noneMatch(op -> hasBounds(op.getAdd()))) {
       writes.clear();
     }
     writes.add(write);
+  }
+
+  static boolean hasBounds(Add add) {
+    return (add.hasMin() && add.getMin() > Long.MIN_VALUE)
+        || (add.hasMax() && add.getMax() < Long.MAX_VALUE);
   }
 
   /** Returns whether the write's result is independent of the key's previous state. */
@@ -84,7 +90,7 @@ final class BufferedKey {
   /**
    * Returns the value with the buffered writes applied.
    *
-   * @throws NotAppliedException if an addition overflows, or the value is not a number
+   * @throws NotAppliedException if a sum leaves its bounds, or the value is not a number
    */
   Optional<StoredValue> value() {
     Optional<StoredValue> value = stored;
@@ -112,17 +118,19 @@ final class BufferedKey {
             .map(StoredValue::asCounter)
             .orElse(OptionalLong.of(0))
             .orElseThrow(() ->
-                addFailure(
-                    Outcome.Reason.INVALID, "the key's value is not a decimal 64-bit integer"));
+                new NotAppliedException(
+                    Outcome.Reason.INVALID,
+                    "add '%s': the key's value is not a decimal 64-bit integer"
+                        .formatted(Refusals.printable(key))));
     long sum =
         DecimalCounter.sum(counter, add)
-            .orElseThrow(
-                () -> addFailure(Outcome.Reason.CONDITION, "the sum would be outside 64 bits"));
+            .orElseThrow(() ->
+                NotAppliedException.ofCondition(
+                    key,
+                    "add '%s': the sum would be outside %s"
+                        .formatted(
+                            Refusals.printable(key), hasBounds(add) ? "its bounds" : "64 bits")));
     return uncommittedValue(DecimalCounter.toBytes(sum), before, add.getTtlMillis());
-  }
-
-  private NotAppliedException addFailure(Outcome.Reason reason, String message) {
-    return new NotAppliedException(reason, "add '" + Refusals.printable(key) + "': " + message);
   }
 
   /**

@@ -50,5 +50,15 @@ public sealed interface Change {
     }
   }
 
-  record Deleted(String key, long revision) implements Change {}
+  /**
+   * The removal of a key.
+   *
+   * @param expired whether a sharded key has reached the end of its time to live
+   */
+  record Deleted(String key, long revision, boolean expired) implements Change {
+    /** Creates the change for a key that has not expired. */
+    public Deleted(String key, long revision) {
+      this(key, revision, /* expired= */ false);
+    }
+  }
 }

@@ -41,6 +41,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -67,6 +68,8 @@ final class ClientRuntime implements AutoCloseable {
 
   /** This client's etcd-style leases, which are revoked when it closes. */
   final OpenLeases leases = new OpenLeases(this::isClientThread);
+
+  final HeldLocks heldLocks = new HeldLocks();
 
   private volatile boolean closed;
 
@@ -189,8 +192,51 @@ final class ClientRuntime implements AutoCloseable {
     return failOnClose(request.isWrite(), answer, answer::complete);
   }
 
-  /** Starts requests together, so that their writes can be batched into shared Raft commands. */
-  List<CompletableFuture<KvAnswer>> executeAll(List<KvRequest> requests, CallOptions options) {
+  /** Executes a request of the public API, whose scans bring values of every size. */
+  CompletableFuture<KvAnswer> executeWhole(KvRequest request, CallOptions options) {
+    if (!(request instanceof KvRequest.Scan scan) || scan.maxValueBytes() == 0) {
+      return execute(request, options);
+    }
+    long startNanos = System.nanoTime();
+    return execute(scan, options)
+        .thenCompose(answer -> {
+          CallOptions left = options.remainingAfter(System.nanoTime() - startNanos);
+          return answer instanceof KvAnswer.Keys page
+              ? LargeValues.addTo(page, read -> execute(read, left))
+              : CompletableFuture.completedFuture(answer);
+        });
+  }
+
+  /** Adds the name of the group to a failure that is caused by the group, and may pass. */
+  KvAnswer withGroupName(KvAnswer answer) {
+    return answer instanceof KvAnswer.Failed failed ? withGroupName(failed) : answer;
+  }
+
+  private KvAnswer.Failed withGroupName(KvAnswer.Failed failed) {
+    return path.shardedKeys()
+        .layout()
+        .group(failed.group())
+        .filter(group -> failed.code().retryable())
+        .map(group ->
+            new KvAnswer.Failed(
+                failed.group(),
+                failed.term(),
+                failed.code(),
+                failed.outcome(),
+                failed.message() + " (group " + group.name() + ")",
+                failed.cause()))
+        .orElse(failed);
+  }
+
+  /**
+   * Starts requests together, so that their writes can be batched into shared Raft commands.
+   *
+   * @param single executes a request that is not batched
+   */
+  List<CompletableFuture<KvAnswer>> executeAll(
+      List<KvRequest> requests,
+      CallOptions options,
+      BiFunction<KvRequest, CallOptions, CompletableFuture<KvAnswer>> single) {
     // With an identity, request i needs its own sequence number, but a shared Raft command has only
     // one. So the loop below starts such writes one by one.
     List<KvRequest> writes =
@@ -215,7 +261,7 @@ final class ClientRuntime implements AutoCloseable {
       answers.add(
           request.isWrite() && next.hasNext()
               ? next.next()
-              : execute(request, options.withSeqOffset(answers.size())));
+              : single.apply(request, options.withSeqOffset(answers.size())));
     }
     return answers;
   }
@@ -306,14 +352,18 @@ final class ClientRuntime implements AutoCloseable {
    */
   WatchPosition currentPosition(KeyInterval keys, CallOptions options) {
     checkMayBlock();
+    return await(queryPosition(keys, options), options, why -> ClusterPath.positionTimedOut())
+        .orElseThrow();
+  }
+
+  /** Like {@link #currentPosition}, without waiting. */
+  CompletableFuture<Outcome<WatchPosition>> queryPosition(KeyInterval keys, CallOptions options) {
     CompletableFuture<Outcome<WatchPosition>> position = path.currentWatchPosition(keys, options);
-    var unused =
-        failOnClose(
-            /* isWrite= */ false,
-            position,
-            closing -> position.complete(ClusterPath.positionTimedOut()));
-    position.complete(await(position, options, why -> ClusterPath.positionTimedOut()));
-    return position.join().orElseThrow();
+    Runnable giveUp = () -> position.complete(ClusterPath.positionTimedOut());
+    RouterEnvironment.Cancellable timeout =
+        timer.after(options.timeoutNanos() + GRACE_NANOS, giveUp);
+    var unused = position.thenRun(timeout::cancel);
+    return failOnClose(/* isWrite= */ false, position, closing -> giveUp.run());
   }
 
   /** Deletes the sharded keys of a range, one page of keys per step, and returns their number. */
@@ -385,7 +435,7 @@ final class ClientRuntime implements AutoCloseable {
           0, 0, FailureCode.UNAVAILABLE, /* isWrite= */ false, "interrupted");
     }
     return await(
-        execute(request, options, requestTracer),
+        execute(request, options, requestTracer).thenApply(this::withGroupName),
         options,
         message ->
             KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, request.isWrite(), message));
@@ -423,10 +473,12 @@ final class ClientRuntime implements AutoCloseable {
   MvccAnswer await(MvccRequest request, CallOptions options) {
     checkMayBlock();
     boolean isWrite = request instanceof MvccRequest.Execute;
-    return await(
-        execute(request, options),
-        options,
-        message -> KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, isWrite, message));
+    MvccAnswer answer =
+        await(
+            execute(request, options),
+            options,
+            message -> KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, isWrite, message));
+    return answer instanceof KvAnswer.Failed failed ? withGroupName(failed) : answer;
   }
 
   /** Runs and awaits several requests in a row, each of which ends by its own deadline. */

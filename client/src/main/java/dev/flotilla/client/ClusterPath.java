@@ -11,6 +11,7 @@ import dev.flotilla.client.routing.scan.PagedScan;
 import dev.flotilla.common.range.KeyInterval;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The transport by which a client's requests reach the cluster: directly to the nodes, or through
@@ -50,7 +51,18 @@ interface ClusterPath extends PagedScan, AutoCloseable {
   CompletableFuture<Optional<KvAnswer.Failed>> authorizeDeletion(
       KeyInterval prefix, CallOptions options);
 
-  OpenWatch watch(KeyInterval range, WatchPosition from, KeyWatch.Listener listener);
+  /**
+   * Starts a watch.
+   *
+   * @param awaited a position on reaching which the watch reports its progress at once
+   * @param namesOnly whether events lack their values, and also report a new time to live
+   */
+  OpenWatch watch(
+      KeyInterval range,
+      WatchPosition from,
+      @Nullable WatchPosition awaited,
+      boolean namesOnly,
+      KeyWatch.Listener listener);
 
   @Override
   void close();

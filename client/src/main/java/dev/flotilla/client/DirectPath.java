@@ -10,6 +10,7 @@ import dev.flotilla.client.discovery.LayoutSource;
 import dev.flotilla.client.discovery.LayoutSources;
 import dev.flotilla.client.discovery.Rediscovery;
 import dev.flotilla.client.history.DirectFeeds;
+import dev.flotilla.client.history.EventFilter;
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.history.KeyWatches;
 import dev.flotilla.client.history.TaskLoop;
@@ -184,9 +185,18 @@ final class DirectPath implements ClusterPath {
   }
 
   @Override
-  public OpenWatch watch(KeyInterval range, WatchPosition from, KeyWatch.Listener listener) {
-    KeyWatch watch = watches.watch(range, Optional.of(from), listener);
+  public OpenWatch watch(
+      KeyInterval range,
+      WatchPosition from,
+      @Nullable WatchPosition awaited,
+      boolean namesOnly,
+      KeyWatch.Listener listener) {
+    EventFilter filter = namesOnly ? EventFilter.NOTES : EventFilter.NONE;
+    KeyWatch watch = watches.watch(range, Optional.of(from), filter, listener);
     watch.start();
+    if (awaited != null) {
+      watch.reportAt(awaited);
+    }
     return new OpenWatch(watch::resume, watch::close);
   }
 

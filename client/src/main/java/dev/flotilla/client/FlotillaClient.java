@@ -295,7 +295,8 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Streams all keys that a scan request selects, fetching pages on demand.
+   * Streams all keys that a scan request selects, fetching pages on demand. The request's {@code
+   * limit} is only the size of a page.
    *
    * {@snippet :
    * client.scan(Request.scan("user:").withValues()).forEach(System.out::println);
@@ -323,9 +324,8 @@ public final class FlotillaClient implements AutoCloseable {
    * @throws NotAppliedException when a group did not answer in time
    */
   public ShardedWatch watch(String prefix) {
-    KeyInterval keys = KeyInterval.ofPrefix(Utf8.of(prefix));
-    return watch(
-        prefix, runtime.currentPosition(keys, new CallOptions(options.timeoutNanos(), null)));
+    return ShardedWatch.fromNow(
+        runtime, options, KeyInterval.ofPrefix(Utf8.of(prefix)), /* namesOnly= */ false);
   }
 
   /**
@@ -340,15 +340,12 @@ public final class FlotillaClient implements AutoCloseable {
    * @throws IllegalArgumentException when the position is malformed
    */
   public ShardedWatch watch(String prefix, String position) {
-    return watch(
-        prefix,
+    WatchPosition from =
         WatchPosition.parse(position)
             .orElseThrow(
-                () -> new IllegalArgumentException("not the position of a watch: " + position)));
-  }
-
-  private ShardedWatch watch(String prefix, WatchPosition from) {
-    return new ShardedWatch(runtime, KeyInterval.ofPrefix(Utf8.of(prefix)), from);
+                () -> new IllegalArgumentException("not the position of a watch: " + position));
+    return new ShardedWatch(
+        runtime, options, KeyInterval.ofPrefix(Utf8.of(prefix)), /* namesOnly= */ false, from);
   }
 
   /**
@@ -414,10 +411,12 @@ public final class FlotillaClient implements AutoCloseable {
       Iterator<CompletableFuture<KvAnswer>> answers =
           runtime
               .executeAll(
-                  chunk.stream().map(Request::operation).toList(), options.withSeqOffset(from))
+                  chunk.stream().map(Request::operation).toList(),
+                  options.withSeqOffset(from),
+                  runtime::executeWhole)
               .iterator();
       for (Request<T> request : chunk) {
-        submitted.add(answers.next().thenApply(request::outcome));
+        submitted.add(outcomeOf(request, answers.next()));
       }
     }
     while (outcomes.size() < submitted.size()) {
@@ -448,7 +447,12 @@ public final class FlotillaClient implements AutoCloseable {
    * }
    */
   public <T> CompletableFuture<Outcome<T>> submit(Request<T> request) {
-    return runtime.execute(request.operation(), options).thenApply(request::outcome);
+    return outcomeOf(request, runtime.executeWhole(request.operation(), options));
+  }
+
+  private <T> CompletableFuture<Outcome<T>> outcomeOf(
+      Request<T> request, CompletableFuture<KvAnswer> sent) {
+    return sent.thenApply(answer -> request.outcome(runtime.withGroupName(answer)));
   }
 
   /**

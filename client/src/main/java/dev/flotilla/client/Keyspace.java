@@ -122,7 +122,7 @@ public final class Keyspace {
    * }
    */
   public Watch watch(String prefix) {
-    return watch(prefix, calls.revision() + 1);
+    return Watch.fromNow(calls, KeyInterval.ofPrefix(Utf8.of(prefix)));
   }
 
   /**
@@ -157,8 +157,11 @@ public final class Keyspace {
    *   System.out.println("mine");
    * }
    * }
+   *
+   * @throws IllegalStateException when this thread holds the lock, which is not reentrant
    */
   public Lock lock(String name) {
+    calls.checkNotHeld(name);
     return lock(name, FOREVER).orElseThrow();
   }
 
@@ -174,7 +177,7 @@ public final class Keyspace {
    */
   public Optional<Lock> lock(String name, Duration timeout) {
     return LockQueueEntry.await(calls, Utf8.of(name), ByteString.EMPTY, LOCK_TTL, timeout)
-        .map(Lock::new);
+        .map(entry -> calls.addHeld(name, new Lock(entry)));
   }
 
   /**
@@ -185,10 +188,12 @@ public final class Keyspace {
    * }
    *
    * @param value published to other clients by {@link #leader}
+   * @throws IllegalStateException when this thread is the leader already
    */
   public Leadership elect(String name, String value) {
+    calls.checkNotHeld(name);
     return LockQueueEntry.await(calls, Utf8.of(name), Utf8.of(value), LOCK_TTL, FOREVER)
-        .map(Leadership::new)
+        .map(entry -> calls.addHeld(name, new Leadership(entry)))
         .orElseThrow();
   }
 

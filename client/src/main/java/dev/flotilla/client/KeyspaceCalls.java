@@ -49,6 +49,20 @@ final class KeyspaceCalls {
   }
 
   /** Returns the client's leases, which are revoked when the client closes. */
+  <L extends Lock> L addHeld(String name, L lock) {
+    return runtime.heldLocks.add(group, name, lock);
+  }
+
+  void checkNotHeld(String name) {
+    runtime.heldLocks.checkNotHeld(group, name);
+  }
+
+  /** Returns these calls with a timeout that is no longer than the given one. */
+  KeyspaceCalls within(long timeoutNanos) {
+    CallOptions shorter = new CallOptions(Math.min(timeoutNanos, options.timeoutNanos()), null);
+    return new KeyspaceCalls(runtime, shorter, group);
+  }
+
   OpenLeases leases() {
     return runtime.leases;
   }
@@ -154,8 +168,7 @@ final class KeyspaceCalls {
     return switch (result) {
       case HistoryReader.Batch batch -> Optional.of(batch);
       case HistoryReader.Compacted compacted ->
-          throw new NotAppliedException(
-              Outcome.Reason.INVALID, compactedMessage(compacted.oldest().next()));
+          throw new ChangesLostException(compactedMessage(compacted.oldest().next()));
       case HistoryReader.Unanswered none -> {
         FlotillaException failure = toException(none.failure());
         if (!mayRetry(failure)) {

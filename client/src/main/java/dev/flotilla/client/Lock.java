@@ -1,5 +1,7 @@
 package dev.flotilla.client;
 
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.request.Refusals;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -20,6 +22,17 @@ public sealed class Lock implements AutoCloseable permits Leadership {
 
   Lock(LockQueueEntry queueEntry) {
     this.queueEntry = queueEntry;
+  }
+
+  /** Returns the exception for an attempt to take a lock that has ended with a failure. */
+  static NotAppliedException notAcquired(ByteString name, FlotillaException failure) {
+    return failure instanceof NotAppliedException refusal
+            && refusal.reason() != Outcome.Reason.UNAVAILABLE
+        ? refusal
+        : new NotAppliedException(
+            Outcome.Reason.UNAVAILABLE,
+            "the lock '%s' was not acquired, because a request failed: %s"
+                .formatted(Refusals.printable(name), failure.getMessage()));
   }
 
   /**

@@ -49,9 +49,9 @@ final class LockQueueEntry implements AutoCloseable {
       KeyspaceCalls calls, ByteString name, ByteString value, Duration ttl, Duration timeout) {
     try {
       return acquire(calls, name, value, ttl, timeout);
-    } catch (UnknownOutcomeException e) {
+    } catch (FlotillaException e) {
       // Any key that was written is deleted with its lease, so the lock is certainly not held.
-      throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, String.valueOf(e.getMessage()));
+      throw Lock.notAcquired(name, e);
     }
   }
 
@@ -109,6 +109,7 @@ final class LockQueueEntry implements AutoCloseable {
   }
 
   private boolean awaitChange(Step.Await await, long startNanos, Duration timeout) {
+    // The lease's renewals already show whether the keyspace answers.
     Watch predecessor = new Watch(calls, KeyInterval.ofKey(await.predecessor()), await.revision());
     Duration left;
     do {
@@ -124,12 +125,9 @@ final class LockQueueEntry implements AutoCloseable {
 
   private static boolean mayHaveChanged(Watch predecessor, Duration time) {
     try {
-      return !predecessor.next(time).isEmpty();
-    } catch (NotAppliedException e) {
-      if (e.reason() == Outcome.Reason.INVALID) {
-        return true; // the history was compacted, so a change may have been missed
-      }
-      throw e;
+      return !predecessor.read(time).isEmpty();
+    } catch (ChangesLostException e) {
+      return true;
     }
   }
 

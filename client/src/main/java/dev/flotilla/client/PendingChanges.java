@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,14 +27,13 @@ final class PendingChanges implements KeyWatch.Listener {
    * The drained contents of the buffer.
    *
    * @param position the watch's position after the changes
-   * @param lossReason why later changes cannot be delivered, or null if they can
+   * @param loss says why later changes cannot be delivered, or is null if they can
    * @param ended whether the watch has ended
    */
   record Batch(
       List<Event> changes,
       WatchPosition position,
-      @Nullable String lossReason,
-      Outcome.Code lossCode,
+      @Nullable Supplier<NotAppliedException> loss,
       boolean ended) {}
 
   private final LongSupplier nanoTime;
@@ -42,8 +42,8 @@ final class PendingChanges implements KeyWatch.Listener {
   private List<Event> changes = new ArrayList<>();
   private long bytes;
   private WatchPosition position;
-  private @Nullable String lossReason;
-  private Outcome.Code lossCode = Outcome.Code.OTHER;
+  private boolean progressed;
+  private @Nullable Supplier<NotAppliedException> loss;
   private boolean ended;
   private @Nullable CompletableFuture<Void> waiter;
   private long lastTakeNanos;
@@ -54,11 +54,11 @@ final class PendingChanges implements KeyWatch.Listener {
     this.lastTakeNanos = nanoTime.getAsLong();
   }
 
-  /** Completes when there are changes, or none will come. Call {@link #take} next. */
+  /** Completes on changes or a new position, or if none will come. Call {@link #take} next. */
   synchronized CompletableFuture<Void> whenAvailable() {
     CompletableFuture<Void> available = new CompletableFuture<>();
     waiter = available;
-    if (!changes.isEmpty() || lossReason != null || ended) {
+    if (!changes.isEmpty() || progressed || loss != null || ended) {
       wake();
     }
     return available;
@@ -68,9 +68,10 @@ final class PendingChanges implements KeyWatch.Listener {
     wake();
     waiter = null;
     lastTakeNanos = nanoTime.getAsLong();
-    Batch taken = new Batch(changes, position, lossReason, lossCode, ended);
+    Batch taken = new Batch(changes, position, loss, ended);
     changes = new ArrayList<>();
     bytes = 0;
+    progressed = false;
     return taken;
   }
 
@@ -82,14 +83,13 @@ final class PendingChanges implements KeyWatch.Listener {
 
   @Override
   public synchronized boolean isReady() {
-    return bytes < MAX_BYTES && lossReason == null;
+    return bytes < MAX_BYTES && loss == null;
   }
 
   /** Returns whether no changes were lost, and the application still polls. */
   @Override
   public synchronized boolean mayContinue() {
-    return lossReason == null
-        && (waiter != null || nanoTime.getAsLong() - lastTakeNanos < IDLE_NANOS);
+    return loss == null && (waiter != null || nanoTime.getAsLong() - lastTakeNanos < IDLE_NANOS);
   }
 
   @Override
@@ -102,21 +102,23 @@ final class PendingChanges implements KeyWatch.Listener {
 
   @Override
   public synchronized void onProgress(WatchPosition current) {
-    if (lossReason == null) {
+    if (loss == null) {
       position = current;
+      progressed = true;
+      wake();
     }
   }
 
   @Override
   public synchronized void onChangesLost(String reason) {
-    lossReason = reason;
+    loss = () -> new ChangesLostException(reason);
     wake();
   }
 
   @Override
   public synchronized void onRefused(FailureCode code, String reason) {
-    lossCode = Outcome.Code.of(code);
-    onChangesLost(reason);
+    loss = () -> new NotAppliedException(Outcome.Reason.INVALID, reason, Outcome.Code.of(code));
+    wake();
   }
 
   @Override

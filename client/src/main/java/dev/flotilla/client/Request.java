@@ -533,7 +533,8 @@ public abstract sealed class Request<T>
     }
 
     /**
-     * Sets the maximum number of keys per page, from 1 to 1,000 (the default).
+     * Sets the maximum number of keys per page, from 1 to 1,000 (the default). It does not end the
+     * stream of {@link FlotillaClient#scan}, which has a {@code limit} of its own.
      *
      * {@snippet :
      * KeyPage page = client.execute(Request.scan("user:").limit(100));
@@ -547,7 +548,7 @@ public abstract sealed class Request<T>
     }
 
     /**
-     * Includes each value of up to 64 KiB: see {@link StoredKey#value}.
+     * Includes the values: see {@link StoredKey#value}.
      *
      * {@snippet :
      * KeyPage page = client.execute(Request.scan("user:").withValues());

@@ -25,7 +25,7 @@ final class RuntimeRawClient extends RawClient {
 
   @Override
   public List<CompletableFuture<KvAnswer>> sendAll(List<KvRequest> requests) {
-    return runtime.executeAll(requests, options);
+    return runtime.executeAll(requests, options, runtime::execute);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.flotilla.client;
 
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.mvcc.v1.Event;
@@ -28,8 +29,13 @@ import org.jspecify.annotations.Nullable;
  * }
  */
 public final class ShardedWatch implements AutoCloseable {
+  /** A quiet subscription reports its position every ten seconds, so it does within this time. */
+  private static final long REGULAR_REPORT_NANOS = TimeUnit.SECONDS.toNanos(15);
+
   private final ClientRuntime runtime;
   private final KeyInterval keys;
+  private final boolean namesOnly;
+  private final WatchLag lag;
   private volatile WatchPosition position;
 
   /** The running subscription, or null before the first {@link #next} and after it has stopped. */
@@ -41,12 +47,54 @@ public final class ShardedWatch implements AutoCloseable {
    * A running watch and its undelivered changes. The watch stops 30 to 40 s after the last {@link
    * #next}. Its {@code resume} action continues the delivery after the buffer was full.
    */
-  private record Subscription(ClusterPath.OpenWatch watch, PendingChanges buffer) {}
+  private record Subscription(
+      ClusterPath.OpenWatch watch, PendingChanges buffer, @Nullable WatchPosition awaited) {}
 
-  ShardedWatch(ClientRuntime runtime, KeyInterval keys, WatchPosition from) {
+  /** With {@code namesOnly}, events lack their values, and also report a new time to live. */
+  ShardedWatch(
+      ClientRuntime runtime,
+      CallOptions options,
+      KeyInterval keys,
+      boolean namesOnly,
+      WatchPosition from) {
     this.runtime = runtime;
     this.keys = keys;
+    this.namesOnly = namesOnly;
     this.position = from;
+    this.lag =
+        new WatchLag(
+            timeoutNanos ->
+                runtime.queryPosition(
+                    keys, new CallOptions(Math.min(timeoutNanos, options.timeoutNanos()), null)),
+            System::nanoTime);
+  }
+
+  /** Returns a watch that starts at the groups' current positions. */
+  static ShardedWatch fromNow(
+      ClientRuntime runtime, CallOptions options, KeyInterval keys, boolean namesOnly) {
+    long askedNanos = System.nanoTime();
+    WatchPosition now =
+        runtime.currentPosition(keys, new CallOptions(options.timeoutNanos(), null));
+    ShardedWatch watch = new ShardedWatch(runtime, options, keys, namesOnly, now);
+    watch.lag.startAt(askedNanos);
+    return watch;
+  }
+
+  /**
+   * Sets how far the watch may fall behind, which is 30 seconds by default. While the watch cannot
+   * prove that it has returned all older changes, {@link #next} throws instead of returning
+   * nothing. It also throws between changes, three times in each such period.
+   *
+   * {@snippet :
+   * ShardedWatch watch = client.watch("user:").maxLag(Duration.ofSeconds(3));
+   * }
+   *
+   * @param maxLag 100 ms or more
+   * @return this watch
+   */
+  public ShardedWatch maxLag(Duration maxLag) {
+    lag.setMax(maxLag);
+    return this;
   }
 
   /**
@@ -68,43 +116,86 @@ public final class ShardedWatch implements AutoCloseable {
    * List<Change> changes = client.watch("user:").next(Duration.ofSeconds(10));
    * }
    *
-   * @return empty when none was seen in time
-   * @throws NotAppliedException with the reason {@code INVALID} when changes since {@link
-   *     #position} have been compacted, or the position belongs to another cluster: start a new
-   *     watch, then list the keys. The reason is the same when the read permission has been
-   *     revoked. With {@code UNAVAILABLE} when the thread is interrupted, or the watch or the
-   *     client is closed
+   * @return empty when none was seen in time. After a long pause between calls, that result waits
+   *     for the cluster to confirm it, also beyond the timeout
+   * @throws ChangesLostException when the changes since {@link #position} are gone
+   * @throws NotAppliedException with the reason {@code UNAVAILABLE} when the watch may be further
+   *     behind than its {@link #maxLag}, in which case it stays usable, or when the thread is
+   *     interrupted or the watch or the client is closed. With {@code INVALID} when the read
+   *     permission has been revoked
    */
   public List<Change> next(Duration timeout) {
+    return nextEvents(timeout).stream().map(ShardedWatch::toChange).toList();
+  }
+
+  List<Event> nextEvents(Duration timeout) {
     runtime.checkMayBlock();
     long startNanos = System.nanoTime();
-    while (true) {
-      if (closed || runtime.isClosed()) {
-        throw new NotAppliedException(
-            Outcome.Reason.UNAVAILABLE, closed ? "the watch is closed" : "the client was closed");
+    long timeoutNanos = Math.max(0, TimeUnit.NANOSECONDS.convert(timeout));
+    lag.enter();
+    try {
+      for (boolean first = true; ; first = false) {
+        if (closed || runtime.isClosed()) {
+          throw new NotAppliedException(
+              Outcome.Reason.UNAVAILABLE, closed ? "the watch is closed" : "the client was closed");
+        }
+        lag.update(position);
+        long leftNanos = timeoutNanos - (System.nanoTime() - startNanos);
+        if (!first) {
+          requestReport();
+          if (leftNanos <= 0 && lag.mayReturnNothing()) {
+            return List.of();
+          }
+        }
+        List<Event> events = take(first ? 0 : lag.nanosToWait(leftNanos));
+        if (!events.isEmpty()) {
+          return events;
+        }
       }
-      Subscription current = ensureSubscribed();
-      long leftNanos = TimeUnit.NANOSECONDS.convert(timeout) - (System.nanoTime() - startNanos);
-      boolean inTime = await(current.buffer.whenAvailable(), leftNanos);
-      PendingChanges.Batch taken = current.buffer.take();
-      position = taken.position();
-      if (taken.lossReason() != null || taken.ended()) {
-        stop();
-      } else {
-        current.watch.resume().run();
-      }
-      if (!taken.changes().isEmpty()) {
-        return taken.changes().stream().map(ShardedWatch::toChange).toList();
-      }
-      if (taken.lossReason() != null) {
-        throw new NotAppliedException(Outcome.Reason.INVALID, taken.lossReason(), taken.lossCode());
-      }
-      if (Thread.currentThread().isInterrupted()) {
-        throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, "interrupted while waiting");
-      }
-      if (!inTime) {
-        return List.of();
-      }
+    } finally {
+      lag.leave();
+    }
+  }
+
+  /** Waits for changes, for a new position, or for the answer to a check of the lag. */
+  private List<Event> take(long waitNanos) {
+    Subscription current = ensureSubscribed();
+    CompletableFuture<Void> available = current.buffer.whenAvailable();
+    runtime.completeOnClose(available);
+    await(
+        lag.pendingAnswer()
+            .<CompletableFuture<?>>map(answer -> CompletableFuture.anyOf(answer, available))
+            .orElse(available),
+        waitNanos);
+    PendingChanges.Batch taken = current.buffer.take();
+    position = taken.position();
+    if (taken.loss() != null || taken.ended()) {
+      stop();
+    } else {
+      current.watch.resume().run();
+    }
+    if (taken.changes().isEmpty() && taken.loss() != null) {
+      throw taken.loss().get();
+    }
+    if (taken.changes().isEmpty() && Thread.currentThread().isInterrupted()) {
+      throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, "interrupted while waiting");
+    }
+    return taken.changes();
+  }
+
+  /**
+   * Subscribes anew if a check of the lag cannot wait for the next regular report of the position.
+   * A subscription reports at once when it reaches the position that was awaited at its start.
+   */
+  private void requestReport() {
+    Subscription current = subscription;
+    WatchPosition awaited = lag.awaited();
+    if (current != null
+        && awaited != null
+        && !awaited.equals(current.awaited)
+        && lag.nanosUntilStale() < REGULAR_REPORT_NANOS) {
+      stop();
+      ensureSubscribed();
     }
   }
 
@@ -112,23 +203,26 @@ public final class ShardedWatch implements AutoCloseable {
     Subscription current = subscription;
     if (current == null) {
       PendingChanges buffer = new PendingChanges(position, System::nanoTime);
-      current = new Subscription(runtime.path.watch(keys, position, buffer), buffer);
+      WatchPosition awaited = lag.awaited();
+      current =
+          new Subscription(
+              runtime.path.watch(keys, position, awaited, namesOnly, buffer), buffer, awaited);
       subscription = current;
+      if (closed) {
+        stop(); // Another thread has closed the watch meanwhile.
+      }
     }
     return current;
   }
 
-  /** Returns false on timeout or interrupt, and preserves the interrupt flag. */
-  private boolean await(CompletableFuture<Void> available, long timeoutNanos) {
-    runtime.completeOnClose(available);
+  /** Ends on timeout or interrupt too, and preserves the interrupt flag. */
+  private static void await(CompletableFuture<?> event, long timeoutNanos) {
     try {
-      available.get(Math.max(0, timeoutNanos), TimeUnit.NANOSECONDS);
-      return true;
+      event.get(timeoutNanos, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return false;
     } catch (TimeoutException e) {
-      return false;
+      // The caller looks at the time itself.
     } catch (ExecutionException e) {
       throw new IllegalStateException("a watch failed", e);
     }

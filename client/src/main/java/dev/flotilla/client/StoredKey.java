@@ -24,7 +24,7 @@ public final class StoredKey {
   }
 
   /**
-   * Returns the key as UTF-8 text.
+   * Returns the key as UTF-8 text, unlike {@link StoredValue#text}. The value is {@link #value}.
    *
    * {@snippet :
    * List<String> names = client.scan("user:").map(StoredKey::text).toList();
@@ -94,8 +94,7 @@ public final class StoredKey {
 
   /**
    * Returns the value if the scan used {@link Request.Scan#withValues}. The result is empty for a
-   * {@linkplain #type collection}, and for a value above 64 KiB, which {@link FlotillaClient#get}
-   * can read.
+   * {@linkplain #type collection}.
    *
    * {@snippet :
    * StoredKey key = client.scan(Request.scan("user:").withValues()).findFirst().orElseThrow();

@@ -1,6 +1,8 @@
 package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.operation.Conditions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -129,24 +131,30 @@ public final class Transaction {
   }
 
   /**
-   * Buffers a put, delete, add or touch request, which may have options or a binary key.
+   * Buffers a put, delete, add or touch request, which may have options or a binary key. An add may
+   * have bounds, which the commit tests without a read. If the sum would leave them, {@code
+   * transact} throws a {@link NotAppliedException} with the reason {@code CONDITION} and that
+   * {@linkplain NotAppliedException#key key}.
    *
    * {@snippet :
    * client.transact(tx -> {
+   *   tx.write(Request.add("stock", -1).between(0, Long.MAX_VALUE));
    *   tx.write(Request.put("session:7", "alice").keepTtl());
    *   return null;
    * });
    * }
    *
-   * @throws IllegalArgumentException when the request reads, or has a condition or bounds on a
-   *     counter's sum. Read the key and test it in the function instead
+   * @throws IllegalArgumentException when the request reads, or has a condition. Read the key and
+   *     test it in the function instead
    */
   public void write(Request<?> write) {
     boolean plain =
         write instanceof Request.Put
             || write instanceof Request.Delete
-            || write instanceof Request.Add
-            || write instanceof Request.Touch;
+            || write instanceof Request.Touch
+            || (write.operation() instanceof KvRequest.Write single
+                && single.message().hasAdd()
+                && single.message().getAdd().getCondition().equals(Conditions.NONE));
     if (!plain) {
       throw new IllegalArgumentException(
           "write takes a put, delete, add or touch without a condition; read the key with get");

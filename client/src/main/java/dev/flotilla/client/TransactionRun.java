@@ -8,7 +8,6 @@ import dev.flotilla.client.routing.request.Refusals;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.proto.kv.v1.Command;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +33,12 @@ final class TransactionRun {
    * which is the primary of the two-phase commit.
    */
   private final Map<ByteString, BufferedKey> keys = new LinkedHashMap<>();
+
+  /**
+   * The first key with a bound. It goes first in the commit, because many transactions are likely
+   * to share it, and the primary's group takes no locks.
+   */
+  private @Nullable BufferedKey contended;
 
   /** The reads of a single request are consistent without validation. */
   private int readRequests;
@@ -108,7 +114,11 @@ final class TransactionRun {
     lock.lock();
     try {
       requireRunning();
-      bufferFor(CommandOperation.of(write).key(write)).write(write);
+      BufferedKey key = bufferFor(CommandOperation.of(write).key(write));
+      key.write(write);
+      if (contended == null && BufferedKey.hasBounds(write.getAdd())) {
+        contended = key;
+      }
     } finally {
       lock.unlock();
     }
@@ -159,10 +169,10 @@ final class TransactionRun {
         throw failure;
       }
       boolean writes = commits && keys.values().stream().anyMatch(BufferedKey::isWritten);
-      if (writes || readRequests > 1) {
-        List<Command> ops = new ArrayList<>();
-        keys.values().forEach(key -> ops.addAll(writes ? key.commitOps() : key.validationOps()));
-        var unused = send(new KvRequest.Txn(ops));
+      if (writes) {
+        commit();
+      } else if (readRequests > 1) {
+        validateReads();
       }
     } catch (NotAppliedException e) {
       if (changedKey == null) {
@@ -178,6 +188,35 @@ final class TransactionRun {
     return Optional.ofNullable(changedKey);
   }
 
+  private Stream<BufferedKey> inCommitOrder() {
+    return Stream.concat(Stream.ofNullable(contended), keys.values().stream()).distinct();
+  }
+
+  private void commit() {
+    List<Command> ops = inCommitOrder().flatMap(key -> key.commitOps().stream()).toList();
+    try {
+      var unused = send(new KvRequest.Txn(ops));
+    } catch (NotAppliedException e) {
+      if (changedKey != null
+          || e.reason() != Outcome.Reason.CONDITION
+          || e.failedOperation().isEmpty()) {
+        throw e;
+      }
+      // With newer values, the function might not have asked for what has failed.
+      validateReads();
+      Command op = ops.get(e.failedOperation().getAsInt());
+      throw e.withKey(CommandOperation.of(op).key(op));
+    }
+  }
+
+  private void validateReads() {
+    List<Command> ops =
+        keys.values().stream().flatMap(key -> key.validationOps().stream()).toList();
+    if (!ops.isEmpty()) {
+      var unused = send(new KvRequest.Txn(ops));
+    }
+  }
+
   /** Returns whether the user's function has propagated the exception of a failed read or write. */
   boolean failedWith(Throwable thrown) {
     return changedKey == null && thrown.equals(failure);
@@ -185,12 +224,14 @@ final class TransactionRun {
 
   private KvAnswer send(KvRequest request) {
     KvAnswer answer = sender.apply(request);
-    // All conditions in these requests validate reads, so a failed condition is a conflict.
     if (answer instanceof KvAnswer.OpFailed failed
         && failed.cause() instanceof KvAnswer.ConditionFailed
         && request instanceof KvRequest.Txn txn) {
       Command op = txn.ops().get(failed.op());
-      changedKey = CommandOperation.of(op).key(op);
+      // Only the validation of a read tests a change revision.
+      if (CommandOperation.of(op).condition(op).hasChangeRevisionIs()) {
+        changedKey = CommandOperation.of(op).key(op);
+      }
     }
     return KeyResults.outcome(request, answer, Function.identity()).orElseThrow();
   }

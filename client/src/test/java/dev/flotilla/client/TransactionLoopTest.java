@@ -13,6 +13,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.common.operation.CommandOperation;
+import dev.flotilla.common.operation.DecimalCounter;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Condition;
@@ -101,6 +102,11 @@ final class TransactionLoopTest {
           && condition.getChangeRevisionIs() != entry.changeRevision) {
         return new KvAnswer.OpFailed(1, 1, results.size(), new KvAnswer.ConditionFailed(1, 1, 9));
       }
+      if (op.hasAdd()
+          && BufferedKey.hasBounds(op.getAdd())
+          && DecimalCounter.sum(Long.parseLong("0" + entry.text), op.getAdd()).isEmpty()) {
+        return new KvAnswer.OpFailed(1, 1, results.size(), new KvAnswer.OutOfBounds(1, 1, 9, 0));
+      }
       results.add(
           CommandResult.newBuilder()
               .setStatus(entry.changeRevision == 0 ? Status.STATUS_NOT_FOUND : Status.STATUS_OK)
@@ -145,6 +151,58 @@ final class TransactionLoopTest {
     assertThat(sent)
         .containsExactly(
             "get b, get a, get none", "add hot, add hot, check b@2, put a@1, check none@0");
+  }
+
+  private static Request<AddResult> sell() {
+    return Request.add("stock", -1).between(0, Long.MAX_VALUE);
+  }
+
+  @Test
+  void aBoundGoesFirstAndOutlivesALaterWrite() {
+    store("stock", "1");
+
+    loop.run(tx -> {
+      tx.put("order", "1");
+      tx.write(sell());
+      tx.delete("stock");
+      return null;
+    });
+
+    assertThat(sent).containsExactly("add stock, delete stock, put order");
+  }
+
+  @Test
+  void aFailedBoundNamesItsKeyAndIsNotRetried() {
+    for (boolean reads : List.of(false, true)) {
+      assertThatThrownBy(() ->
+              loop.run(tx -> {
+                runs++;
+                tx.write(sell());
+                return reads ? tx.get("stock") : null;
+              }))
+          .isInstanceOfSatisfying(
+              NotAppliedException.class,
+              e -> {
+                assertThat(e.reason()).isEqualTo(Outcome.Reason.CONDITION);
+                assertThat(e.key()).contains("stock");
+              });
+    }
+    assertThat(runs).isEqualTo(2);
+  }
+
+  @Test
+  void aDuplicateOfTheLastOrderIsNotToldThatTheStockIsGone() {
+    String result =
+        loop.run(tx -> {
+          if (tx.get("order").isPresent()) {
+            return "duplicate";
+          }
+          store("order", "by the first request");
+          tx.write(sell());
+          return "sold";
+        });
+
+    assertThat(result).isEqualTo("duplicate");
   }
 
   @Test

@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.objenesis.SpringObjenesis;
 
 /**
  * Converts Spring cache keys to strings that are the same in every JVM. A short string is used as
@@ -38,6 +39,7 @@ final class CacheKeys {
   private static final int MAX_PLAIN_CHARS = 200;
   private static final int MAX_DEPTH = 50;
   private static final int MAX_OBJECTS = 100_000;
+  private static final SpringObjenesis INSTANCES = new SpringObjenesis();
 
   /** The objects that are being hashed, outermost first. */
   private final List<Object> path = new ArrayList<>();
@@ -102,7 +104,8 @@ final class CacheKeys {
       case Map.Entry<?, ?> entry ->
           combine("Entry", hashAll(Stream.of(entry.getKey(), entry.getValue())));
       case List<?> list -> combine("List", hashAll(list.stream()));
-      case Collection<?> other -> combine(type.getName(), hashAll(other.stream()));
+      case Collection<?> other when isJdkClass(type) || !overrides(type, "equals", Object.class) ->
+          combine(type.getName(), hashAll(other.stream()));
       case Object array when type.isArray() ->
           combine(
               type.getName(),
@@ -140,34 +143,72 @@ final class CacheKeys {
     }
   }
 
+  /** Returns the contents of the fields that make up the value. */
   private static List<@Nullable Object> fields(Object value) {
-    List<@Nullable Object> values = new ArrayList<>();
+    List<Field> fields = new ArrayList<>();
     for (Class<?> type = value.getClass(); type != null; type = type.getSuperclass()) {
-      Field[] fields = type.getDeclaredFields();
-      Arrays.sort(fields, Comparator.comparing(Field::getName));
+      Arrays.stream(type.getDeclaredFields())
+          .filter(field -> !Modifier.isStatic(field.getModifiers()))
+          .sorted(Comparator.comparing(Field::getName))
+          .forEach(fields::add);
+    }
+    // A JDK class without visible fields has state that reflection cannot reach.
+    if ((fields.isEmpty() && isJdkClass(value.getClass()))
+        || !fields.stream().allMatch(Field::trySetAccessible)) {
+      throw new UnhashableKeyException();
+    }
+    try {
+      List<Field> ignored = ignoredFields(value, fields);
+      List<@Nullable Object> values = new ArrayList<>();
       for (Field field : fields) {
-        // JDK classes such as Date keep their value in transient fields.
-        if (Modifier.isStatic(field.getModifiers())
-            || (Modifier.isTransient(field.getModifiers()) && !isJdkClass(type))) {
-          continue;
-        }
-        // The enclosing instance of an inner class is not a part of its value.
-        if (field.getName().startsWith("this$")) {
-          continue;
-        }
-        try {
-          field.trySetAccessible();
+        if (!mayBeIgnored(field)) {
           values.add(field.get(value));
-        } catch (IllegalAccessException e) {
-          throw new UnhashableKeyException();
+        } else if (!ignored.contains(field)) {
+          values.add(Arrays.asList(field.getName(), field.get(value)));
+        }
+      }
+      return values;
+    } catch (IllegalAccessException e) {
+      throw new UnhashableKeyException();
+    }
+  }
+
+  /** A transient field or an inner class's enclosing instance is usually no part of a value. */
+  private static boolean mayBeIgnored(Field field) {
+    return Modifier.isTransient(field.getModifiers()) || field.getName().startsWith("this$");
+  }
+
+  /**
+   * Returns the fields without which a copy still equals the value. Hashing them would give equal
+   * keys different entries, of which an eviction would remove only one.
+   */
+  private static List<Field> ignoredFields(Object value, List<Field> fields)
+      throws IllegalAccessException {
+    List<Field> ignored = new ArrayList<>();
+    for (Field candidate : fields) {
+      if (mayBeIgnored(candidate)) {
+        Object copy = INSTANCES.newInstance(value.getClass());
+        for (Field field : fields) {
+          if (!field.equals(candidate) && !ignored.contains(field)) {
+            field.set(copy, field.get(value));
+          }
+        }
+        if (isSame(copy, value)) {
+          ignored.add(candidate);
         }
       }
     }
-    // A JDK class without visible fields has state that reflection cannot reach.
-    if (values.isEmpty() && isJdkClass(value.getClass())) {
-      throw new UnhashableKeyException();
+    return ignored;
+  }
+
+  private static boolean isSame(Object copy, Object value) {
+    try {
+      return overrides(value.getClass(), "equals", Object.class)
+          ? copy.equals(value)
+          : copy.toString().equals(value.toString());
+    } catch (RuntimeException e) {
+      return false; // The method needs a field that the copy lacks.
     }
-    return values;
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.flotilla.spring;
 
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
@@ -18,36 +19,35 @@ public final class FlotillaSession implements Session {
   private final Set<String> changedAttributes = new HashSet<>();
   private MapSession content;
 
-  /** The id under which the session is stored, or null before the first save. */
-  private @Nullable String storedId;
+  /** What the content is based on, or null before the first save. */
+  private @Nullable Stored stored;
 
-  private long revision;
   private boolean changed;
   private boolean intervalChanged;
 
-  /** Creates a session that has not been stored yet. */
-  FlotillaSession(MapSession content) {
-    this.content = content;
-    this.changed = true;
-  }
+  /**
+   * The two keys of a session, as they were last read or written.
+   *
+   * @param bytes the content as this process serializes it, to detect changes inside attributes
+   * @param accessedInContent the time of last access that those bytes have
+   * @param accessRevision the revision of the key for the last access, or 0 if it is absent
+   */
+  record Stored(
+      String id, long revision, ByteBuffer bytes, Instant accessedInContent, long accessRevision) {}
 
-  FlotillaSession(MapSession content, long revision) {
+  /** Creates a session, which is new if {@code stored} is null. */
+  FlotillaSession(MapSession content, @Nullable Stored stored) {
     this.content = content;
-    this.storedId = content.getId();
-    this.revision = revision;
+    this.stored = stored;
+    this.changed = stored == null;
   }
 
   MapSession content() {
     return content;
   }
 
-  @Nullable String storedId() {
-    return storedId;
-  }
-
-  /** Returns the revision of the stored session on which the content is based. */
-  long revision() {
-    return revision;
+  @Nullable Stored stored() {
+    return stored;
   }
 
   boolean isChanged() {
@@ -57,7 +57,10 @@ public final class FlotillaSession implements Session {
   /** Applies this session's changes to a newer stored version, and adopts the result. */
   void rebaseOnto(FlotillaSession newer) {
     MapSession merged = newer.content;
-    merged.setId(getId());
+    // An equal string in place of the stored one would change the serialized form.
+    if (!merged.getId().equals(getId())) {
+      merged.setId(getId());
+    }
     for (String name : changedAttributes) {
       merged.setAttribute(name, content.getAttribute(name)); // A null value removes the attribute.
     }
@@ -68,12 +71,11 @@ public final class FlotillaSession implements Session {
       merged.setLastAccessedTime(getLastAccessedTime());
     }
     content = merged;
-    revision = newer.revision;
+    stored = newer.stored;
   }
 
-  void markSaved(long newRevision) {
-    storedId = getId();
-    revision = newRevision;
+  void markSaved(Stored saved) {
+    stored = saved;
     changed = false;
     intervalChanged = false;
     changedAttributes.clear();

@@ -3,10 +3,14 @@ package dev.flotilla.spring;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.StoredValue;
-import dev.flotilla.client.WriteResult;
+import dev.flotilla.client.TxnResult;
+import dev.flotilla.spring.FlotillaSession.Stored;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -16,14 +20,19 @@ import org.springframework.session.MapSession;
 import org.springframework.session.SessionRepository;
 
 /**
- * A Spring Session repository that stores each HTTP session as one key with a TTL. Saves use
- * optimistic concurrency control, so concurrent requests that change different attributes do not
- * overwrite each other. A request that still holds a session cannot resurrect it after it was
- * deleted or its id was changed.
+ * A Spring Session repository. Each HTTP session has a key for its content, and a small one for its
+ * last access, which decides when it ends. So a request that only reads writes next to nothing.
+ *
+ * <p>Saves use optimistic concurrency control, so concurrent requests that change different
+ * attributes do not overwrite each other. A request that still holds a session cannot resurrect it
+ * after it was deleted or its id was changed.
  */
 public final class FlotillaSessionRepository implements SessionRepository<FlotillaSession> {
   private static final Log LOG = LogFactory.getLog(FlotillaSessionRepository.class);
   private static final int MAX_ATTEMPTS = 1_000;
+
+  /** The content outlives its session by this part of the timeout, and is rewritten as often. */
+  private static final int REWRITES_PER_TIMEOUT = 30;
 
   /** Ids come from cookies, so they could otherwise exceed the key size limit. */
   private static final int MAX_ID_CHARS = 200;
@@ -52,7 +61,7 @@ public final class FlotillaSessionRepository implements SessionRepository<Flotil
   public FlotillaSession createSession() {
     MapSession content = new MapSession();
     content.setMaxInactiveInterval(timeout);
-    return new FlotillaSession(content);
+    return new FlotillaSession(content, null);
   }
 
   @Override
@@ -62,8 +71,8 @@ public final class FlotillaSessionRepository implements SessionRepository<Flotil
       if (!session.isChanged() || trySave(session)) {
         return;
       }
-      String storedId = session.storedId();
-      FlotillaSession newer = storedId == null ? null : findById(storedId);
+      Stored stored = session.stored();
+      FlotillaSession newer = stored == null ? null : findById(stored.id());
       if (newer == null) {
         return;
       }
@@ -72,35 +81,104 @@ public final class FlotillaSessionRepository implements SessionRepository<Flotil
     throw new IllegalStateException("a session changes too often");
   }
 
-  /**
-   * Writes the session, or returns false on a conflict. The session's stored id is null before the
-   * first save, and differs from its current id after an id change.
-   */
+  /** Writes the session, or returns false on a conflict. */
   private boolean trySave(FlotillaSession session) {
-    String storedId = session.storedId();
-    Request.Put put = putRequest(session);
-    Optional<WriteResult> written;
-    if (session.getId().equals(storedId)) {
-      written = client.execute(put.ifRevision(session.revision()));
-    } else if (storedId == null
-        // Delete the old id first, so that a failure between the two writes cannot leave it valid.
-        || client
-            .execute(Request.delete(prefix + storedId).ifRevision(session.revision()))
-            .isPresent()) {
-      written = Optional.of(client.execute(put));
-    } else {
-      written = Optional.empty();
+    Stored old = session.stored();
+    return old != null && isContentCurrent(session, old)
+        ? trySaveAccess(session, old)
+        : trySaveAll(session, old);
+  }
+
+  /** Returns whether the stored content lacks only the last access, and outlives the session. */
+  private boolean isContentCurrent(FlotillaSession session, Stored old) {
+    Duration interval = session.getMaxInactiveInterval();
+    Instant accessed = session.getLastAccessedTime();
+    Duration age = Duration.between(old.accessedInContent(), accessed);
+    if (age.isNegative()
+        || (!interval.isNegative()
+            && (old.accessRevision() == 0
+                || age.compareTo(interval.dividedBy(REWRITES_PER_TIMEOUT)) >= 0))) {
+      return false;
     }
-    written.ifPresent(result -> session.markSaved(result.revision()));
+    session.content().setLastAccessedTime(old.accessedInContent());
+    try {
+      return ByteBuffer.wrap(serialize(session.content())).equals(old.bytes());
+    } finally {
+      session.content().setLastAccessedTime(accessed);
+    }
+  }
+
+  private boolean trySaveAccess(FlotillaSession session, Stored old) {
+    Optional<TxnResult> written =
+        client.execute(
+            Request.txn(
+                putAccess(session).ifChangeRevision(old.accessRevision()),
+                Request.check(prefix + old.id()).ifRevision(old.revision())));
+    written.ifPresent(result ->
+        session.markSaved(
+            new Stored(
+                old.id(),
+                old.revision(),
+                old.bytes(),
+                old.accessedInContent(),
+                result.revision(0))));
     return written.isPresent();
   }
 
-  private Request.Put putRequest(FlotillaSession session) {
+  private boolean trySaveAll(FlotillaSession session, @Nullable Stored old) {
+    String id = session.getId();
+    byte[] bytes = serialize(session.content());
+    Duration interval = session.getMaxInactiveInterval();
+    Request.Put content =
+        expiring(
+            Request.put(prefix + id, bytes),
+            interval.plus(interval.dividedBy(REWRITES_PER_TIMEOUT)));
+    Request.Put access = putAccess(session);
+    List<Request<?>> writes;
+    if (old == null) {
+      writes = List.of(content, access);
+    } else if (old.id().equals(id)) {
+      writes =
+          List.of(
+              content.ifRevision(old.revision()), access.ifChangeRevision(old.accessRevision()));
+    } else {
+      writes =
+          List.of(
+              content,
+              access,
+              Request.delete(prefix + old.id()).ifRevision(old.revision()),
+              Request.delete(accessKey(old.id())));
+    }
+    Optional<TxnResult> written = client.execute(Request.txn(writes));
+    written.ifPresent(result ->
+        session.markSaved(
+            new Stored(
+                id,
+                result.revision(0),
+                ByteBuffer.wrap(bytes),
+                session.getLastAccessedTime(),
+                result.revision(1))));
+    return written.isPresent();
+  }
+
+  private Request.Put putAccess(FlotillaSession session) {
+    return expiring(
+        Request.put(accessKey(session.getId()), session.getLastAccessedTime().toString()),
+        session.getMaxInactiveInterval());
+  }
+
+  private static Request.Put expiring(Request.Put put, Duration interval) {
+    return interval.isNegative() ? put : put.ttl(interval.plusMillis(1));
+  }
+
+  /** The hash tag is the content's key, so both keys are in one slot. */
+  private String accessKey(String id) {
+    return prefix + "{" + prefix + id + "}";
+  }
+
+  private byte[] serialize(MapSession content) {
     try {
-      Request.Put put =
-          Request.put(prefix + session.getId(), format.serializeToByteArray(session.content()));
-      Duration interval = session.getMaxInactiveInterval();
-      return interval.isNegative() ? put : put.ttl(interval.plusMillis(1));
+      return format.serializeToByteArray(content);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -108,20 +186,36 @@ public final class FlotillaSessionRepository implements SessionRepository<Flotil
 
   @Override
   public @Nullable FlotillaSession findById(String id) {
-    return id.length() > MAX_ID_CHARS
-        ? null
-        : client
-            .get(prefix + id)
-            .flatMap(this::deserialize)
-            .filter(found -> !found.isExpired())
-            .orElse(null);
+    if (id.length() > MAX_ID_CHARS) {
+      return null;
+    }
+    TxnResult both =
+        client
+            .execute(Request.txn(Request.get(prefix + id), Request.get(accessKey(id))))
+            .orElseThrow();
+    return both.value(0)
+        .flatMap(content -> deserialize(content, both.value(1)))
+        .filter(found -> !found.isExpired())
+        .orElse(null);
   }
 
   /** Returns empty if that fails, as when another version of the application wrote the session. */
-  private Optional<FlotillaSession> deserialize(StoredValue stored) {
+  private Optional<FlotillaSession> deserialize(StoredValue stored, Optional<StoredValue> access) {
     try {
       MapSession content = (MapSession) format.deserializeFromByteArray(stored.bytes());
-      return Optional.of(new FlotillaSession(content, stored.revision()));
+      Stored base =
+          new Stored(
+              content.getId(),
+              stored.revision(),
+              // The same content may have had other bytes in the process that wrote it.
+              ByteBuffer.wrap(serialize(content)),
+              content.getLastAccessedTime(),
+              access.map(StoredValue::changeRevision).orElse(0L));
+      access
+          .map(time -> Instant.parse(time.text()))
+          .filter(content.getLastAccessedTime()::isBefore)
+          .ifPresent(content::setLastAccessedTime);
+      return Optional.of(new FlotillaSession(content, base));
     } catch (IOException | RuntimeException | LinkageError e) {
       LOG.warn("A session cannot be read and counts as expired: " + e);
       return Optional.empty();
@@ -131,7 +225,7 @@ public final class FlotillaSessionRepository implements SessionRepository<Flotil
   @Override
   public void deleteById(String id) {
     if (id.length() <= MAX_ID_CHARS) {
-      client.delete(prefix + id);
+      client.execute(Request.txn(Request.delete(prefix + id), Request.delete(accessKey(id))));
     }
   }
 }

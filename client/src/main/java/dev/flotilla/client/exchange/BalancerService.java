@@ -192,11 +192,6 @@ public final class BalancerService implements KvService, MvccService {
                 : Optional.empty());
   }
 
-  /** Starts a watch on sharded keys. */
-  public RemoteWatch watch(KeyInterval keys, WatchPosition from, KeyWatch.Listener listener) {
-    return watch(keys, from, null, listener);
-  }
-
   /** Starts a watch whose events may lack their values, and include changes of a key's expiry. */
   public RemoteWatch watchNames(
       KeyInterval keys, WatchPosition from, WatchPosition awaited, KeyWatch.Listener listener) {
@@ -215,7 +210,8 @@ public final class BalancerService implements KvService, MvccService {
     return watch(keys, from, awaited, /* namesOnly= */ false, listener);
   }
 
-  private RemoteWatch watch(
+  /** Starts a watch with any of the options of the methods above. */
+  public RemoteWatch watch(
       KeyInterval keys,
       WatchPosition from,
       @Nullable WatchPosition awaited,
@@ -264,6 +260,17 @@ public final class BalancerService implements KvService, MvccService {
 
   @Override
   public List<GroupView> groups() {
-    return layout().groups();
+    Layout known = layout();
+    return known.groups().stream()
+        .map(group ->
+            new GroupView(
+                group.id(),
+                group.name(),
+                group.kind(),
+                /* leader= */ null,
+                /* term= */ 0,
+                known.slots().slotCount(group.id()),
+                group.members()))
+        .toList();
   }
 }

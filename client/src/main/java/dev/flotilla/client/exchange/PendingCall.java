@@ -40,6 +40,9 @@ final class PendingCall {
   /** The index of the transaction's operation at which the last attempt failed, or -1. */
   private int failedOp = -1;
 
+  /** The group that the last failure came from, or 0. */
+  private int failedGroup;
+
   PendingCall(Call call, boolean isWrite, @Nullable CallerIdentity identity, long deadlineNanos) {
     this.call = call;
     this.isWrite = isWrite;
@@ -72,6 +75,7 @@ final class PendingCall {
     reason = newReason;
     isDoubtExplained = false;
     failedOp = -1;
+    failedGroup = 0;
   }
 
   /** Records a failure that the balancer returned for an attempt. */
@@ -79,6 +83,7 @@ final class PendingCall {
     attemptFailed(newCode, refusal.getFailure().getUnknown(), refusal.getFailure().getMessage());
     isDoubtExplained = refusal.getFailure().getUnknown();
     failedOp = refusal.hasFailedOp() ? refusal.getFailedOp() : -1;
+    failedGroup = refusal.getGroup();
   }
 
   /**
@@ -107,7 +112,8 @@ final class PendingCall {
         maybeApplied && !isDoubtExplained
             ? "the command may or may not take effect: " + reason
             : reason;
-    Answer.Builder failure = AnswerFormat.failure(code, maybeApplied, message);
+    Answer.Builder failure =
+        AnswerFormat.failure(code, maybeApplied, message).setGroup(failedGroup);
     answer.complete(
         (failedOp < 0 || maybeApplied ? failure : failure.setFailedOp(failedOp)).build());
   }

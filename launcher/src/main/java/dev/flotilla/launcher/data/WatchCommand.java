@@ -3,6 +3,7 @@ package dev.flotilla.launcher.data;
 import dev.flotilla.client.Change;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.NotAppliedException;
+import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Watch;
 import dev.flotilla.common.text.OneLine;
 import dev.flotilla.launcher.connect.ClientOptions;
@@ -87,7 +88,7 @@ public final class WatchCommand implements Callable<Integer> {
       PatternHint.print(prefix, terminal, options);
       terminal.printErr(sharded ? WATCHING_SHARDED : WATCHING_ETCD);
       for (long printed = 0; count == 0 || printed < count; ) {
-        List<Change> changes = next.apply(POLL_TIMEOUT);
+        List<Change> changes = nextOrWarn(next);
         long toPrint = count == 0 ? changes.size() : Math.min(count - printed, changes.size());
         changes.stream().limit(toPrint).forEach(this::print);
         printed += toPrint;
@@ -102,6 +103,19 @@ public final class WatchCommand implements Callable<Integer> {
       }
     }
     return ExitCode.DONE;
+  }
+
+  /** A watch that has fallen behind goes on without a gap when the cluster is back. */
+  private List<Change> nextOrWarn(Function<Duration, List<Change>> next) {
+    try {
+      return next.apply(POLL_TIMEOUT);
+    } catch (NotAppliedException e) {
+      if (e.reason() != Outcome.Reason.UNAVAILABLE || Thread.currentThread().isInterrupted()) {
+        throw e;
+      }
+      terminal.printErr("warning: The watch may be behind the cluster. It keeps trying.");
+      return List.of();
+    }
   }
 
   private Function<Duration, List<Change>> openWatch(FlotillaClient client) {

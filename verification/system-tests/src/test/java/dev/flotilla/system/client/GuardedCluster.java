@@ -45,6 +45,7 @@ final class GuardedCluster implements AutoCloseable {
   final Queue<String> audit = new ConcurrentLinkedQueue<>();
   private final SmallCluster cluster;
   private final List<BalancerServer> balancers = new ArrayList<>();
+  private boolean nodesStopped;
   private volatile AccessRules rules = new AccessRules(table().build());
 
   GuardedCluster(Path directory, int balancerCount) throws IOException {
@@ -115,6 +116,12 @@ final class GuardedCluster implements AutoCloseable {
     rules = new AccessRules(table.build());
   }
 
+  /** Stops the node, and leaves the balancers running. */
+  void stopNodes() {
+    nodesStopped = true;
+    cluster.close();
+  }
+
   int port(int balancer) {
     return balancers.get(balancer).port();
   }
@@ -139,6 +146,8 @@ final class GuardedCluster implements AutoCloseable {
   public void close() {
     direct.close();
     balancers.forEach(BalancerServer::close);
-    cluster.close();
+    if (!nodesStopped) {
+      cluster.close();
+    }
   }
 }

@@ -213,6 +213,56 @@ final class SpringStarterTest {
     assertThat(cache("hidden").get(new Day(2), () -> "b")).isEqualTo("b");
   }
 
+  /** Compares one of its transient fields, and only counts calls in the other. */
+  private static final class Tenant {
+    private final transient String name;
+    private transient int calls;
+
+    Tenant(String name) {
+      this.name = name;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Tenant that && that.name.equals(name);
+    }
+
+    @Override
+    public int hashCode() {
+      return name.hashCode();
+    }
+
+    /** Is equal only to the carts of an equal tenant. */
+    final class Cart {
+      private Tenant tenant() {
+        return Tenant.this;
+      }
+
+      @Override
+      public boolean equals(Object other) {
+        return other instanceof Cart that && that.tenant().equals(tenant());
+      }
+
+      @Override
+      public int hashCode() {
+        return 1;
+      }
+    }
+  }
+
+  @Test
+  void aKeyHasExactlyTheHiddenFieldsThatEqualsCompares() {
+    Cache cache = cache("tenants");
+    assertThat(cache.get(new Tenant("a"), () -> "a")).isEqualTo("a");
+    assertThat(cache.get(new Tenant("b"), () -> "b")).isEqualTo("b");
+    assertThat(cache.get(new Tenant("a").new Cart(), () -> "a's")).isEqualTo("a's");
+    assertThat(cache.get(new Tenant("b").new Cart(), () -> "b's")).isEqualTo("b's");
+
+    Tenant used = new Tenant("a");
+    used.calls++;
+    assertThat(cache.evictIfPresent(used)).as("after %d calls", used.calls).isTrue();
+  }
+
   @Test
   void anEntryThatCannotBeReadIsAMiss() {
     application.getBean(FlotillaClient.class).put("cache/old/k", "of another version");

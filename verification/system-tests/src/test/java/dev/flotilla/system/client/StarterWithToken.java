@@ -16,8 +16,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +34,8 @@ import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.serializer.DefaultSerializer;
+import org.springframework.session.MapSession;
 import org.springframework.session.SessionRepository;
 
 /**
@@ -135,6 +140,63 @@ abstract class StarterWithToken {
       cluster.direct.execute(Request.put(key, "of another version"));
       assertThat(others.findById(session.getId())).isNull();
       assertThat(others.findById("x".repeat(5_000))).isNull();
+    }
+  }
+
+  @Test
+  void aSessionIsRewrittenOnlyWhenItHasChangedOrWouldExpire() {
+    try (var application = start(Map.of())) {
+      FlotillaSessionRepository sessions = application.getBean(FlotillaSessionRepository.class);
+      FlotillaSession created = sessions.createSession();
+      created.setAttribute("cart", new ArrayList<>(List.of("tea")));
+      sessions.save(created);
+      String id = created.getId();
+      Instant start = created.getLastAccessedTime();
+      LongSupplier revision =
+          () -> cluster.direct.get("shop/session/" + id).orElseThrow().changeRevision();
+      long first = revision.getAsLong();
+
+      FlotillaSession slow = sessions.findById(id);
+      FlotillaSession quick = sessions.findById(id);
+      quick.setLastAccessedTime(start.plusSeconds(59));
+      sessions.save(quick);
+      slow.setLastAccessedTime(start.plusSeconds(1));
+      sessions.save(slow);
+      assertThat(revision.getAsLong()).isEqualTo(first);
+      assertThat(sessions.findById(id).getLastAccessedTime()).isEqualTo(start.plusSeconds(59));
+
+      FlotillaSession later = sessions.findById(id);
+      later.setLastAccessedTime(start.plusSeconds(60));
+      sessions.save(later);
+      assertThat(revision.getAsLong()).isGreaterThan(first);
+
+      FlotillaSession inPlace = sessions.findById(id);
+      inPlace.setLastAccessedTime(start.plusSeconds(61));
+      inPlace.<List<String>>getAttribute("cart").add("milk");
+      sessions.save(inPlace);
+      assertThat(sessions.findById(id).<List<String>>getAttribute("cart")).contains("milk");
+
+      sessions.deleteById(id);
+      assertThat(cluster.direct.scan("shop/session/")).noneMatch(key -> key.text().contains(id));
+    }
+  }
+
+  @Test
+  void aSessionWithoutAKeyForItsLastAccessLoads() throws IOException {
+    MapSession old = new MapSession();
+    old.setAttribute("cart", "tea");
+    byte[] bytes = new DefaultSerializer().serializeToByteArray(old);
+    cluster.direct.execute(
+        Request.put("shop/session/" + old.getId(), bytes).ttl(old.getMaxInactiveInterval()));
+    try (var application = start(Map.of())) {
+      FlotillaSessionRepository sessions = application.getBean(FlotillaSessionRepository.class);
+      FlotillaSession loaded = sessions.findById(old.getId());
+      assertThat(loaded.<String>getAttribute("cart")).isEqualTo("tea");
+
+      loaded.setLastAccessedTime(old.getLastAccessedTime().plusSeconds(1));
+      sessions.save(loaded);
+      assertThat(timeToLive("shop/session/" + old.getId()))
+          .isGreaterThan(old.getMaxInactiveInterval());
     }
   }
 

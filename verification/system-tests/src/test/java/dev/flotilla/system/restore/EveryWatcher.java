@@ -49,8 +49,9 @@ final class EveryWatcher implements AutoCloseable {
 
   /** Starts all watchers at the current position. */
   EveryWatcher(FlotillaClient client, int httpPort, int etcdPort) {
-    ShardedWatch sharded = client.watch(PREFIX);
-    Watch keyspace = client.keyspace().watch(PREFIX);
+    // The cluster is down during a restore, however long that takes.
+    ShardedWatch sharded = client.watch(PREFIX).maxLag(Duration.ofHours(1));
+    Watch keyspace = client.keyspace().watch(PREFIX).maxLag(Duration.ofHours(1));
     String position = sharded.position();
     long revision = keyspace.revision();
     etcd = ManagedChannelBuilder.forAddress("127.0.0.1", etcdPort).usePlaintext().build();
