@@ -10,15 +10,20 @@ import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Put;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The read set entry and the buffered writes of one key in an optimistic {@link Transaction}. */
 final class BufferedKey {
   final ByteString key;
   private final List<Command> writes = new ArrayList<>();
+
+  /** Conditional operations whose failure ends the transaction, such as the check of a lock. */
+  final Set<Command> required = new LinkedHashSet<>();
 
   /** The condition that the key is unchanged since it was read, or null if it has not been read. */
   private @Nullable Condition unchanged;
@@ -77,13 +82,11 @@ final class BufferedKey {
    * write, which saves an operation.
    */
   List<Command> commitOps() {
-    if (writes.isEmpty()) {
-      return validationOps();
-    }
-    List<Command> ops = new ArrayList<>(writes);
-    if (unchanged != null) {
+    List<Command> ops = new ArrayList<>(writes.isEmpty() ? validationOps() : writes);
+    if (unchanged != null && !writes.isEmpty()) {
       ops.set(0, KeyMessages.withCondition(ops.getFirst(), unchanged));
     }
+    ops.addAll(0, required);
     return ops;
   }
 

@@ -65,8 +65,9 @@ final class ClientRuntime implements AutoCloseable {
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
 
   final ClusterPath path;
+  final TaskLoop loop;
 
-  /** This client's etcd-style leases, which are revoked when it closes. */
+  /** This client's leases and locks, which are revoked when it closes. */
   final OpenLeases leases = new OpenLeases(this::isClientThread);
 
   final HeldLocks heldLocks = new HeldLocks();
@@ -94,7 +95,7 @@ final class ClientRuntime implements AutoCloseable {
     this.credentials = load(settings.files());
     this.network = new Network(1).with(credentials).withSecret(secret);
     this.timer = new ThreadTimer("flotilla-client-timer");
-    TaskLoop loop =
+    this.loop =
         new TaskLoop(
             this::runOnLoop, new RouterEnvironment(System::nanoTime, timer, new SecureRandom()));
     RouterEvents events =
@@ -425,6 +426,11 @@ final class ClientRuntime implements AutoCloseable {
         TimeUnit.NANOSECONDS::sleep,
         new SplittableRandom(),
         transactionQueue);
+  }
+
+  /** Sends a request for sharded keys and waits for the response. */
+  KvAnswer await(KvRequest request, CallOptions options) {
+    return await(request, options, tracer);
   }
 
   private KvAnswer await(KvRequest request, CallOptions options, RequestTracer requestTracer) {

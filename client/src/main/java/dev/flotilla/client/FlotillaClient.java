@@ -503,6 +503,35 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
+   * Waits without a time limit for a lock that a transaction can {@linkplain Transaction#require
+   * require}. The lock is the sharded key itself, and is unrelated to a {@link Keyspace#lock} of
+   * the same name. Waiters are served in no particular order.
+   *
+   * {@snippet :
+   * try (ShardedLock lock = client.shardedLock("lock/{sku7}")) {
+   *   System.out.println("mine, with token " + lock.token());
+   * }
+   * }
+   *
+   * @throws IllegalStateException when this thread holds the lock, which is not reentrant
+   */
+  public ShardedLock shardedLock(String key) {
+    runtime.heldLocks.checkNotHeld(HeldLocks.SHARDED, key);
+    return shardedLock(key, Lock.FOREVER).orElseThrow();
+  }
+
+  /**
+   * Like {@link #shardedLock(String)}, with a time limit.
+   *
+   * @param timeout how long to wait, or zero to take the lock only if it is free
+   * @return empty when the lock did not become free in time
+   * @throws NotAppliedException when a failure has prevented taking the lock
+   */
+  public Optional<ShardedLock> shardedLock(String key, Duration timeout) {
+    return new ShardedLockWaiter(runtime, options, key).await(timeout);
+  }
+
+  /**
    * Returns the first keyspace (an etcd-compatible MVCC store in one Raft group), for
    * configuration, service discovery, locks and elections.
    *

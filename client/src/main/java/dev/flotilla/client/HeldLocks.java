@@ -5,13 +5,19 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Remembers which thread took each lock of a client, so that no thread waits for itself. */
 final class HeldLocks {
+  /** Stands for the sharded keys, because the ids of groups are positive. */
+  static final int SHARDED = 0;
+
   private record Name(int group, String lock) {}
 
   private record Holder(Thread thread, Lock lock) {}
 
   private final Map<Name, Holder> holders = new ConcurrentHashMap<>();
 
-  /** Records that the current thread has acquired a lock of a keyspace's group. */
+  /**
+   * Records that the current thread has acquired a lock in a keyspace's group, or in {@link
+   * #SHARDED}.
+   */
   <L extends Lock> L add(int group, String name, L lock) {
     Name key = new Name(group, name);
     Holder holder = new Holder(Thread.currentThread(), lock);

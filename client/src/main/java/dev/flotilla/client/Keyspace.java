@@ -26,11 +26,6 @@ import java.util.Optional;
  * <p>All methods block and throw a {@link FlotillaException} like those of the client.
  */
 public final class Keyspace {
-  /** The TTL of a lock's or election's lease. A process that pauses longer loses its locks. */
-  private static final Duration LOCK_TTL = Duration.ofSeconds(10);
-
-  private static final Duration FOREVER = Duration.ofDays(36_500);
-
   private final KeyspaceCalls calls;
 
   Keyspace(KeyspaceCalls calls) {
@@ -162,7 +157,7 @@ public final class Keyspace {
    */
   public Lock lock(String name) {
     calls.checkNotHeld(name);
-    return lock(name, FOREVER).orElseThrow();
+    return lock(name, Lock.FOREVER).orElseThrow();
   }
 
   /**
@@ -176,7 +171,7 @@ public final class Keyspace {
    * @return empty when the lock was not acquired in time
    */
   public Optional<Lock> lock(String name, Duration timeout) {
-    return LockQueueEntry.await(calls, Utf8.of(name), ByteString.EMPTY, LOCK_TTL, timeout)
+    return LockQueueEntry.await(calls, Utf8.of(name), ByteString.EMPTY, Lock.TTL, timeout)
         .map(entry -> calls.addHeld(name, new Lock(entry)));
   }
 
@@ -192,7 +187,7 @@ public final class Keyspace {
    */
   public Leadership elect(String name, String value) {
     calls.checkNotHeld(name);
-    return LockQueueEntry.await(calls, Utf8.of(name), Utf8.of(value), LOCK_TTL, FOREVER)
+    return LockQueueEntry.await(calls, Utf8.of(name), Utf8.of(value), Lock.TTL, Lock.FOREVER)
         .map(entry -> calls.addHeld(name, new Leadership(entry)))
         .orElseThrow();
   }

@@ -11,8 +11,11 @@ package dev.flotilla.client;
  * }
  */
 public final class Leadership extends Lock {
+  private final LockQueueEntry queueEntry;
+
   Leadership(LockQueueEntry queueEntry) {
     super(queueEntry);
+    this.queueEntry = queueEntry;
   }
 
   /**

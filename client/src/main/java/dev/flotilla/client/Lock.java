@@ -16,12 +16,17 @@ import java.util.concurrent.CompletableFuture;
  * }
  * }
  */
-public sealed class Lock implements AutoCloseable permits Leadership {
-  /** This process's entry in the lock's queue, with the lease that keeps the entry alive. */
-  final LockQueueEntry queueEntry;
+public sealed class Lock implements AutoCloseable permits Leadership, ShardedLock {
+  /** The time to live of a lock. A process that pauses longer loses its locks. */
+  static final Duration TTL = Duration.ofSeconds(10);
 
-  Lock(LockQueueEntry queueEntry) {
-    this.queueEntry = queueEntry;
+  /** The timeout of a wait without a time limit. */
+  static final Duration FOREVER = Duration.ofDays(36_500);
+
+  private final LockHandle handle;
+
+  Lock(LockHandle handle) {
+    this.handle = handle;
   }
 
   /** Returns the exception for an attempt to take a lock that has ended with a failure. */
@@ -43,7 +48,7 @@ public sealed class Lock implements AutoCloseable permits Leadership {
    * }
    */
   public long token() {
-    return queueEntry.fencingToken();
+    return handle.fencingToken();
   }
 
   /**
@@ -56,7 +61,7 @@ public sealed class Lock implements AutoCloseable permits Leadership {
    * }
    */
   public boolean isHeld() {
-    return queueEntry.isHeld();
+    return handle.isHeld();
   }
 
   /**
@@ -68,7 +73,7 @@ public sealed class Lock implements AutoCloseable permits Leadership {
    * }
    */
   public Duration timeLeft() {
-    return queueEntry.timeLeft();
+    return handle.timeLeft();
   }
 
   /**
@@ -80,7 +85,7 @@ public sealed class Lock implements AutoCloseable permits Leadership {
    * }
    */
   public CompletableFuture<Void> ended() {
-    return queueEntry.whenLeaseEnds();
+    return handle.whenLeaseEnds();
   }
 
   /**
@@ -92,6 +97,6 @@ public sealed class Lock implements AutoCloseable permits Leadership {
    */
   @Override
   public void close() {
-    queueEntry.close();
+    handle.close();
   }
 }

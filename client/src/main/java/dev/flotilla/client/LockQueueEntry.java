@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
  * This class owns the lease and executes the steps that a {@link Contender}, the recipe's state
  * machine, prescribes.
  */
-final class LockQueueEntry implements AutoCloseable {
+final class LockQueueEntry implements LockHandle {
   /** How often a waiter checks its lease, and a holder checks that its key still exists. */
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
 
@@ -162,19 +162,23 @@ final class LockQueueEntry implements AutoCloseable {
         });
   }
 
-  long fencingToken() {
+  @Override
+  public long fencingToken() {
     return contender.createRevision();
   }
 
-  boolean isHeld() {
+  @Override
+  public boolean isHeld() {
     return lease.isAlive();
   }
 
-  Duration timeLeft() {
+  @Override
+  public Duration timeLeft() {
     return lease.timeLeft();
   }
 
-  CompletableFuture<Void> whenLeaseEnds() {
+  @Override
+  public CompletableFuture<Void> whenLeaseEnds() {
     return lease.ended();
   }
 

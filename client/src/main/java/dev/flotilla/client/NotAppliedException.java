@@ -75,7 +75,7 @@ public sealed class NotAppliedException extends FlotillaException permits Change
 
   /**
    * Returns the key whose condition has ended a call of {@link FlotillaClient#transact}, such as a
-   * counter that would leave its bounds. It is empty for other failures.
+   * counter that would leave its bounds, or a lock that is lost. It is empty for other failures.
    *
    * {@snippet :
    * boolean soldOut = e.key().equals(Optional.of("stock"));

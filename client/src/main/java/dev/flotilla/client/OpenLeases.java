@@ -1,11 +1,13 @@
 package dev.flotilla.client;
 
+import dev.flotilla.client.lock.KeyLease;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /** Tracks the leases of one client, so that they can be revoked when the client closes. */
 final class OpenLeases {
@@ -13,6 +15,7 @@ final class OpenLeases {
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
   private final Set<Lease> leases = ConcurrentHashMap.newKeySet();
+  private final Set<KeyLease> locks = ConcurrentHashMap.newKeySet();
   private final BooleanSupplier isClientThread;
 
   /** {@code isClientThread} tests whether the current thread is the client's and must not block. */
@@ -24,6 +27,11 @@ final class OpenLeases {
     leases.add(lease);
   }
 
+  void add(KeyLease lock) {
+    locks.add(lock);
+    var unused = lock.ended().thenRun(() -> locks.remove(lock));
+  }
+
   void remove(Lease lease) {
     leases.remove(lease);
   }
@@ -31,7 +39,8 @@ final class OpenLeases {
   void revokeAll() {
     await(
         CompletableFuture.allOf(
-            leases.stream().map(Lease::revoke).toArray(CompletableFuture<?>[]::new)),
+            Stream.concat(leases.stream().map(Lease::revoke), locks.stream().map(KeyLease::release))
+                .toArray(CompletableFuture<?>[]::new)),
         CLOSE_TIMEOUT);
   }
 

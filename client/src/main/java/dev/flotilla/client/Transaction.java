@@ -161,4 +161,23 @@ public final class Transaction {
     }
     run.write(write.asOperation());
   }
+
+  /**
+   * Makes the transaction commit only while the lock is held. Otherwise {@code transact} throws a
+   * {@link NotAppliedException} with the reason {@code CONDITION} and the lock's {@linkplain
+   * NotAppliedException#key key}. Reading that key instead would conflict with each renewal.
+   *
+   * {@snippet :
+   * try (ShardedLock lock = client.shardedLock("lock/{sku7}")) {
+   *   client.transact(tx -> {
+   *     tx.require(lock);
+   *     tx.add("stock/{sku7}", 10);
+   *     return null;
+   *   });
+   * }
+   * }
+   */
+  public void require(ShardedLock lock) {
+    run.require(lock.lease);
+  }
 }

@@ -1,6 +1,7 @@
 package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.lock.KeyLease;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
@@ -15,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,10 +37,13 @@ final class TransactionRun {
   private final Map<ByteString, BufferedKey> keys = new LinkedHashMap<>();
 
   /**
-   * The first key with a bound. It goes first in the commit, because many transactions are likely
-   * to share it, and the primary's group takes no locks.
+   * The first key with a bound or a required lock. It goes first in the commit, because many
+   * transactions are likely to share it, and the primary's group takes no locks.
    */
   private @Nullable BufferedKey contended;
+
+  /** Gives the exception for each required operation, in case it fails. */
+  private final Map<Command, Supplier<NotAppliedException>> requirements = new LinkedHashMap<>();
 
   /** The reads of a single request are consistent without validation. */
   private int readRequests;
@@ -124,6 +129,37 @@ final class TransactionRun {
     }
   }
 
+  void require(KeyLease lease) {
+    lock.lock();
+    try {
+      requireRunning();
+      Supplier<NotAppliedException> lost =
+          () -> {
+            lease.markLost();
+            return NotAppliedException.ofCondition(
+                lease.key(),
+                "the lock '%s' is no longer held".formatted(Refusals.printable(lease.key())));
+          };
+      if (lease.nanosLeft() == 0) {
+        failure = lost.get();
+        throw failure;
+      }
+      BufferedKey key = require(KeyMessages.check(lease.key(), lease.isMine()), lost);
+      if (contended == null) {
+        contended = key;
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private BufferedKey require(Command op, Supplier<NotAppliedException> onFailure) {
+    BufferedKey key = bufferFor(CommandOperation.of(op).key(op));
+    key.required.add(op);
+    requirements.put(op, onFailure);
+    return key;
+  }
+
   private BufferedKey bufferFor(ByteString key) {
     // The public limit is the one for transactions that users send, as opposed to internal ones.
     if (keys.size() == TxnLimits.MAX_PUBLIC_OPS && !keys.containsKey(key)) {
@@ -168,8 +204,8 @@ final class TransactionRun {
       if (failure != null) {
         throw failure;
       }
-      boolean writes = commits && keys.values().stream().anyMatch(BufferedKey::isWritten);
-      if (writes) {
+      if (commits
+          && (!requirements.isEmpty() || keys.values().stream().anyMatch(BufferedKey::isWritten))) {
         commit();
       } else if (readRequests > 1) {
         validateReads();
@@ -205,7 +241,7 @@ final class TransactionRun {
       // With newer values, the function might not have asked for what has failed.
       validateReads();
       Command op = ops.get(e.failedOperation().getAsInt());
-      throw e.withKey(CommandOperation.of(op).key(op));
+      throw requirements.getOrDefault(op, () -> e.withKey(CommandOperation.of(op).key(op))).get();
     }
   }
 

@@ -6,6 +6,8 @@
  * client libraries do. The oldest such key holds the lock, and its create revision is the fencing
  * token. Every other contender waits for the deletion of the key before its own. Other keys below
  * the name, such as {@code NAME/last-run} or those of the lock {@code NAME/part}, do not count.
+ *
+ * <p>{@code KeyLease} is the simpler lock in a sharded key, which a transaction can require.
  */
 @NullMarked
 package dev.flotilla.client.lock;

@@ -50,6 +50,7 @@ final class DeterminismTest {
           "dev/flotilla/client/coordinator/",
           "dev/flotilla/client/meta/",
           "dev/flotilla/client/history/",
+          "dev/flotilla/client/lock/",
           "dev/flotilla/control/",
           "dev/flotilla/backup/",
           "dev/flotilla/redis/",

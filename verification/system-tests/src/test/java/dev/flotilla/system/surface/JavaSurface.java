@@ -118,15 +118,17 @@ final class JavaSurface {
     String name = text(type);
     lines.add("java " + name + (type.isInterface() ? " interface" : " class"));
     if (type.isSealed()) {
-      // A new case breaks a switch without a default.
-      lines.add(
-          "java "
-              + name
-              + " permits "
-              + Stream.of(type.getPermittedSubclasses())
-                  .map(Class::getSimpleName)
-                  .sorted()
-                  .toList());
+      // A new case breaks a switch without a default, unless that must cover the class itself.
+      if (Modifier.isAbstract(type.getModifiers())) {
+        lines.add(
+            "java "
+                + name
+                + " permits "
+                + Stream.of(type.getPermittedSubclasses())
+                    .map(Class::getSimpleName)
+                    .sorted()
+                    .toList());
+      }
     } else if (!Modifier.isFinal(type.getModifiers())) {
       lines.add("java " + name + " can be extended");
     }
