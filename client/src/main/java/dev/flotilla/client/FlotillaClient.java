@@ -281,6 +281,17 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
+   * Returns the typed values below a prefix, without sending a request.
+   *
+   * {@snippet :
+   * Optional<String> name = client.store("name/", Codec.text()).get("7");
+   * }
+   */
+  public <T> Store<T> store(String prefix, Codec<T> codec) {
+    return new Store<>(this, prefix, codec);
+  }
+
+  /**
    * Streams all keys with a prefix in ascending order, fetching pages on demand. See {@link
    * Request#scan} for the guarantees across pages.
    *

@@ -46,7 +46,7 @@ record TransactionLoop(
   }
 
   <T extends @Nullable Object> T run(Function<Transaction, T> function) {
-    requireNotNested();
+    requireOutside("transact");
     return run(function, cluster, () -> false);
   }
 
@@ -96,7 +96,7 @@ record TransactionLoop(
    */
   <T extends @Nullable Object> CompletableFuture<Outcome<T>> start(
       Function<Transaction, T> function, Runnable checkMayBlock) {
-    requireNotNested();
+    requireOutside("transact");
     TransactionFuture<Outcome<T>> future = new TransactionFuture<>(checkMayBlock);
     return future.completeAsync(
         () -> {
@@ -112,10 +112,12 @@ record TransactionLoop(
         task -> Thread.ofVirtual().name("flotilla-transaction").start(task));
   }
 
-  private static void requireNotNested() {
+  /** Throws within a transaction's function, where the named action is almost surely a mistake. */
+  static void requireOutside(String action) {
     if (RUNNING.get() != null) {
       throw new IllegalStateException(
-          "transact within transact would commit by itself, and again in each run; pass the"
+          action
+              + " within transact would commit by itself, and again in each run; pass the"
               + " Transaction on instead");
     }
   }
