@@ -155,8 +155,8 @@ final class DeterminismTest {
     for (String use :
         List.of(
             " uses java/util/concurrent/CompletableFuture.handleAsync(Ljava/util/function/BiFunction;",
-            "$Call uses java/util/concurrent/CompletableFuture.thenComposeAsync(Ljava/util/function/Function;",
-            "$Call uses java/util/concurrent/CompletableFuture.whenCompleteAsync(Ljava/util/function/BiConsumer;")) {
+            " uses java/util/concurrent/CompletableFuture.thenComposeAsync(Ljava/util/function/Function;",
+            " uses java/util/concurrent/CompletableFuture.whenCompleteAsync(Ljava/util/function/BiConsumer;")) {
       HARMLESS.put(
           "dev/flotilla/control/balancers/BalancerCalls"
               + use
