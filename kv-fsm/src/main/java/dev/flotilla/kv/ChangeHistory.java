@@ -338,7 +338,7 @@ final class ChangeHistory {
   }
 
   private boolean matchesFilter(long position, ReadEvents query) {
-    return (query.getOmitTypes() & (1 << typeAt(position))) == 0
+    return ((query.getOmitTypes() & (1 << typeAt(position))) == 0 || changes.tag(position) == FLUSH)
         && !(query.getOnlyRemovals() && changes.hasValue(position) && !isNoteWithContent(position));
   }
 

@@ -29,6 +29,8 @@ final class FullDisk {
             || command.hasForget()
             || command.hasAbort()
             || command.hasPrepareFlush()
+            // An empty batch cancels a write that timed out, for whose keys even a delete waits.
+            || (command.hasBatch() && command.getBatch().getCommandsCount() == 0)
             || command.hasRangeStep()
             || isTransactionStepWithOnly(command, FullDisk::storesNothing)
             // The commands that migrate slots, and those that manage storage quotas and evict keys,

@@ -225,14 +225,14 @@ final class TxnCall {
     int group = last.group();
     if (inDoubt) {
       String message = "the transaction may or may not take effect: its commit got no answer, and ";
-      return last.outcome().isUnknown()
-          ? last
-          : new Failed(
-              group,
-              last.term(),
-              last.code() == FailureCode.INTERNAL ? FailureCode.INTERNAL : FailureCode.TIMEOUT,
-              OutcomeCode.UNKNOWN,
-              message + last.message());
+      boolean isUnknown = last.outcome().isUnknown();
+      return new Failed(
+          group,
+          last.term(),
+          isUnknown || last.code() == FailureCode.INTERNAL ? last.code() : FailureCode.TIMEOUT,
+          OutcomeCode.UNKNOWN,
+          isUnknown ? last.message() : message + last.message(),
+          identity.unanswered());
     }
     // The group no longer knows whether this sequence number has committed. If the router assigned
     // the number, only this call has used it, and none of its Commits is in doubt, so nothing was

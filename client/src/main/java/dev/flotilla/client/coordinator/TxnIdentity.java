@@ -3,6 +3,7 @@ package dev.flotilla.client.coordinator;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.call.ClientSession;
 import dev.flotilla.client.routing.call.StepRouter;
+import dev.flotilla.client.routing.request.KvAnswer.Cause;
 import dev.flotilla.proto.kv.v1.Command;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,13 @@ final class TxnIdentity {
    */
   boolean isRouterAssigned() {
     return session != null;
+  }
+
+  /** Names the Commit if the router has numbered it, and otherwise returns null. */
+  @Nullable Cause unanswered() {
+    return session == null || identity == null
+        ? null
+        : new Cause.Unanswered(plan.primarySlot(), identity);
   }
 
   /** Releases the sequence number. Call when no further Commit will be sent. */

@@ -44,7 +44,9 @@ public record EventFilter(
           /* onlyRemovals= */ false,
           /* withNotes= */ true);
 
-  /** Returns a filter for the changes of keys of these types, without values. */
+  /**
+   * Returns a filter for the changes of keys of these types, without values, and for large flushes.
+   */
   public static EventFilter ofTypes(ValueType... types) {
     int omitted = 0;
     for (ValueType type : ValueType.values()) {
@@ -54,7 +56,7 @@ public record EventFilter(
       omitted &= ~(1 << type.getNumber());
     }
     return new EventFilter(
-        omitted, /* omitValues= */ true, /* onlyRemovals= */ false, /* withNotes= */ false);
+        omitted, /* omitValues= */ true, /* onlyRemovals= */ false, /* withNotes= */ true);
   }
 
   /** Starts a query with this filter. */

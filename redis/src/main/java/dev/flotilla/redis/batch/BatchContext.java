@@ -16,6 +16,8 @@ import dev.flotilla.redis.pubsub.NotificationSetting;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.runtime.LargeJobOptions;
+import dev.flotilla.redis.runtime.OrderedRouter;
+import dev.flotilla.redis.runtime.TimedOutWrites;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.ValueSizes;
@@ -29,6 +31,7 @@ import java.util.random.RandomGenerator;
 public final class BatchContext {
 
   public final KvService router;
+  public final TimedOutWrites timedOutWrites;
 
   final CommandTable table;
   final IntSupplier maxValueBytes;
@@ -61,7 +64,7 @@ public final class BatchContext {
   final FullQuotas fullQuotas = new FullQuotas(this::nanoTime);
 
   public BatchContext(
-      KvService router,
+      OrderedRouter router,
       RollCalls recordCache,
       CommandTable table,
       IntSupplier maxValueBytes,
@@ -74,6 +77,7 @@ public final class BatchContext {
       ObjLongConsumer<ByteString> fieldExpiryListener,
       RandomGenerator random) {
     this.router = router;
+    this.timedOutWrites = router.timedOut();
     this.table = table;
     this.largeJobOptions = largeJobOptions;
     this.pageCache = new PageCache(environment.memory(), environment.loop());

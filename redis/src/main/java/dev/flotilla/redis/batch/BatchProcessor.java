@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -108,7 +109,10 @@ public final class BatchProcessor {
 
   /** Starts as if the first attempt had ended with this failure, as a direct SET's has. */
   public void resume(Failed failure) {
-    runGuarded(() -> onFailure(failure));
+    runGuarded(() -> {
+      cancelIfUnanswered(failure, () -> batch.jobs().getFirst().keys);
+      onFailure(failure);
+    });
   }
 
   /** Schedules a step on the engine loop, to which this class is confined. Thread-safe. */
@@ -310,7 +314,7 @@ public final class BatchProcessor {
       if (batch.dropCancelled()) {
         attemptFirstJobs(size());
       } else {
-        commit(run);
+        commit(reader, run);
       }
     }
   }
@@ -362,7 +366,7 @@ public final class BatchProcessor {
 
   // ---- committing ----
 
-  private void commit(BatchRun run) {
+  private void commit(BatchReader reader, BatchRun run) {
     CommitPlan plan = run.plan(contendedKey);
     if (plan.ops().size() > TxnLimits.MAX_OPS && attemptWithoutStoringScripts()) {
       return;
@@ -370,12 +374,24 @@ public final class BatchProcessor {
     if (plan.isTooLarge(context.largeJobOptions.maxOrdinaryRecords())
         || (plan.writes() && delaysOthers(plan.records()))) {
       shrinkOrRunAsLargeJob();
-    } else if (run.workspace.reads.isSpeculative() && !plan.writes()) {
+      return;
+    }
+    switch (BatchWaiters.check(context, batch, run)) {
+      case BatchWaiters.Next.COMMIT -> send(run, plan);
+      case BatchWaiters.Next.RUN_AGAIN -> run(reader);
+      case BatchWaiters.Next.END -> finish();
+      case BatchWaiters.Shorten shorten -> attemptFirstJobs(shorten.jobs());
+    }
+  }
+
+  private void send(BatchRun run, CommitPlan plan) {
+    if (run.workspace.reads.isSpeculative() && !plan.writes()) {
       attempt();
     } else if (plan.needsNoRequest()) {
       succeed(run);
     } else {
       committing = plan.writes();
+      isReadingKeys = !committing;
       enterPhase(committing ? LatencyPhase.COMMITTING : LatencyPhase.READING);
       LoopFutures.thenAccept(
           committer.commit(batch, plan, ++commits == 1),
@@ -399,6 +415,7 @@ public final class BatchProcessor {
   }
 
   private void onCommit(BatchRun run, CommitPlan plan, KvAnswer answer) {
+    isReadingKeys = false;
     if (answer instanceof KvAnswer.Committed committed) {
       if (plan.writes()) {
         batch.reservations.onCommitted(plan.ops());
@@ -410,6 +427,7 @@ public final class BatchProcessor {
       return;
     }
     committing = answer.outcome().isUnknown();
+    cancelIfUnanswered(answer, plan::writtenKeys);
     ByteString fullQuota = FullQuotas.rejectingQuota(answer);
     if (batch.wasInDoubt() && !committing) {
       failWithTryAgain(RetryCause.GROUP_DOWN, "a group did not answer");
@@ -431,6 +449,13 @@ public final class BatchProcessor {
       shrinkOrRunAsLargeJob();
     } else {
       onFailure(BatchReader.failureOf(answer));
+    }
+  }
+
+  private void cancelIfUnanswered(KvAnswer answer, Supplier<List<ByteString>> writtenKeys) {
+    if (answer instanceof Failed failed
+        && failed.cause() instanceof KvAnswer.Cause.Unanswered write) {
+      context.timedOutWrites.add(write, writtenKeys.get());
     }
   }
 

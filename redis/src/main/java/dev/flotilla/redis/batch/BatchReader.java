@@ -197,7 +197,10 @@ final class BatchReader {
       }
     }
     List<BatchKey> keys = usesCache && !batch.reservesKeys() ? reads.cacheablePendingKeys() : null;
-    if (keys == null || !context.recordCache.read(new CacheLookup(keys, next))) {
+    CacheLookup lookup = keys == null ? null : new CacheLookup(keys, next);
+    if (lookup == null
+        || context.timedOutWrites.containsAny(lookup.keys())
+        || !context.recordCache.read(lookup)) {
       readFromLeaders(next);
     }
   }

@@ -47,6 +47,9 @@ final class BatchRun {
 
   private final List<JobTrace> traces = new ArrayList<>();
 
+  /** Null until a woken command has run. */
+  private @Nullable BlockedJobs blockedJobs;
+
   BatchRun(BatchWorkspace workspace, List<Job> jobs, QuotaChecker quotas) {
     this.workspace = workspace;
     this.context = workspace.context;
@@ -60,11 +63,31 @@ final class BatchRun {
   void run() {
     workspace.reads.keys().forEach(BatchKey::resetRunState);
     long startNanos = context.nanoTime();
+    Job job;
     do {
-      run(jobs.get(jobsRun++));
+      job = jobs.get(jobsRun++);
+      workspace.position = jobsRun;
+      run(job);
+      if (blockedJobs == null && job.waiter != null) {
+        blockedJobs = new BlockedJobs(workspace.writes, this::runAgain);
+      }
+      if (blockedJobs != null && !hasStopped()) {
+        blockedJobs.afterRunOf(job);
+      }
+      // Blocked commands stay with the job that follows them, for which they have joined the batch.
     } while (jobsRun < jobs.size()
         && !hasStopped()
-        && context.nanoTime() - startNanos <= TIME_SLICE_NANOS);
+        && (job.waiter != null || context.nanoTime() - startNanos <= TIME_SLICE_NANOS));
+  }
+
+  private boolean runAgain(Job job) {
+    run(job);
+    return !hasStopped();
+  }
+
+  /** Returns whether a woken command found nothing when it first ran. */
+  boolean hasHadBlockedJobs() {
+    return blockedJobs != null && blockedJobs.hasHadJobs();
   }
 
   boolean hasStopped() {

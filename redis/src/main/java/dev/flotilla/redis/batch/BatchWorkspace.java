@@ -58,8 +58,11 @@ final class BatchWorkspace {
 
   ExecutionTier tier = ExecutionTier.EVENT_LOOP;
 
-  /** The 1-based number of the running job. */
+  /** The 1-based number of the running job. A blocked command gets a new one for each run. */
   int job;
+
+  /** The 1-based position in the batch of the running job, or of the job that has woken it. */
+  int position;
 
   /** The number of jobs before the first one that missed, or -1 if no job has missed. */
   int completeJobs = -1;
@@ -230,7 +233,7 @@ final class BatchWorkspace {
   /** Discards this run, because the running job needs a page, a key listing or the clock. */
   void recordMiss() {
     missedPage = true;
-    completeJobs = isDiscarded() ? completeJobs : job - 1;
+    completeJobs = isDiscarded() ? completeJobs : position - 1;
   }
 
   /**
@@ -247,7 +250,7 @@ final class BatchWorkspace {
   /** Discards this run, because the running job needs a key's record. */
   void recordKeyMiss() {
     missedKey = true;
-    completeJobs = isDiscarded() ? completeJobs : job - 1;
+    completeJobs = isDiscarded() ? completeJobs : position - 1;
   }
 
   /** Must be called before each command. Returns whether it may block on missing records. */

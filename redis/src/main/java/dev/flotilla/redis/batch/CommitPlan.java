@@ -137,6 +137,13 @@ final class CommitPlan {
     return writes;
   }
 
+  List<ByteString> writtenKeys() {
+    return ops.stream()
+        .filter(op -> !op.hasCheck())
+        .map(op -> CommandOperation.of(op).key(op))
+        .toList();
+  }
+
   /** Returns the number of keys and pages that the groups will read or write. */
   int records() {
     return ops.size() + edits;

@@ -7,6 +7,8 @@ import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.memory.JobMemory;
 import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.redis.waiting.Waiter;
+import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -124,6 +126,12 @@ public abstract class JobBatch implements RetryPolicy {
    * lane with another, returns all jobs to the lane, and returns true.
    */
   protected abstract boolean joinLanesOf(List<ByteString> undeclared);
+
+  /**
+   * Moves the jobs of these woken commands to the front of the batch, and returns whether the batch
+   * has changed. If they compete with another batch, all jobs return to the lane instead.
+   */
+  protected abstract boolean addWaiters(Collection<Waiter> waiters);
 
   protected abstract List<Job> jobs();
 

@@ -174,7 +174,7 @@ final class LargeCommit {
         .thenCompose(_ -> attempt.stage(pages))
         .thenCompose(_ -> LoopFutures.repeat(context.environment.loop(), this::copyNext))
         .thenCompose(_ -> attempt.prepare(writes))
-        .thenCompose(_ -> attempt.commit(messages));
+        .thenCompose(_ -> attempt.commit(messages, context.timedOutWrites));
   }
 
   /**

@@ -121,6 +121,13 @@ final class WriteBuffer {
     return !undos.isEmpty() || messages.size() > messagesBeforeJob;
   }
 
+  /** Returns the keys that the running job has written, in the order of their first writes. */
+  List<BatchKey> keysOfJob() {
+    List<BatchKey> keys = new ArrayList<>();
+    forEachChange(new Savepoint(0, 0, 0), (key, _) -> keys.add(key));
+    return keys;
+  }
+
   Savepoint savepoint() {
     return new Savepoint(undos.size(), messages.size(), bytes);
   }

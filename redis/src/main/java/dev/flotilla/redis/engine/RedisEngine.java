@@ -28,6 +28,8 @@ import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.runtime.IoLoop;
 import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.redis.runtime.LoopLink;
+import dev.flotilla.redis.runtime.OrderedRouter;
+import dev.flotilla.redis.runtime.TimedOutWrites;
 import dev.flotilla.redis.session.IdlePops;
 import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.redis.tracking.TrackedKeys;
@@ -79,7 +81,7 @@ public final class RedisEngine {
    *     any thread
    */
   public RedisEngine(
-      KvService router,
+      KvService cluster,
       RollCalls cache,
       CommandTable table,
       EngineEnvironment environment,
@@ -90,6 +92,8 @@ public final class RedisEngine {
     this.environment = environment;
     this.inputLimits = InputLimits.forJobMemory(environment.memory().plan().commandBytes());
     this.events = events;
+    OrderedRouter router =
+        new OrderedRouter(cluster, new TimedOutWrites(cluster, environment), environment);
     TaskLoop tasks = new TaskLoop(environment.loop(), environment.router());
     listing = new DatabaseListing(router, environment);
     blockedClients = new Waiters(environment.watches(), tasks, RedisKeys.ALL_DATABASES);

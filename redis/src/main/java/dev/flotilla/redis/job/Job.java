@@ -11,6 +11,7 @@ import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.waiting.Waiter;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * times. A job that exceeds a batch's size or memory limits runs again as a {@link
  * dev.flotilla.redis.batch.LargeJob}, which locks its keys.
  */
-public final class Job {
+public final class Job implements Waiter.Run {
   /** A job with more arguments would block the event loop for too long. */
   private static final int MAX_ARGUMENTS_ON_LOOP = 4096;
 
@@ -103,6 +104,15 @@ public final class Job {
   /** Whether the job repeats a blocking command that has already waited for data. */
   public boolean hasBlocked;
 
+  /** The place in the wait queues of the blocked command that this job repeats, or null. */
+  public @Nullable Waiter waiter;
+
+  /** How often a batch has run again to let blocked commands run before this job. */
+  public int waiterRounds;
+
+  /** How often this job has been split off from the blocked commands of its batch. */
+  public int waiterSplits;
+
   /**
    * Whether the job is a probe: a trial run that only determines whether its command would block,
    * and discards any writes.
@@ -177,6 +187,14 @@ public final class Job {
   public Job blocking(boolean probe, boolean blockedBefore) {
     isProbe = probe;
     hasBlocked = blockedBefore;
+    return this;
+  }
+
+  public Job forWaiter(@Nullable Waiter parked) {
+    waiter = parked;
+    if (parked != null) {
+      parked.currentRun = this;
+    }
     return this;
   }
 

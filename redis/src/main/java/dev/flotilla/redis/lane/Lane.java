@@ -10,9 +10,11 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
@@ -116,6 +118,27 @@ final class Lane implements Assignment.JobQueue {
   void putBack(List<Job> jobs) {
     requeueDeferred();
     jobs.reversed().forEach(queue::addFirst);
+  }
+
+  /**
+   * Removes and returns those of the woken jobs that are queued and may run now. One that must wait
+   * is not overtaken by later ones on its keys.
+   */
+  List<Job> takeWoken(List<Job> oldestFirst) {
+    Set<Job> queued = new LinkedHashSet<>(queue);
+    Set<Job> taken = new LinkedHashSet<>();
+    Set<ByteString> awaited = new LinkedHashSet<>();
+    for (Job job : oldestFirst) {
+      if (queued.contains(job)
+          && blockerOf(job) == null
+          && job.keys.stream().noneMatch(awaited::contains)) {
+        taken.add(job);
+      } else {
+        awaited.addAll(job.keys);
+      }
+    }
+    queue.removeIf(taken::contains);
+    return List.copyOf(taken);
   }
 
   void requeueDeferred() {

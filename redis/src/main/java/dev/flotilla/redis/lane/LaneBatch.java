@@ -13,7 +13,10 @@ import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.waiting.Waiter;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,6 +25,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +38,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class LaneBatch extends JobBatch {
   private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** How long after its stall a batch still waits for the groups that only its waiters need. */
+  private static final long WAITER_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+
   private static final long MAX_IN_DOUBT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private static final Comparator<Job> WAITERS_FIRST =
+      Comparator.comparing(job -> job.waiter, Comparator.nullsLast(Waiter.BY_ARRIVAL));
 
   // Special values of awaitedGroup that do not identify a Raft group.
   private static final int UNKNOWN_GROUP = 0;
@@ -136,7 +148,9 @@ final class LaneBatch extends JobBatch {
 
   @Override
   protected boolean isTooLong() {
-    return jobs.size() > CommitSizing.MIN_COMMANDS && jobs.size() > context.commandsPerCommit();
+    return jobs.size() > CommitSizing.MIN_COMMANDS
+        && jobs.size() > context.commandsPerCommit()
+        && jobs.stream().filter(job -> job.waiter == null).count() > context.commandsPerCommit();
   }
 
   @Override
@@ -162,6 +176,47 @@ final class LaneBatch extends JobBatch {
     }
     lanes.assignUndeclared(script, undeclared, lane());
     return merges;
+  }
+
+  @Override
+  protected boolean addWaiters(Collection<Waiter> waiters) {
+    int activeBefore = lane().activeBatches;
+    List<Job> wanted = lanes.joinWaiters(waiters, lane());
+    Set<Job> own = new LinkedHashSet<>(jobs);
+    List<Job> others =
+        wanted.stream().filter(job -> !own.contains(job)).sorted(WAITERS_FIRST).toList();
+    List<Job> taken = lane().takeWoken(others);
+    int found = wanted.size() - others.size() + taken.size();
+    boolean competes =
+        lane().activeBatches > activeBefore
+            || (found < wanted.size() && lane().activeBatches > (blocked == null ? 1 : 0));
+    if (found == 0 && !competes) {
+      return false;
+    }
+    // The sort is stable, so the other jobs keep their order.
+    setJobs(Stream.concat(jobs.stream(), taken.stream()).sorted(WAITERS_FIRST).toList());
+    if (competes) {
+      boolean keepsFailing = deadline.isFailingPersistently(context.nanoTime());
+      jobs.forEach(job -> job.delayed |= keepsFailing);
+      keepOnly(0);
+    }
+    return true;
+  }
+
+  /** Splits off the other jobs, if blocked commands have joined them that need further groups. */
+  private void leaveDistantWaiters() {
+    List<Job> others = jobs.stream().filter(job -> job.waiter == null).toList();
+    if (!others.isEmpty() && groupCount(others) < groupCount(jobs)) {
+      unaffected =
+          others.stream()
+              .map(job -> job.source)
+              .collect(Collectors.toCollection(LinkedHashSet::new));
+      interrupt();
+    }
+  }
+
+  private long groupCount(List<Job> some) {
+    return some.stream().flatMap(job -> job.keys.stream()).map(context::groupOf).distinct().count();
   }
 
   private void setJobs(List<Job> remaining) {
@@ -244,6 +299,11 @@ final class LaneBatch extends JobBatch {
         ? context.nanoTime() - stallsAtNanos >= turnNanos
         : blockedForGroup != awaitedGroup || !blockedForKey.equals(lockedKey)) {
       stall();
+    }
+    if (!jobs.isEmpty()
+        && jobs.getFirst().waiter != null
+        && context.nanoTime() - stallsAtNanos >= WAITER_DELAY_NANOS) {
+      leaveDistantWaiters();
     }
   }
 
@@ -346,6 +406,9 @@ final class LaneBatch extends JobBatch {
     }
     if (partitions.size() < 2) {
       return List.of();
+    }
+    if (anyJob(job -> job.waiter != null)) {
+      jobs.forEach(job -> job.waiterSplits++);
     }
     setJobs(List.of());
     long now = context.nanoTime();

@@ -5,7 +5,9 @@ import dev.flotilla.common.admission.Demand;
 import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.job.Assignment;
 import dev.flotilla.redis.job.Job;
+import dev.flotilla.redis.waiting.Waiter;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -75,6 +77,19 @@ final class Lanes {
       Assignment assignment = addKey(job, key);
       assignment.lane = merge(lane.current(), assignment);
     }
+  }
+
+  /** Submits woken commands, merges their lanes with this one, and returns their jobs. */
+  List<Job> joinWaiters(Collection<Waiter> waiters, Lane lane) {
+    context.blockedClients.runWoken();
+    List<Job> jobs = new ArrayList<>(waiters.size());
+    for (Waiter waiter : waiters) {
+      if (waiter.currentRun instanceof Job job) {
+        var _ = merge(lane.current(), job.source.assignment);
+        jobs.add(job);
+      }
+    }
+    return jobs;
   }
 
   private static @Nullable Lane merge(@Nullable Lane current, Assignment assignment) {

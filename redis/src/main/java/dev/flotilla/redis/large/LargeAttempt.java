@@ -2,8 +2,11 @@ package dev.flotilla.redis.large;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.coordinator.RangeLock;
+import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.request.KvAnswer.Cause.Unanswered;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Attempt;
@@ -26,6 +29,7 @@ import dev.flotilla.proto.kv.v1.StoredPart;
 import dev.flotilla.redis.listing.RangeLocks;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.LoopFutures;
+import dev.flotilla.redis.runtime.TimedOutWrites;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -439,13 +443,13 @@ public final class LargeAttempt {
    * Commits in the primary slot, with additional writes there that need no lock. Without those, the
    * prepared intents protect everything, so the range lock ends first.
    */
-  public CompletableFuture<?> commit(List<Command> ops) {
+  public CompletableFuture<?> commit(List<Command> ops, TimedOutWrites timedOut) {
     return begin()
         .thenCompose(_ -> confirmRanges(/* keepsLock= */ !ops.isEmpty()))
-        .thenCompose(_ -> sendCommit(ops));
+        .thenCompose(_ -> sendCommit(ops, timedOut));
   }
 
-  private CompletableFuture<?> sendCommit(List<Command> ops) {
+  private CompletableFuture<?> sendCommit(List<Command> ops, TimedOutWrites timedOut) {
     Commit.Builder commit =
         Commit.newBuilder()
             .setAttempt(id)
@@ -456,12 +460,9 @@ public final class LargeAttempt {
     // If the Commit's response is lost, the lock resolver may apply the intents and delete the
     // decision before the retry arrives. The retry must still learn that the attempt committed, so
     // the Commit gets a unique client id, under which the group stores its status.
-    Command.Builder command =
-        Command.newBuilder()
-            .setCommit(commit)
-            .setSeq(1)
-            .setClientIdHigh(environment.router().random().nextLong() | 1)
-            .setClientIdLow(id.getRandom());
+    CallerIdentity identity =
+        new CallerIdentity(environment.router().random().nextLong() | 1, id.getRandom(), 1, 0);
+    Command.Builder command = identity.writeTo(Command.newBuilder().setCommit(commit));
     SingleStep step =
         new SingleStep(
             primarySlot(), () -> StepRequest.of(command, primarySlot(), /* largeAnswer= */ true));
@@ -473,6 +474,12 @@ public final class LargeAttempt {
                   && failure.getCause() instanceof AttemptFailure cause
                   && cause.kind() == AttemptFailure.Kind.ABORTED;
           mayHaveCommitted = hasCommitted || (step.inDoubt && !canNeverCommit);
+          if (mayHaveCommitted && !hasCommitted && !ops.isEmpty()) {
+            // The other writes keep their locks until they are decided.
+            timedOut.add(
+                new Unanswered(primarySlot(), identity),
+                ops.stream().map(op -> CommandOperation.of(op).key(op)).toList());
+          }
         });
   }
 

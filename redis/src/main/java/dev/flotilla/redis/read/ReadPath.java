@@ -58,7 +58,7 @@ public final class ReadPath {
     Reads reads = new Reads(commands, database, listener);
     if (notBeforeNanos.isPresent() && cache.readStale(reads, notBeforeNanos.getAsLong())) {
       reads.onFound();
-    } else if (!cache.read(reads)) {
+    } else if (context.timedOutWrites.containsAny(reads.keys()) || !cache.read(reads)) {
       listener.onCacheMiss();
     }
   }

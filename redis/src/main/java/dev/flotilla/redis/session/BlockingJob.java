@@ -141,12 +141,14 @@ final class BlockingJob implements Waiter.Command {
         new Invocation(
             command.spec(), arguments, permissions.get(), command.keys(), /* local= */ false, null);
     Job job = new Job(source, List.of(call), database, null, next);
-    context.lanes().add(job.blocking(isProbe, hasBlocked).whenLocked(this::stepAside), null);
+    context
+        .lanes()
+        .add(job.blocking(isProbe, hasBlocked).forWaiter(waiter).whenLocked(this::stepAside), null);
   }
 
   /** Leaves the wait queues, so that those who wait for this command's other keys can go on. */
   private void stepAside() {
-    if (waiter != null) {
+    if (waiter != null && command.keys().size() > 1) {
       leaveWaitQueues();
       hasRetried = true;
     }
@@ -216,6 +218,11 @@ final class BlockingJob implements Waiter.Command {
    */
   private boolean isConfirmed() {
     return popGroup == null || !popGroup.unconfirmed.contains(waiter);
+  }
+
+  @Override
+  public List<ByteString> keys() {
+    return command.keys();
   }
 
   @Override

@@ -93,6 +93,38 @@ final class WaitQueue {
     }
   }
 
+  /** Returns whether a round is under way, so that the key may have elements for the waiters. */
+  boolean isInRound() {
+    return runningWaiters > 0;
+  }
+
+  /**
+   * Wakes the oldest waiters that a batch lacks, and adds them to {@code missing}. Those behind a
+   * waiter that has found nothing in the batch would find nothing either.
+   */
+  void wakeForBatch(Waiters.Batch batch, int count, Set<Waiter> missing) {
+    int room = batch.room() - missing.size();
+    int wanted = isNonConsuming() ? room : Math.min(room, count);
+    for (Waiter waiter : oldest(batch.waiterCount() + missing.size() + wanted)) {
+      if (wanted <= 0 || (batch.foundNothing(waiter) && !isNonConsuming())) {
+        return;
+      }
+      if (batch.contains(waiter)) {
+        continue;
+      }
+      if (!batch.accepts(waiter)) {
+        return;
+      }
+      if (missing.add(waiter)) {
+        wanted--;
+        if (waiter.isIdle()) {
+          runningWaiters++;
+          waiter.joinRound(this);
+        }
+      }
+    }
+  }
+
   void runEnded(boolean foundNothing, long runTicket) {
     boolean fresh = runTicket > changeTicket;
     seenEmpty |= foundNothing && fresh;
@@ -119,7 +151,7 @@ final class WaitQueue {
         oldest.add(next.next());
       }
     }
-    oldest.sort(WaitingGroup.BY_ARRIVAL);
+    oldest.sort(Waiter.BY_ARRIVAL);
     return oldest.subList(0, Math.min(count, oldest.size()));
   }
 

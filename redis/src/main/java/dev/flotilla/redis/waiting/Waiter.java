@@ -1,6 +1,8 @@
 package dev.flotilla.redis.waiting;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.RouterEnvironment.Cancellable;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -11,7 +13,13 @@ import org.jspecify.annotations.Nullable;
  * positions while it runs.
  */
 public final class Waiter {
+  public static final Comparator<Waiter> BY_ARRIVAL =
+      Comparator.comparingLong(waiter -> waiter.arrivalTicket);
+
   public interface Command {
+    /** Returns all keys that the command may use, such as the destination of BLMOVE. */
+    List<ByteString> keys();
+
     /**
      * Runs the command again. The command must report its result with {@link #foundNothing} or
      * {@link #leave}, but not during this call.
@@ -21,6 +29,12 @@ public final class Waiter {
     /** Called when the wait has expired. The command is neither running nor queued. */
     void onTimeout();
   }
+
+  /** A job, whose class this package cannot name. */
+  public interface Run {}
+
+  /** The job that repeats the command, or null while the waiter is idle. */
+  public @Nullable Run currentRun;
 
   private final Waiters waiters;
 
@@ -63,6 +77,10 @@ public final class Waiter {
       runTicket = waiters.newTicket();
       command.runAgain();
     }
+  }
+
+  public List<ByteString> keys() {
+    return command.keys();
   }
 
   boolean isIdle() {
@@ -116,6 +134,7 @@ public final class Waiter {
     List<WaitQueue> ended = List.copyOf(wokenBy);
     long started = runTicket;
     wokenBy.clear();
+    currentRun = null;
     ended.forEach(queue -> queue.runEnded(foundNothing, started));
   }
 }

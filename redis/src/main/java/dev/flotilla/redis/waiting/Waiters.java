@@ -9,6 +9,7 @@ import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyType.WaiterKind;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,6 +31,23 @@ public final class Waiters {
 
   private static final int BUCKETS = 4096;
 
+  /** A batch of commands that has run, and that waiters can join before it commits. */
+  public interface Batch {
+    int waiterCount();
+
+    /** Returns how many more waiters may join. */
+    int room();
+
+    /** Returns whether the waiter has run before the batch's other commands. */
+    boolean contains(Waiter waiter);
+
+    /** Returns whether the waiter may join. If not, younger ones must not overtake it. */
+    boolean accepts(Waiter waiter);
+
+    /** Returns whether the waiter is in the batch, and is still blocked at its end. */
+    boolean foundNothing(Waiter waiter);
+  }
+
   private final TaskLoop loop;
   private final OnDemandWatch watch;
 
@@ -48,7 +66,7 @@ public final class Waiters {
   /** The waiters, grouped by the keys, type and consumer group that they wait for. */
   private final Map<Wait, WaitingGroup> groups = new LinkedHashMap<>();
 
-  private final NavigableSet<Waiter> woken = new TreeSet<>(WaitingGroup.BY_ARRIVAL);
+  private final NavigableSet<Waiter> woken = new TreeSet<>(Waiter.BY_ARRIVAL);
   private long lastTicket;
 
   /** The ticket at which {@link #watch} last became live. Earlier changes may have been missed. */
@@ -69,6 +87,10 @@ public final class Waiters {
   /** Returns the number of keys for which a command is waiting. */
   public int awaitedKeys() {
     return queues.size();
+  }
+
+  public boolean isAwaited(ByteString key) {
+    return queues.containsKey(key);
   }
 
   /** Returns the next ticket. A command must take its ticket before it reads its keys. */
@@ -141,6 +163,30 @@ public final class Waiters {
     }
   }
 
+  /**
+   * Wakes the waiters that Redis would have served before or within the batch, and adds them to
+   * {@code missing}. They start to run at {@link #runWoken}.
+   *
+   * @param count how many waiters to wake in each queue whose waiters compete for elements
+   */
+  public void wakeForBatch(
+      Batch batch, ByteString key, boolean isWritten, int count, Set<Waiter> missing) {
+    for (WaitQueue queue : queues.getOrDefault(key, Map.of()).values()) {
+      if (isWritten || queue.isInRound()) {
+        queue.wakeForBatch(batch, count, missing);
+      }
+    }
+  }
+
+  /** Wakes the readers of consumer groups, which a flush may have removed with their streams. */
+  private void flushed() {
+    long now = newTicket();
+    Arrays.fill(removalTickets, now);
+    allQueues().stream()
+        .filter(queue -> queue.key.group() != null)
+        .forEach(queue -> queue.wake(now));
+  }
+
   /** Schedules a run. The waiters that one commit wakes are collected, to run in arrival order. */
   void scheduleRun(Waiter waiter) {
     if (woken.isEmpty()) {
@@ -149,7 +195,11 @@ public final class Waiters {
     woken.add(waiter);
   }
 
-  private void runWoken() {
+  /** Submits the commands that have been woken. */
+  public void runWoken() {
+    if (woken.isEmpty()) {
+      return;
+    }
     Set<WaitQueue> done = new LinkedHashSet<>();
     for (Waiter waiter = woken.last(); waiter != null; waiter = woken.lower(waiter)) {
       for (WaitQueue queue : waiter.group.queues) {
@@ -194,10 +244,11 @@ public final class Waiters {
   private void wakeAll() {
     long now = newTicket();
 
-    queues.values().stream()
-        .flatMap(keyQueues -> keyQueues.values().stream())
-        .toList()
-        .forEach(queue -> queue.wake(now));
+    allQueues().forEach(queue -> queue.wake(now));
+  }
+
+  private List<WaitQueue> allQueues() {
+    return queues.values().stream().flatMap(keyQueues -> keyQueues.values().stream()).toList();
   }
 
   private final class WatchListener implements OnDemandWatch.Listener {
@@ -217,7 +268,11 @@ public final class Waiters {
       for (Event event : events) {
         ByteString key = event.getKv().getKey();
         KeyType type = KeyType.of(ValueTypes.of(event.getValueType()));
-        if (event.getType() == Event.EventType.PUT) {
+        if (event.hasNote()) {
+          if (event.getFlushed()) {
+            flushed(); // The deletions of its keys come only with the sweep.
+          }
+        } else if (event.getType() == Event.EventType.PUT) {
           Waiters.this.changed(key, type);
         } else if (type.waiterKind() == WaiterKind.READERS) {
           // Deleting a stream also deletes its consumer groups.

@@ -1,7 +1,6 @@
 package dev.flotilla.redis.waiting;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
@@ -11,14 +10,11 @@ import java.util.TreeSet;
  * so adding or removing a waiter costs the same for one key as for hundreds.
  */
 final class WaitingGroup {
-  static final Comparator<Waiter> BY_ARRIVAL =
-      Comparator.comparingLong(waiter -> waiter.arrivalTicket);
-
   /** The condition that all these waiters share, with the timeout removed. */
   final Wait condition;
 
   final List<WaitQueue> queues = new ArrayList<>(1);
-  final NavigableSet<Waiter> waiters = new TreeSet<>(BY_ARRIVAL);
+  final NavigableSet<Waiter> waiters = new TreeSet<>(Waiter.BY_ARRIVAL);
 
   WaitingGroup(Wait condition) {
     this.condition = condition;

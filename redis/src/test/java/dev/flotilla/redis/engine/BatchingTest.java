@@ -164,10 +164,10 @@ class BatchingTest {
   }
 
   @Test
-  void theBusiestKeyIsTheAnchorAndAPlainReadIsNotLocked() {
+  void theBusiestKeyIsTheAnchorAndAReadBeforeTheWritesIsNotLocked() {
     String read = groups.keyIn(3, "read");
     groups.recording = true;
-    redis.pipeline("INCR " + a, "INCR " + b, "GET " + read, "INCR " + b);
+    redis.pipeline("GET " + read, "INCR " + a, "INCR " + b, "INCR " + b);
     assertThat(commits().getFirst().getCommit().getPart().getOps(0).getPut().getKey())
         .isEqualTo(ByteString.copyFromUtf8("redis/0/" + b));
     assertThat(groups.commands).filteredOn(Command::hasPrepare).hasSize(1);

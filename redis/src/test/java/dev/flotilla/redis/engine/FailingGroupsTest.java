@@ -115,24 +115,32 @@ class FailingGroupsTest {
   @Test
   void commandsAreNotRunAgainAndAgainWhileTheCircuitBreakerIsOpen() {
     groups.set(GROUP_OF_A, Trouble.ANSWERS_LOST);
-    writeFromNewClients(20).forEach(Client::await);
+    writeFromNewClients(20, "timed-out").forEach(Client::await);
     int runsBefore = redis.balancer().runs;
 
-    List<Client> crowd = writeFromNewClients(200);
+    groups.recording = true;
+    List<Client> crowd = writeFromNewClients(200, "crowd");
     redis.advance(Duration.ofSeconds(2));
+    assertThat(groups.commands).as("the probes of the circuit breaker").hasSizeLessThan(30);
+    int probingWrites =
+        groups.commands.stream()
+            .mapToInt(probe -> probe.hasBatch() ? probe.getBatch().getCommandsCount() : 1)
+            .sum();
     groups.set(GROUP_OF_A, Trouble.NONE);
     redis.advance(Duration.ofMillis(300));
 
     // The probes of the circuit breaker still wait for their lost answers.
-    assertThat(crowd).filteredOn(client -> client.session.pendingCount() > 0).hasSizeLessThan(30);
+    assertThat(crowd)
+        .filteredOn(client -> client.session.pendingCount() > 0)
+        .hasSize(probingWrites);
     crowd.forEach(Client::await);
     assertThat(redis.balancer().runs - runsBefore).isLessThan(4 * crowd.size());
   }
 
-  private List<Client> writeFromNewClients(int count) {
+  private List<Client> writeFromNewClients(int count, String prefix) {
     List<Client> clients = Stream.generate(redis::connect).limit(count).toList();
     for (int i = 0; i < count; i++) {
-      clients.get(i).send("MSET " + groups.keyIn(GROUP_OF_A, i + ":") + " 1");
+      clients.get(i).send("MSET " + groups.keyIn(GROUP_OF_A, prefix + i + ":") + " 1");
       redis.advance(Duration.ofMillis(1));
     }
     return clients;

@@ -124,12 +124,17 @@ class BlockingTest {
     idle.session.close();
     redis.groups.holdEvents(true);
     Client pusher = workers.connect();
-    pusher.send("RPUSH q a");
-    int batches = workers.batches;
-    redis.loop.runUntil(() -> workers.batches > batches);
-
-    first.session.close();
-    second.session.close();
+    int[] runs = {0};
+    workers.scripts =
+        run -> {
+          // The script runs a second time once the waiters have joined its batch.
+          if (++runs[0] == 2) {
+            first.session.close();
+            second.session.close();
+          }
+          redis.loop.execute(run);
+        };
+    pusher.send("EVAL \"return redis.call('RPUSH', KEYS[1], 'a')\" 1 q");
 
     assertThat(replies(third)).containsExactly("[q, a]");
     assertThat(workers.engine.isIdle()).isTrue();

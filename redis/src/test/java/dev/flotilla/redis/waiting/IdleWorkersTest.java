@@ -73,7 +73,7 @@ class IdleWorkersTest {
     workers(2, "BRPOP %s 0");
     redis.advance(Duration.ofMillis(100));
     redis.groups.holdEvents(true);
-    redis.addBalancer().connect().pipeline("LPUSH q1 job", "SET q2 text");
+    redis.addBalancer().connect().pipeline("LPUSH q1 first second job", "SET q2 text");
     assertThat(ReplyText.of(redis.connect().run("BRPOP q0 q1 0.001"))).isEqualTo("[q1, job]");
     assertThat(ReplyText.of(redis.connect().run("BRPOP q2 0.001"))).startsWith("-WRONGTYPE");
   }

@@ -25,11 +25,7 @@ public final class TxnScenarios {
 
   /** Returns the features that add a mix of Redis commands on a small database. */
   static List<Scenario.Feature> commandMixes() {
-    return Stream.of(Scenario.Feature.values())
-        .filter(feature -> feature.mix != null)
-        // The product does not pass the following mixes yet.
-        .filter(feature -> feature != Scenario.Feature.REDIS_WAITERS)
-        .toList();
+    return Stream.of(Scenario.Feature.values()).filter(feature -> feature.mix != null).toList();
   }
 
   /**

@@ -154,7 +154,7 @@ public final class ContendedRuns {
   /** Some messages are slow, so that writes arrive after they have timed out. */
   public static Scenario slowMessages(long seed) {
     return busy(seed)
-        .withLinks(new LinkConditions(200_000, 1_000_000, 0, 0, 0, 50_000, 40_000_000, false));
+        .withLinks(new LinkConditions(200_000, 1_000_000, 0, 0, 0, 150_000, 25_000_000, false));
   }
 
   /** Groups have three distant replicas, so that reads often meet uncommitted entries. */

@@ -60,6 +60,10 @@ public abstract class Lookup {
     this.records = new CachedRecord[keys.size()];
   }
 
+  public final List<ByteString> keys() {
+    return keys;
+  }
+
   /** If this returns false, the read gets only the current time of the key's group. */
   protected boolean needsRecord(int index) {
     return true;

@@ -47,7 +47,7 @@ final class RouteCall<A extends GroupAnswer> {
   /** The session that numbered this write; null for a read, or if the application numbered it. */
   private final @Nullable ClientSession session;
 
-  private final long sessionSeq;
+  private final @Nullable CallerIdentity identity;
   private final long startNanos;
   private final long deadlineNanos;
   private final RetryPolicy retryPolicy;
@@ -90,7 +90,7 @@ final class RouteCall<A extends GroupAnswer> {
     this.request = request;
     this.body = request.encode(identity);
     this.session = routerAssigned ? group.session : null;
-    this.sessionSeq = routerAssigned && identity != null ? identity.seq() : 0;
+    this.identity = identity;
     this.startNanos = router.now();
     this.deadlineNanos = startNanos + timeoutNanos;
   }
@@ -584,8 +584,15 @@ final class RouteCall<A extends GroupAnswer> {
                     ? "the command was sent but no answer came in time; it may or may not take"
                         + " effect"
                     : router.withCause(group, code, message),
-                unknown ? null : cause)),
+                unknown ? unanswered() : cause)),
         took);
+  }
+
+  private @Nullable Cause unanswered() {
+    int slot = request.sessionSlot();
+    return session == null || identity == null || slot < 0
+        ? null
+        : new Cause.Unanswered(slot, identity);
   }
 
   private boolean end() {
@@ -607,8 +614,8 @@ final class RouteCall<A extends GroupAnswer> {
     try {
       router.events.finished(request.op(), result, tookNanos);
     } finally {
-      if (session != null) {
-        session.end(sessionSeq);
+      if (session != null && identity != null) {
+        session.end(identity.seq());
       }
       group.release(request.bytes());
       if (startsOver && !maybeApplied) {

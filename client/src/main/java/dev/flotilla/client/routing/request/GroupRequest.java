@@ -28,6 +28,11 @@ public interface GroupRequest<A extends GroupAnswer> {
     return isWrite();
   }
 
+  /** Returns the slot whose session stores a write's number, or -1 if there is no such slot. */
+  default int sessionSlot() {
+    return -1;
+  }
+
   /** Returns whether the answer may have more than {@link KvRequest#SMALL_RESPONSE_BYTES}. */
   boolean largeAnswer();
 

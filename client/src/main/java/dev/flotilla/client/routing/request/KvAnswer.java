@@ -1,7 +1,9 @@
 package dev.flotilla.client.routing.request;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.common.operation.ValueTypes;
+import dev.flotilla.proto.kv.v1.Batch;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.DueKeyPage;
@@ -300,6 +302,19 @@ public sealed interface KvAnswer extends GroupAnswer {
   /** What a {@link FailureCode}, which users see and so cannot be divided, leaves open. */
   sealed interface Cause {
     record DiskFull() implements Cause {}
+
+    /** A write that the router has numbered in this slot's session, and that may still arrive. */
+    record Unanswered(int slot, CallerIdentity identity) implements Cause {
+      /**
+       * Returns an empty batch with the write's number. The first of the two in the log takes the
+       * number, so the write cannot take effect after a group has executed this request.
+       */
+      public StepRequest cancellation() {
+        Command.Builder empty =
+            Command.newBuilder().setBatch(Batch.newBuilder().setSessionSlot(slot));
+        return StepRequest.of(identity.writeTo(empty), slot, /* largeAnswer= */ false);
+      }
+    }
 
     record QuotaFull(ByteString prefix) implements Cause {}
   }

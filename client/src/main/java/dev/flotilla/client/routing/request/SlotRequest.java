@@ -47,6 +47,11 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   }
 
   @Override
+  public int sessionSlot() {
+    return request instanceof KvRequest.Write write ? Slots.of(write.key()) : -1;
+  }
+
+  @Override
   public Op op() {
     return request.op();
   }

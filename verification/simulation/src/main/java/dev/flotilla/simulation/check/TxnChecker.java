@@ -180,13 +180,28 @@ public final class TxnChecker {
     ranges.advanceClock(group, nowMillis);
   }
 
+  /** Returns whether an empty batch has taken the number of a Commit that timed out. */
+  private boolean isCancelled(Command command) {
+    return command.hasCommit()
+        && history.effects.containsKey(
+            new KeyHistory.CommandId(
+                command.getCommit().getAttempt().getAnchorSlot(),
+                command.getClientIdHigh(),
+                command.getClientIdLow(),
+                command.getSeq()));
+  }
+
   /** Checks a step that a group has applied. */
   void checkStep(AppliedStep step) {
     Command command = step.command();
     switch (step.result().getStatus()) {
       case STATUS_WRONG_SHARD, STATUS_SLOT_MOVING -> checkRejected(step);
       case STATUS_SESSION_EXPIRED -> marks.hit(CoverageMark.SESSION_EXPIRED);
-      case STATUS_INVALID -> throw step.violation("the steps of transactions are valid", "refused");
+      case STATUS_INVALID -> {
+        if (!isCancelled(command)) {
+          throw step.violation("the steps of transactions are valid", "refused");
+        }
+      }
       default -> {
         switch (command.getOpCase()) {
           case PREPARE -> checkPrepare(step, command.getPrepare());

@@ -189,7 +189,21 @@ final class DatabaseClients {
         pipeline,
         last -> {
           if (last.timedOutNanos != SentStep.NEVER) {
-            send(database, connection, List.of(DatabaseSteps.readAll()), _ -> {});
+            // A read of one key is quicker than the commit that it must not overtake.
+            String key =
+                DatabaseSteps.STRINGS.stream()
+                    .filter(last.step.keys()::contains)
+                    .findFirst()
+                    .orElseGet(steps::anyString);
+            send(
+                database,
+                connection,
+                List.of(RedisStepGenerator.get(key)),
+                _ ->
+                    after(
+                        10 * MILLIS,
+                        () ->
+                            send(database, connection, List.of(DatabaseSteps.readAll()), _ -> {})));
           }
         });
   }

@@ -206,8 +206,11 @@ final class DatabaseSteps {
     if (random.nextInt(3) == 0) {
       steps.add(push(list));
     }
+    String emptied = random.nextBoolean() ? list : LISTS.getLast();
     steps.add(
-        random.nextInt(3) == 0 ? write("LPOP " + list, model -> model.pop(list)) : delete(list));
+        random.nextInt(3) == 0
+            ? write("LPOP " + emptied, model -> model.pop(emptied))
+            : delete(emptied));
     return random.nextInt(5) == 0 ? List.of(multi(steps)) : steps;
   }
 

@@ -27,8 +27,6 @@ import org.jspecify.annotations.Nullable;
 final class RedisLinearizabilityChecker {
   private static final int MAX_TRIES = 3_000_000;
 
-  private static final boolean CHECKS_TIMEOUTS = Boolean.getBoolean("simulation.timeouts");
-
   private record SearchState(BitSet placed, RedisModel model) {}
 
   /**
@@ -64,7 +62,7 @@ final class RedisLinearizabilityChecker {
                 || step.pipelinePredecessors.contains(steps.get(i)));
       }
       predecessors.add(before);
-      afterTimeout.add(select(other -> CHECKS_TIMEOUTS && other.followsTimeoutOf(step)));
+      afterTimeout.add(select(other -> other.followsTimeoutOf(step)));
       waiters.add(select(other -> other.reply != null && other.isBlockedDuring(step)));
     }
   }

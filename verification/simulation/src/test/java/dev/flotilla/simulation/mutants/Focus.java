@@ -23,6 +23,7 @@ import dev.flotilla.simulation.SiteRuns;
 import dev.flotilla.simulation.WriteBackRuns;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.redis.BatchingRuns;
+import dev.flotilla.simulation.redis.FlushedStreamRuns;
 import dev.flotilla.simulation.redis.HotKeyPauseRuns;
 import dev.flotilla.simulation.redis.LargeJobQueueRuns;
 import dev.flotilla.simulation.redis.LargeValueRuns;
@@ -377,6 +378,20 @@ enum Focus {
       new Script(seed ->
           ContendedRuns.ofMix(Scenario.Feature.REDIS_DEADLINES, ContendedRuns.wrongClock(seed)))),
 
+  /** Writes arrive after they have timed out. */
+  TIMED_OUT_WRITES(
+      new Script(seed ->
+          ContendedRuns.ofMix(Scenario.Feature.REDIS_PIPELINES, ContendedRuns.slowCommits(seed)))),
+  /** Pipelines remove what they have pushed, while clients are blocked. */
+  BLOCKED_CLIENTS(
+      new Script(
+          seed -> ContendedRuns.ofMix(Scenario.Feature.REDIS_WAITERS, ContendedRuns.busy(seed)))),
+  /** Keys lose their TTL as it ends, while commits are slow. */
+  RENEWED_KEYS(
+      new Script(seed ->
+          ContendedRuns.ofMix(Scenario.Feature.REDIS_EXPIRY, ContendedRuns.slowCommits(seed))
+              .with(Scenario.Feature.UNCACHED_READS))),
+  FLUSHED_STREAMS(new Bounds(FlushedStreamRuns::readersLearnOfFlush)),
   /** Many Redis clients with disjoint keys share transactions, and a node restarts. */
   SHARED_COMMITS(new Script(ContendedRuns::sharedCommits)),
 

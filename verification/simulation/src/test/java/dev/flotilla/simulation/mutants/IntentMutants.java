@@ -106,8 +106,8 @@ final class IntentMutants {
                 "public CompletableFuture<?> begin() { headers.put(primarySlot(), 0L); return CompletableFuture.allOf(); } public CompletableFuture<?> beginLate() {")
             .edit(
                 "LargeCommit",
-                "attempt.commit(messages)",
-                "attempt.beginLate().thenCompose(_ -> attempt.commit(messages))"),
+                "attempt.commit(messages, context.timedOutWrites)",
+                "attempt.beginLate().thenCompose(_ -> attempt.commit(messages, context.timedOutWrites))"),
         busy("large-commit-before-acknowledgements", "the Commit overtakes a Prepare")
             .edit(
                 "LargeCommit",

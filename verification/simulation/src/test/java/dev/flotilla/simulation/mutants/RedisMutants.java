@@ -29,6 +29,26 @@ final class RedisMutants {
                 Focus.MIXED_PIPELINES,
                 "a read passes its pipeline's write")
             .edit("BatchWorkspace", "linearizedAtCommit.add(ended.source);", ""),
+        of("redis-timeout-not-cancelled", Focus.TIMED_OUT_WRITES, "a write follows later commands")
+            .edit("BatchProcessor", "context.timedOutWrites.add(write, writtenKeys.get());", ""),
+        of(
+                "redis-cache-passes-timeout",
+                Focus.TIMED_OUT_WRITES,
+                "a cached read passes a late write")
+            .edit("ReadPath", "context.timedOutWrites.containsAny(reads.keys()) ||", ""),
+        of("redis-waiters-stay-out", Focus.BLOCKED_CLIENTS, "a batch commits without its waiters")
+            .edit("BatchWaiters", "if (missing.isEmpty()) {", "if (missing.size() >= 0) {"),
+        of("redis-waiters-run-once", Focus.BLOCKED_CLIENTS, "waiters run only before the push")
+            .edit("BatchRun", "blockedJobs.afterRunOf(job);", ""),
+        of("redis-move-serves-nobody", Focus.BLOCKED_CLIENTS, "BLMOVE makes no key ready")
+            .edit("BlockedJobs", "ready.addAll(writes.keysOfJob());", ""),
+        of("redis-flush-wakes-nobody", Focus.FLUSHED_STREAMS, "a group's reader awaits the sweep")
+            .edit("Waiters", "if (event.getFlushed()) {", "if (false) {"),
+        of("redis-expired-key-returns", Focus.RENEWED_KEYS, "a read overtakes a PERSIST")
+            .edit(
+                "ClientRequests",
+                "batch.time().expiringBy(proposals.oldestStampMillis())",
+                "batch.time()"),
         of("redis-refused-pipeline-goes-on", Focus.BUSY_REDIS, "commands run behind a TRYAGAIN")
             .edit(
                 "PipelineState",

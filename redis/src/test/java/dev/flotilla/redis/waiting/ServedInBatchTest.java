@@ -1,0 +1,209 @@
+package dev.flotilla.redis.waiting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.redis.engine.MemoryGroups.Trouble;
+import dev.flotilla.redis.engine.RedisFixture;
+import dev.flotilla.redis.engine.RedisFixture.Client;
+import dev.flotilla.redis.engine.ReplyText;
+import dev.flotilla.redis.runtime.LargeJobOptions;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** As in Redis, a blocked command runs directly after the command that has something for it. */
+class ServedInBatchTest {
+  private static final Duration MOMENT = Duration.ofMillis(100);
+
+  private final RedisFixture redis = new RedisFixture();
+  private RedisFixture.Balancer balancer = redis.balancer();
+
+  private List<Client> blocked(Stream<String> commands) {
+    List<Client> clients =
+        commands
+            .map(command -> {
+              Client client = balancer.connect();
+              client.send(command);
+              redis.advance(Duration.ZERO);
+              return client;
+            })
+            .toList();
+    redis.advance(MOMENT);
+    assertThat(clients).allMatch(client -> client.blocked);
+    return clients;
+  }
+
+  private String replies(List<Client> clients) {
+    redis.advance(MOMENT);
+    return clients.stream()
+        .map(client -> client.take().stream().map(ReplyText::of).findFirst().orElse("blocked"))
+        .collect(Collectors.joining(";"));
+  }
+
+  private String pipeline(String commands) {
+    return String.join(";", ReplyText.of(balancer.connect().pipeline(commands.split(";"))));
+  }
+
+  private static String words(int count) {
+    return IntStream.range(0, count).mapToObj(i -> "e" + i).collect(Collectors.joining(" "));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          BLPOP q 0 | LPUSH q a;DEL q | :1;:0 | [q, a]
+          BRPOP p q 0;BRPOP q 0 | LPUSH q a;LPUSH q b;LPUSH q c;LLEN q | :1;:1;:1;:1 | [q, a];[q, b]
+          BLMPOP 0 1 q LEFT COUNT 5 | RPUSH q a b;RPUSH q c;LPOP q | :2;:1;c | [q, [a, b]]
+          BLMOVE q r LEFT LEFT 0;BRPOPLPUSH r s 0;BLPOP s 0 | LPUSH q a;DEL q r s | :1;:0 | a;a;[s, a]
+          BRPOPLPUSH q r 0;BRPOPLPUSH r q 0 | RPUSH q a;LLEN q;LLEN r | :1;:1;:0 | a;a
+          BZPOPMIN z 0;BZPOPMAX z 0 | ZADD z 2 b;ZADD z 1 a;ZCARD z | :1;:1;:0 | [z, b, 2];[z, a, 1]
+          BZMPOP 0 1 z MIN | ZADD z 1 a;UNLINK z | :1;:0 | [z, [[a, 1]]]
+          XREAD BLOCK 0 STREAMS s $;XREAD BLOCK 0 STREAMS s 1 | XADD s 1 f a;DEL s | 1-0;:1 | [[s, [[1-0, [f, a]]]]];blocked
+          BLPOP q 0 | MULTI;LPUSH q a;LPUSH q b;EXEC;DEL q | +OK;+QUEUED;+QUEUED;[:1, :2];:1 | [q, b]
+          BLPOP q 0 | MULTI;LPUSH q a;DEL q;EXEC | +OK;+QUEUED;+QUEUED;[:1, :1] | blocked
+          BLPOP q 0 | EVAL "return redis.call('LPUSH', 'q', 'a')" 0;DEL q | :1;:0 | [q, a]
+          BLPOP q 0 | LPUSH p a;RENAME p q;SET q text | :1;+OK;+OK | [q, a]
+          BLPOP q 0 | SET q text;DEL q;LPUSH q a;DEL q | +OK;:1;:1;:0 | [q, a]
+          BLMOVE q r LEFT LEFT 0;BLPOP q 0 | SET r text;LPUSH q a;DEL q | +OK;:1;:0 | -WRONGTYPE Operation against a key holding the wrong kind of value;[q, a]
+          """)
+  void aPipelineCannotTakeBackWhatItHasPushed(
+      String waiters, String commands, String expected, String served) {
+    List<Client> clients = blocked(Stream.of(waiters.split(";")));
+
+    assertThat(pipeline(commands)).isEqualTo(expected);
+    assertThat(replies(clients)).isEqualTo(served);
+    assertThat(balancer.engine.isIdle()).isTrue();
+  }
+
+  @Test
+  void eachConsumerGroupGetsAnEntryThatIsDeletedAtOnce() {
+    pipeline("XGROUP CREATE s g $ MKSTREAM;XGROUP CREATE s h $");
+    List<Client> readers =
+        blocked(
+            Stream.of("g a", "g b", "h c")
+                .map("XREADGROUP GROUP %s BLOCK 0 STREAMS s >"::formatted));
+
+    pipeline("XADD s 1 f a;XDEL s 1");
+    assertThat(replies(readers)).isEqualTo("[[s, [[1-0, [f, a]]]]];blocked;[[s, [[1-0, [f, a]]]]]");
+
+    pipeline("DEL s;XGROUP CREATE s g $ MKSTREAM");
+    assertThat(replies(readers)).startsWith("blocked;-NOGROUP");
+  }
+
+  @Test
+  void aWaiterIsServedWhileItRunsForAnotherReason() {
+    for (int steps = 0; steps < 30; steps++) {
+      List<Client> waiter = blocked(Stream.of("BLPOP q 0"));
+      redis.groups.holdEvents(true);
+      redis.addBalancer().connect().run("LPUSH q gone");
+      redis.groups.delete("redis/0/q");
+      redis.groups.holdEvents(false);
+      redis.loop.runSome(steps);
+
+      assertThat(pipeline("LPUSH q a;DEL q")).as("after %d steps", steps).isEqualTo(":1;:0");
+      assertThat(replies(waiter)).isEqualTo("[q, a]");
+    }
+  }
+
+  @Test
+  void aWaiterGetsAnotherBalancersElementBeforeALocalPop() {
+    List<Client> waiter = blocked(Stream.of("BLPOP q 0"));
+    redis.groups.holdEvents(true);
+    redis.addBalancer().connect().run("RPUSH q a b");
+
+    assertThat(pipeline("LPOP q")).isEqualTo("b");
+    assertThat(replies(waiter)).isEqualTo("[q, a]");
+  }
+
+  @Test
+  void moreWaitersThanFitOneBatchAreServedInOrder() {
+    List<Client> line = blocked(Stream.generate(() -> "BLPOP q 0").limit(2_300));
+
+    assertThat(pipeline("RPUSH q " + words(2_200) + ";DEL q")).isEqualTo(":2200;:0");
+    assertThat(replies(line).split(";"))
+        .containsExactlyElementsOf(
+            IntStream.range(0, 2_300)
+                .mapToObj(i -> i < 2_200 ? "[q, e" + i + "]" : "blocked")
+                .toList());
+  }
+
+  @Test
+  void theWaitersOfALargeCommandPrecedeTheNextOne() {
+    redis.largeJobs = new LargeJobOptions(3, 2);
+    balancer = redis.addBalancer();
+    List<Client> line = blocked(Stream.generate(() -> "BLPOP q 0").limit(5));
+
+    assertThat(pipeline("MULTI;MSET a 1 b 2 c 3 d 4;RPUSH q " + words(5) + ";EXEC;DEL q"))
+        .endsWith(";:0");
+    assertThat(replies(line)).isEqualTo("[q, e0];[q, e1];[q, e2];[q, e3];[q, e4]");
+  }
+
+  @Test
+  void aClosedConnectionTakesNothing() {
+    for (int steps = 0; steps < 12; steps++) {
+      List<Client> line = blocked(Stream.of("BLPOP q 0", "BLPOP q 0"));
+      line.getFirst().session.close();
+      redis.loop.runSome(steps);
+
+      assertThat(pipeline("LPUSH q a;DEL q")).isEqualTo(":1;:0");
+      assertThat(replies(line)).isEqualTo("blocked;[q, a]");
+    }
+  }
+
+  @Test
+  void manyPushesShareABatchWithTheirPops() {
+    List<Client> line = blocked(Stream.generate(() -> "BRPOP p q 0").limit(60));
+    int batches = balancer.batches;
+
+    pipeline("LPUSH q job;".repeat(50));
+
+    assertThat(balancer.batches - batches).isEqualTo(1);
+    assertThat(line.stream().filter(client -> client.blocked)).hasSize(10);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "DOWN, BLPOP %s %s 0",
+    "COMMANDS_DELAYED, BLPOP %s %s 0",
+    "DOWN, BRPOPLPUSH %2$s %1$s 0"
+  })
+  void aGroupThatOnlyWaitersNeedDelaysAPushByLessThanASecond(Trouble trouble, String wait) {
+    String dead = redis.groups.keyIn(1, "dead");
+    String live = redis.groups.keyIn(2, "live");
+    blocked(Stream.generate(() -> wait.formatted(dead, live)).limit(50));
+    redis.groups.set(1, trouble);
+    long start = redis.now();
+
+    assertThat(pipeline("RPUSH " + live + " a b c d")).isEqualTo(":4");
+    assertThat(redis.now() - start).isLessThan(1_000);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theReaderOfAConsumerGroupLearnsOfAFlushBeforeTheSweep(boolean isLocal) {
+    pipeline("MSET " + words(6_000));
+    List<String> streams = IntStream.range(0, 8).mapToObj(i -> "jobs" + i).toList();
+    streams.forEach(stream -> pipeline("XGROUP CREATE " + stream + " g $ MKSTREAM"));
+    List<Client> readers =
+        blocked(streams.stream().map("XREADGROUP GROUP g me BLOCK 0 STREAMS %s >"::formatted));
+
+    (isLocal ? balancer : redis.addBalancer()).connect().run("FLUSHDB");
+    redis.loop.advance(MOMENT);
+
+    assertThat(readers)
+        .allSatisfy(reader ->
+            assertThat(ReplyText.of(reader.take()))
+                .singleElement()
+                .asString()
+                .startsWith("-NOGROUP"));
+  }
+}
