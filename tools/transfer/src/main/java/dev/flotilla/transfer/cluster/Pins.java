@@ -30,7 +30,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class Pins implements AutoCloseable {
   private static final long RENEWAL_SECONDS = 15;
-  private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
+  private static final Duration READ_PAUSE = Duration.ofMillis(100);
+
+  /** Each attempt to take the pins may hold up writers. */
+  private static final Duration TAKE_PAUSE = Duration.ofSeconds(1);
+
+  /** How much longer an export waits for a busy cluster than for a group that is down. */
+  private static final int BUSY_FACTOR = 10;
 
   /** A replica may lack a pin only because it lags, so each is asked several times. */
   private static final int MAX_MISSES = 100;
@@ -77,10 +83,21 @@ final class Pins implements AutoCloseable {
         return new Pins(cluster, patience, pin, taken.results());
       } else if (cluster.level() != Levels.UNKNOWN && cluster.level() < Levels.V0_8) {
         return null;
-      } else if (!isTemporary(answer) || !pause(startNanos, patience)) {
+      }
+      Duration limit = isBusy(answer) ? patience.multipliedBy(BUSY_FACTOR) : patience;
+      if (!isTemporary(answer) || !pause(TAKE_PAUSE, startNanos, limit)) {
         throw ExportScan.failure(answer);
       }
     }
+  }
+
+  /** Returns whether the groups answer, but a long transaction or other exports are in the way. */
+  private static boolean isBusy(KvAnswer answer) {
+    return answer instanceof KvAnswer.Failed failed
+        && switch (failed.code()) {
+          case KEY_LOCKED, SLOT_MOVING, OVERLOADED -> true;
+          default -> false;
+        };
   }
 
   private static boolean isTemporary(KvAnswer answer) {
@@ -89,8 +106,8 @@ final class Pins implements AutoCloseable {
   }
 
   /** Waits before a retry, or returns false if there is to be none. */
-  private static boolean pause(long startNanos, Duration patience) {
-    LockSupport.parkNanos(RETRY_PAUSE.toNanos());
+  private static boolean pause(Duration pause, long startNanos, Duration patience) {
+    LockSupport.parkNanos(pause.toNanos());
     return System.nanoTime() - startNanos < patience.toNanos()
         && !Thread.currentThread().isInterrupted();
   }
@@ -109,7 +126,7 @@ final class Pins implements AutoCloseable {
       KvAnswer answer = first.join();
       for (int misses = 0;
           (answer instanceof KvAnswer.Absent ? ++misses < MAX_MISSES : isTemporary(answer))
-              && pause(startNanos, patience); ) {
+              && pause(READ_PAUSE, startNanos, patience); ) {
         answer =
             cluster.call(
                 new KvRequest.PinnedRead(group, members.merge(group, 1, Integer::sum), read));

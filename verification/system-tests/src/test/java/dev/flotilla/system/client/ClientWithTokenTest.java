@@ -464,6 +464,7 @@ final class ClientWithTokenTest {
     ann.put("shop/export/k", "v");
     Path export = temp.resolve("export.jsonl");
     Files.writeString(export, run(ExitCode.DONE, "export", "shop/export/").out());
+    assertThat(run(ExitCode.FAILED, "export").err()).contains("permission denied");
     ann.delete("shop/export/k");
     run(ExitCode.DONE, "import", export.toString());
     assertThat(ann.get("shop/export/k").orElseThrow().text()).isEqualTo("v");

@@ -112,7 +112,7 @@ final class TypedKeysTest {
   }
 
   private static List<String> withoutRevisions(List<String> lines) {
-    return lines.stream().map(line -> line.replaceAll(",'revision':\\d+", "")).toList();
+    return lines.stream().map(line -> line.replaceAll(",'(export_)?revision':\\d+", "")).toList();
   }
 
   private static HttpApi.Response post(String path, String type, String body) {
