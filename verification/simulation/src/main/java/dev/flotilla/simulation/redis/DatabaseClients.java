@@ -97,7 +97,7 @@ final class DatabaseClients {
 
   private void watchOrChange(Database database, SimulatedRedisPort.Connection connection) {
     String key = DatabaseSteps.STRINGS.get(random.nextInt(2));
-    if (random.nextBoolean()) {
+    if (random.nextBoolean() || !ports.stream().allMatch(SimulatedRedisPort::marksAbsentKeys)) {
       send(database, connection, steps.createAndDelete(key));
       return;
     }

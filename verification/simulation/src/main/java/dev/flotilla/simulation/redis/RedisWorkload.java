@@ -237,7 +237,7 @@ public final class RedisWorkload {
       // Create a multi-page list with a short TTL, which no step of the history accesses.
       exchange(connection, generator.expiringList(keySet), _ -> {});
       stalledPipelines.begin(ports.get(random.nextInt(ports.size())));
-    } else if (kind < 4) {
+    } else if (kind < 4 && ports.stream().allMatch(SimulatedRedisPort::marksAbsentKeys)) {
       watchAndWrite(connection, keySet);
     } else {
       int length = kind < 12 ? 1 : 2 + random.nextInt(MAX_PIPELINE - 1);

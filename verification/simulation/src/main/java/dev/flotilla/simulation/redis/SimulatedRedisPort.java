@@ -10,6 +10,7 @@ import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.client.routing.request.StepRequest;
 import dev.flotilla.common.admission.AdmissionQueue;
 import dev.flotilla.common.admission.Presence;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.kv.v1.Command;
@@ -289,6 +290,11 @@ final class SimulatedRedisPort {
 
   boolean isIdle() {
     return engine.isIdle();
+  }
+
+  /** Returns whether the balancer has learnt of the level at which WATCH marks absent keys. */
+  boolean marksAbsentKeys() {
+    return process.router().knowsLevel() && process.router().layout().level() >= Levels.V0_8;
   }
 
   /**

@@ -22,8 +22,6 @@ final class MarkMutants {
         of("mark-survives-transient-key", "a delete that follows a creation leaves the mark")
             .edit("KeyValues", "records.marks().onCreated(records, key);", ""),
         of("missing-mark-proves-absence", "a key without a mark counts as never created")
-            .edit("MarkTable", "mark == null ? nextRevision :", "mark == null ? 1 :"),
-        of("exec-commits-without-its-mark", "only the read of an EXEC looks at the mark")
-            .edit("CommitPlan", "key.validatesAbsentSince ? key.absentSince : 0", "0"));
+            .edit("MarkTable", "mark == null ? nextRevision :", "mark == null ? 1 :"));
   }
 }

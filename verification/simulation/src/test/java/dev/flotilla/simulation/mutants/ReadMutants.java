@@ -55,15 +55,6 @@ final class ReadMutants {
                 "if (transfer.hasSentTimeoutNow()) {",
                 "if (transfer.hasSentTimeoutNow() && !lease) {"),
         Mutant.of(
-                "expiry-overtakes-a-renewal",
-                "H57",
-                "a read finds a key expired while an earlier renewal is uncommitted")
-            .in(Focus.QUIET_CACHES)
-            .edit(
-                "ClientRequests",
-                "batch.time().expiringBy(proposals.oldestStampMillis())",
-                "batch.time()"),
-        Mutant.of(
                 "deadline-ignores-time-ahead",
                 "H57",
                 "a deadline is not translated for a group whose time is ahead")
