@@ -24,15 +24,16 @@
  *   <li><b>Streams.</b> A trim with {@code ~} removes whole blocks of up to 100 entries or 4 KiB.
  *       The block boundaries may differ from Redis's after XDEL, an exact trim or a trim of more
  *       than about 256 KiB. A trim with {@code ~} removes nothing from a stream of more than 10,000
- *       small entries until there are 100 excess entries. A consumer's idle time is exact to 100
- *       ms. XAUTOCLAIM returns its cursor after it has passed 16 MiB of entries that are not idle.
- *       If a stream is overwritten through an API other than the Redis protocol, a blocked consumer
- *       notices only on its next call.
- *   <li><b>Scripts.</b> Other balancers may run a flushed script for one more second. On a full
- *       disk a new script is not stored. The only shebang flags with an effect are {@code
- *       no-writes} and {@code allow-oom}, and {@code redis.set_repl} has no effect. {@code pairs},
- *       {@code cjson} and {@code cmsgpack} keep insertion order. The settings of {@code cjson} and
- *       {@code math.randomseed} last for one run. There is no {@code __gc}, and {@code string.dump}
+ *       small entries until there are 100 excess entries. Trimming with {@code ACKED} may remove
+ *       acknowledged entries that Redis would leave for a later call, and with {@code ~} skips at
+ *       most 10,000 pending entries. A consumer's idle time is exact to 100 ms. XAUTOCLAIM returns
+ *       its cursor after it has passed 16 MiB of entries that are not idle. If a stream is
+ *       overwritten through an API other than the Redis protocol, a blocked consumer notices only
+ *       on its next call.
+ *   <li><b>Scripts.</b> The only shebang flags with an effect are {@code no-writes} and {@code
+ *       allow-oom}, and {@code redis.set_repl} has no effect. {@code pairs}, {@code cjson} and
+ *       {@code cmsgpack} keep insertion order. The settings of {@code cjson} and {@code
+ *       math.randomseed} last for one run. There is no {@code __gc}, and {@code string.dump}
  *       returns no bytecode. {@code os.clock} counts real time, not CPU time. Each FCALL reads the
  *       key {@code redis/functions}, so it fails while that key's group is down.
  *   <li><b>Notifications.</b> A change of {@code notify-keyspace-events} takes a second to apply.
