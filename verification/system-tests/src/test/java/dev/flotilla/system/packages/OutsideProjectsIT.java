@@ -273,7 +273,7 @@ final class OutsideProjectsIT {
               .collect(Collectors.joining("|"));
       // A library may itself have shaded another library.
       String named =
-          "dev\\.flotilla\\.shaded\\.(proto|%s)(\\.(?!shaded|thirdparty|repackaged|org\\b|com\\b)\\w+)*"
+          "dev\\.flotilla\\.shaded\\.(common|proto|%s)(\\.(?!shaded|thirdparty|repackaged|org\\b|com\\b)\\w+)*"
               .formatted(libraries);
 
       assertThat(ModuleFinder.of(clientJar()).findAll().iterator().next().descriptor().packages())
