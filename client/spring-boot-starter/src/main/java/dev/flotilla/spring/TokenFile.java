@@ -29,7 +29,7 @@ final class TokenFile implements Supplier<String> {
   }
 
   private static String read(Path file) throws IOException {
-    String text = Files.readString(file).strip();
+    String text = Files.readString(file).replace("\uFEFF", "").strip();
     if (text.isEmpty()) {
       throw new IOException("it is empty");
     }

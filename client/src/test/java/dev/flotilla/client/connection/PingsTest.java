@@ -80,7 +80,7 @@ class PingsTest {
   }
 
   @Test
-  void aNodeOfAnEarlierReleaseIsAskedOnceOnEachStream() {
+  void anUnansweredPingIsRepeatedOnlyOnTheNextStream() {
     pings.onSent(0);
     assertThat(pings.isDue(60_000 * MILLIS)).isFalse();
 

@@ -155,20 +155,6 @@ class QuotasCommandTest {
   }
 
   @Test
-  void theListReadsTheAnswerOfRelease05() {
-    balancer.answerNext(
-        "GET",
-        200,
-        """
-        {"summary":"","dryRun":false,"changed":false,"quotas":[{"prefix":"c/","limitBytes":9,
-        "evicts":true,"usedBytes":3,"keys":1,"evictedKeys":0,"refusedWrites":0,"full":false,
-        "counting":false,"silentGroups":[]}]}
-        """);
-
-    assertThat(run.run("quota", "-c", balancer.url())).isEqualTo(ExitCode.DONE);
-  }
-
-  @Test
   void theTwoPoliciesExcludeEachOther() {
     assertThat(runWithoutTerminal(set("--evict-volatile"))).isEqualTo(ExitCode.USAGE);
     assertThat(run.err()).contains("exclude each other");

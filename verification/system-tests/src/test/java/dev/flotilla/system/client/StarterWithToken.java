@@ -99,7 +99,7 @@ abstract class StarterWithToken {
   @Test
   void aCacheSaysThatItMayNotWriteUntilTheTokensFileIsReplaced(@TempDir Path folder)
       throws IOException {
-    Path file = Files.writeString(folder.resolve("token"), "reader\n");
+    Path file = Files.writeString(folder.resolve("token"), "\uFEFFreader\r\n");
     try (var application =
         start(
             Map.of("flotilla.token-file", file.toString(), "flotilla.session.enabled", "false"))) {

@@ -114,7 +114,7 @@ final class OutsideProjectsIT {
   }
 
   @Test
-  void aProgramForTheClientOfTheFirstReleaseRunsUnchanged(@TempDir Path folder) throws Exception {
+  void theProgramOfTheUpgradeTestsRunsWithThePublishedJar(@TempDir Path folder) throws Exception {
     Workplace.Result result =
         new Workplace(folder, Map.of())
             .run(
