@@ -106,6 +106,22 @@ class TrackingTest {
     assertThat(run(client, "SET k 1")).containsExactly("+OK", "[invalidate, [k]]");
   }
 
+  @Test
+  void theInvalidationForAnOwnWriteFollowsItsReplyEvenIfTheWatchIsFaster() {
+    RedisFixture.Client client = tracker();
+    String key = redis.groups.keyIn(1, "k");
+    String unrelated = redis.groups.keyIn(2, "k");
+    client.run("MGET " + key + " " + unrelated);
+    redis.groups.set(1, MemoryGroups.Trouble.ANSWERS_LOST);
+
+    client.send("SET " + key + " 1");
+    redis.run("SET " + unrelated + " 1");
+
+    assertThat(received(client)).containsExactly("[invalidate, [" + unrelated + "]]");
+    redis.groups.set(1, MemoryGroups.Trouble.NONE);
+    assertThat(ReplyText.of(client.await())).hasSize(2).endsWith("[invalidate, [" + key + "]]");
+  }
+
   /** Otherwise a lock that is renewed on each invalidation, as in rueidis, would spin. */
   @ParameterizedTest
   @ValueSource(
