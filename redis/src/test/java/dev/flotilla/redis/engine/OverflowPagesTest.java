@@ -371,7 +371,7 @@ final class OverflowPagesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"SUBSCRIBE c, PUBLISH", "PSUBSCRIBE *, PUBLISH", "SSUBSCRIBE c, SPUBLISH"})
+  @CsvSource({"SUBSCRIBE c, PUBLISH", "PSUBSCRIBE c*, PUBLISH", "SSUBSCRIBE c, SPUBLISH"})
   void aLargeMessageArrivesInOrderAndItsPagesExpire(String subscribe, String publish) {
     Client subscriber = redis.addBalancer().connect();
     subscriber.run(subscribe);
