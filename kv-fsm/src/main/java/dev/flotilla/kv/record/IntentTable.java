@@ -9,7 +9,6 @@ import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +25,7 @@ public final class IntentTable {
   private final Map<Integer, Map<Attempt, IntentHeader>> bySlot = new LinkedHashMap<>();
 
   /** Spares a search of every header for keys that are far from an attempt's own. */
-  private final Map<Attempt, Span> spans = new HashMap<>();
+  private final Map<Attempt, Span> spans = new LinkedHashMap<>();
 
   private int count;
 

@@ -10,7 +10,7 @@ import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayDeque;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,7 +28,7 @@ final class ListingJobs {
   private final Consumer<LaneBatch> queueLargeJob;
 
   /** The jobs behind each running one. Each blocks its connection, which bounds their number. */
-  private final Map<List<KeyPattern>, Queue<LaneBatch>> waiting = new HashMap<>();
+  private final Map<List<KeyPattern>, Queue<LaneBatch>> waiting = new LinkedHashMap<>();
 
   ListingJobs(BatchContext context, Consumer<LaneBatch> queueLargeJob) {
     this.context = context;

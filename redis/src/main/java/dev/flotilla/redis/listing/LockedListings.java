@@ -13,7 +13,7 @@ import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.view.RedisKeys;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -45,7 +45,7 @@ final class LockedListings {
   private final PageReader lister;
 
   /** The listings that have read nothing yet, so that their instant is still to come. */
-  private final Map<Query, Listing> waiting = new HashMap<>();
+  private final Map<Query, Listing> waiting = new LinkedHashMap<>();
 
   LockedListings(KvService router, EngineEnvironment environment, PageReader lister) {
     this.router = router;

@@ -60,8 +60,11 @@ final class LargeStringsTest {
   void commandsThatDoNotNeedALargeValueDoNotFetchIt(String lines) {
     List<Reply> replies = redis.pipeline(lines.split(";"));
 
-    // Each group answers a flush with a bitmap of its slots.
-    int bitmapBytes = lines.equals("FLUSHDB") ? MemoryGroups.COUNT * Slots.COUNT / 8 : 0;
+    // Each group answers a flush or a range lock with a bitmap of its slots.
+    int bitmapBytes =
+        lines.equals("FLUSHDB") || lines.contains("DBSIZE")
+            ? MemoryGroups.COUNT * Slots.COUNT / 8
+            : 0;
     assertThat(redis.groups.answeredBytes).isLessThan(2_000 + bitmapBytes);
     // A short value is always fetched, so its replies are the reference.
     RedisFixture fetching = new RedisFixture();

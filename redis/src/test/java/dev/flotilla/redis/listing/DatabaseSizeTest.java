@@ -2,6 +2,7 @@ package dev.flotilla.redis.listing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.KeyspaceCount;
 import dev.flotilla.proto.kv.v1.Query;
@@ -18,13 +19,16 @@ class DatabaseSizeTest {
   private final RedisFixture redis = new RedisFixture();
 
   @Test
-  void dbsizeAsksEachGroupOnceAndListsNothing() {
+  void dbsizeAsksEachGroupOnceBeforeItsLockAndOnceUnderItAndListsNothing() {
     redis.call("EVAL", "for i = 1, 2500 do redis.call('SET', i, 1) end", "0");
     redis.connect().pipeline("SELECT 1", "SET other 1");
     redis.groups.recording = true;
 
     assertThat(redis.run("DBSIZE")).isEqualTo(Reply.integer(2_500));
-    assertThat(redis.groups.queries).hasSize(MemoryGroups.COUNT).allMatch(Query::hasCount);
+    assertThat(redis.groups.queries)
+        .filteredOn(query -> !query.hasProbeRange())
+        .hasSize(2 * MemoryGroups.COUNT)
+        .allMatch(Query::hasCount);
   }
 
   @ParameterizedTest
@@ -46,9 +50,10 @@ class DatabaseSizeTest {
   }
 
   @Test
-  void dbsizeWaitsForEarlierLocksButNotForLaterOnes() {
+  void withoutRangeLocksDbsizeWaitsForEarlierLocksButNotForLaterOnes() {
+    redis.level = Levels.MINIMUM;
     Runnable unlock = redis.groups.lock(1, redis.groups.keyIn(1, "earlier"));
-    RedisFixture.Client client = redis.connect();
+    RedisFixture.Client client = redis.addBalancer().connect();
     client.send("DBSIZE");
     redis.advance(Duration.ofMillis(100));
     assertThat(client.take()).isEmpty();

@@ -57,6 +57,8 @@ final class RangeLockChecker {
    */
   private final Map<Long, Map<Integer, RangeStep.Kind>> confirmations = new HashMap<>();
 
+  private final Map<Long, BitSet> grantedSlots = new HashMap<>();
+
   private static boolean matches(KeyPattern pattern, ByteString key) {
     return key.startsWith(pattern.getPrefix())
         && key.substring(pattern.getPrefix().size())
@@ -130,6 +132,7 @@ final class RangeLockChecker {
         locks.put(id, lock);
         if (isOk) {
           grant(step, lock, lockedKeys);
+          grantedSlots.computeIfAbsent(id.attempt, _ -> new BitSet()).or(served);
           confirmations.putIfAbsent(id.attempt, new HashMap<>());
         }
       }
@@ -145,6 +148,10 @@ final class RangeLockChecker {
           .putIfAbsent(id.slot, isOk ? range.getKind() : RangeStep.Kind.KIND_LOCK);
     }
     if (isOk && lock != null) {
+      if (grantedSlots.getOrDefault(id.attempt, served).cardinality() < Slots.COUNT
+          && lock.patterns.stream().noneMatch(it -> it.getPrefix().toStringUtf8().contains("{"))) {
+        throw step.violation(CONFIRMED_RULE, "its holder has not locked all slots");
+      }
       if (!lock.slots.equals(served)) {
         throw step.violation(CONFIRMED_RULE, "the group's slots have changed");
       }

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.redis;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.World;
@@ -87,12 +88,25 @@ final class DatabaseClients {
         send(database, connection, steps.mixedPipeline());
       }
       case WAITERS -> send(database, connection, steps.waiters());
-      case LISTINGS -> send(database, connection, steps.listings());
-      case FLUSHES -> send(database, connection, steps.flushes());
+      case LISTINGS ->
+          send(
+              database,
+              connection,
+              hasRangeLocks(connection.port()) ? steps.listings() : List.of(steps.set()));
+      case FLUSHES ->
+          send(
+              database,
+              connection,
+              hasRangeLocks(connection.port()) ? steps.flushes() : List.of(steps.set()));
       case WATCHES -> watchOrChange(database, connection);
       case EXPIRY -> raceWithExpiry(database, connection);
       case DEADLINES -> setDeadline(database, connection);
     }
+  }
+
+  /** Listings are atomic only after the upgrade has been finalized. */
+  private static boolean hasRangeLocks(SimulatedRedisPort port) {
+    return port.process.router().layout().level() >= Levels.V0_8;
   }
 
   private void watchOrChange(Database database, SimulatedRedisPort.Connection connection) {
@@ -122,7 +136,11 @@ final class DatabaseClients {
     long dueNanos = TTL_MILLIS * MILLIS;
     after(
         dueNanos - random.nextLong(dueNanos / 2),
-        () -> sendAnywhere(database, List.of(steps.persist(key))));
+        () ->
+            sendAnywhere(
+                database,
+                List.of(
+                    steps.persist(key, ports.stream().allMatch(DatabaseClients::hasRangeLocks)))));
     for (int millis : List.of(-2, 0, 2, 4, 25)) {
       after(
           dueNanos + millis * MILLIS + random.nextLong(2 * MILLIS),

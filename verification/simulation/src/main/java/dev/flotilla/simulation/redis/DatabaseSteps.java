@@ -27,7 +27,7 @@ final class DatabaseSteps {
   private static final String PUBLISHING_ADMIT_SCRIPT =
       "redis.call('PUBLISH','seats',1)^" + ADMIT_SCRIPT;
   private static final String LIST_AND_PERSIST_SCRIPT =
-      "return^2*#redis.call('KEYS',ARGV[1])+redis.call('PERSIST',ARGV[1])";
+      "local^k=redis.call('KEYS',ARGV[1])[1]^return^k^and^2+redis.call('PERSIST',k)^or^0";
   private static final String SCAN_SCRIPT =
       "local^c,n='0',0^repeat^local^p=redis.call('SCAN',c,'MATCH','k*')^c=p[1]^n=n+#p[2]^"
           + "until^c=='0'^return^n";
@@ -85,7 +85,7 @@ final class DatabaseSteps {
   }
 
   List<RedisStep> listings() {
-    String admit = random.nextInt(4) == 0 ? PUBLISHING_ADMIT_SCRIPT : ADMIT_SCRIPT;
+    String admit = random.nextInt(4) != 0 ? PUBLISHING_ADMIT_SCRIPT : ADMIT_SCRIPT;
     String key = anyString();
     String value = value();
     return List.of(
@@ -183,8 +183,8 @@ final class DatabaseSteps {
             model -> model.unchanged().containsKey(value) ? model.delete(key) : 0));
   }
 
-  RedisStep persist(String key) {
-    if (random.nextInt(3) == 0) {
+  RedisStep persist(String key, boolean mayList) {
+    if (mayList && random.nextInt(3) == 0) {
       return write(
               String.join(" ", "EVAL", LIST_AND_PERSIST_SCRIPT, "0", key),
               model ->

@@ -123,8 +123,8 @@ final class CacheMutants {
         of("journal-outlives-a-move", Focus.CACHED_MOVES, "a move begins no new journal")
             .edit(
                 "KvState",
-                "protected void servedSlotsChanged() { invalidationLog.stop(); }",
-                "protected void servedSlotsChanged() {}"));
+                "protected void servedSlotsChanged() { nameSnapshots.clear(); invalidationLog.stop(); }",
+                "protected void servedSlotsChanged() { nameSnapshots.clear();}"));
   }
 
   private static List<Mutant> records() {

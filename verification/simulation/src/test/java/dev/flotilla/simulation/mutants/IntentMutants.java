@@ -102,8 +102,8 @@ final class IntentMutants {
         late("large-begin-comes-last", "the primary lock is stored just before the Commit")
             .edit(
                 "LargeAttempt",
-                "public CompletableFuture<?> begin() {",
-                "public CompletableFuture<?> begin() { headers.put(primarySlot(), 0L); return CompletableFuture.allOf(); } public CompletableFuture<?> beginLate() {")
+                "begun = sendLeaseStep(LargeStep.Kind.KIND_BEGIN).thenRun(this::renewLater);",
+                "begun = CompletableFuture.allOf(); } return begun; } public CompletableFuture<?> beginLate() { { begun = sendLeaseStep(LargeStep.Kind.KIND_BEGIN);")
             .edit(
                 "LargeCommit",
                 "attempt.commit(messages, context.timedOutWrites)",
