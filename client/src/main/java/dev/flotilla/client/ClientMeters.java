@@ -1,5 +1,6 @@
 package dev.flotilla.client;
 
+import dev.flotilla.client.queue.QueueEvents;
 import dev.flotilla.client.routing.call.RouterEvents;
 import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -11,18 +12,26 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Metrics;
+import io.micrometer.core.instrument.TimeGauge;
 import io.micrometer.core.instrument.Timer;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Reports the router's request metrics to Micrometer's global registry. This class is loaded only
- * if Micrometer is on the class path.
+ * Reports the metrics of requests and jobs to Micrometer's global registry. This class is loaded
+ * only if Micrometer is on the class path.
  */
 final class ClientMeters implements RouterEvents {
   private static final String TASK_FAILURES = "flotilla.client.task.failures";
+
+  /** The workers of one queue share its gauge, because a registry keeps only the first. */
+  private static final Map<String, AtomicLong> OLDEST_READY_MILLIS = new ConcurrentHashMap<>();
 
   private final Map<Op, Map<OutcomeCode, Timer>> requests = new HashMap<>();
   private final Map<RetryReason, Counter> retries = new EnumMap<>(RetryReason.class);
@@ -62,6 +71,33 @@ final class ClientMeters implements RouterEvents {
             tasks -> tasks.failures().values().stream().mapToLong(Long::longValue).sum())
         .description("Failed runs of background tasks, such as the renewal of a lease.")
         .register(registry);
+  }
+
+  static QueueEvents ofQueue(String queue) {
+    Map<QueueEvents.Result, Timer> timers = new EnumMap<>(QueueEvents.Result.class);
+    for (QueueEvents.Result result : QueueEvents.Result.values()) {
+      timers.put(
+          result,
+          Timer.builder("flotilla.client.jobs")
+              .description("Time from the claim of a job until its result is stored.")
+              .tag("queue", queue)
+              .tag("outcome", result.name().toLowerCase(Locale.ROOT))
+              .register(Metrics.globalRegistry));
+    }
+    AtomicLong oldest = OLDEST_READY_MILLIS.computeIfAbsent(queue, ClientMeters::registerOldest);
+    return new QueueEvents(
+        (result, nanos) ->
+            Objects.requireNonNull(timers.get(result)).record(nanos, TimeUnit.NANOSECONDS),
+        oldest::set);
+  }
+
+  private static AtomicLong registerOldest(String queue) {
+    AtomicLong millis = new AtomicLong();
+    TimeGauge.builder("flotilla.client.jobs.oldest", millis, TimeUnit.MILLISECONDS, AtomicLong::get)
+        .description("How long the oldest ready job has waited.")
+        .tag("queue", queue)
+        .register(Metrics.globalRegistry);
+    return millis;
   }
 
   static RouterEvents global() {

@@ -4,6 +4,7 @@ import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.coordinator.AttemptQueue;
 import dev.flotilla.client.discovery.DiscoveryException;
 import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.queue.QueueEvents;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
@@ -71,6 +72,7 @@ final class ClientRuntime implements AutoCloseable {
   final OpenLeases leases = new OpenLeases(this::isClientThread);
 
   final HeldLocks heldLocks = new HeldLocks();
+  final Set<Worker> workers = ConcurrentHashMap.newKeySet();
 
   private volatile boolean closed;
 
@@ -98,10 +100,7 @@ final class ClientRuntime implements AutoCloseable {
     this.loop =
         new TaskLoop(
             this::runOnLoop, new RouterEnvironment(System::nanoTime, timer, new SecureRandom()));
-    RouterEvents events =
-        isClassPresent("io.micrometer.core.instrument.Metrics")
-            ? ClientMeters.global()
-            : RouterEvents.NONE;
+    RouterEvents events = hasMicrometer() ? ClientMeters.global() : RouterEvents.NONE;
     try {
       this.path =
           settings.usesBalancers(credentials)
@@ -135,6 +134,14 @@ final class ClientRuntime implements AutoCloseable {
         throw e;
       }
     }
+  }
+
+  QueueEvents queueEvents(String queue) {
+    return hasMicrometer() ? ClientMeters.ofQueue(queue) : QueueEvents.NONE;
+  }
+
+  private static boolean hasMicrometer() {
+    return isClassPresent("io.micrometer.core.instrument.Metrics");
   }
 
   private static boolean isClassPresent(String className) {
@@ -515,6 +522,11 @@ final class ClientRuntime implements AutoCloseable {
 
   @Override
   public void close() {
+    // All grace periods begin now.
+    for (Worker worker : workers) {
+      var unused = worker.stop();
+    }
+    workers.forEach(Worker::close);
     leases.revokeAll();
     closed = true;
     path.close();

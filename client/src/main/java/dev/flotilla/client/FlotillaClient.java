@@ -51,8 +51,8 @@ public final class FlotillaClient implements AutoCloseable {
         new RuntimeRawClient(((FlotillaClient) client).runtime, ((FlotillaClient) client).options));
   }
 
-  private final ClientRuntime runtime;
-  private final CallOptions options;
+  final ClientRuntime runtime;
+  final CallOptions options;
 
   /** Whether {@link #close} closes the connections, which derived clients only share. */
   private final boolean ownsRuntime;
@@ -292,6 +292,19 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
+   * Returns the job queue with this name, without sending a request.
+   *
+   * {@snippet :
+   * client.queue("mail", Codec.text()).enqueue("ann@example.com");
+   * }
+   *
+   * @param name up to 100 letters, digits or characters of {@code ._:-}
+   */
+  public <T> JobQueue<T> queue(String name, Codec<T> codec) {
+    return new JobQueue<>(this, name, codec);
+  }
+
+  /**
    * Streams all keys with a prefix in ascending order, fetching pages on demand. See {@link
    * Request#scan} for the guarantees across pages.
    *
@@ -392,7 +405,7 @@ public final class FlotillaClient implements AutoCloseable {
         : Optional.of(outcome.orElseThrow());
   }
 
-  private <T> Outcome<T> await(Request<T> request) {
+  <T> Outcome<T> await(Request<T> request) {
     runtime.checkMayBlock();
     return runtime.await(request, submit(request), options);
   }
@@ -589,8 +602,8 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Closes the connections. Requests in flight end as {@link Outcome.Unknown}, or as {@link
-   * Outcome.NotApplied} for reads.
+   * Closes the {@link Worker}s, and then the connections. Requests in flight end as {@link
+   * Outcome.Unknown}, or as {@link Outcome.NotApplied} for reads.
    *
    * {@snippet :
    * client.close();

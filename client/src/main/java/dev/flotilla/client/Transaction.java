@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * afterwards.
  */
 public final class Transaction {
-  private final TransactionRun run;
+  final TransactionRun run;
 
   Transaction(TransactionRun run) {
     this.run = run;

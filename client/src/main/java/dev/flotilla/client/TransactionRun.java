@@ -9,6 +9,7 @@ import dev.flotilla.client.routing.request.Refusals;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.proto.kv.v1.Command;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,8 @@ final class TransactionRun {
    * transactions are likely to share it, and the primary's group takes no locks.
    */
   private @Nullable BufferedKey contended;
+
+  private final List<BufferedKey> uncontended = new ArrayList<>();
 
   /** Gives the exception for each required operation, in case it fails. */
   private final Map<Command, Supplier<NotAppliedException>> requirements = new LinkedHashMap<>();
@@ -153,6 +156,31 @@ final class TransactionRun {
     }
   }
 
+  /**
+   * Adds the operations that complete a job. Only the first has a condition. No other transaction
+   * competes for their keys, so they go last.
+   */
+  void finishWith(List<Command> ops, Supplier<NotAppliedException> onFailure) {
+    lock.lock();
+    try {
+      require(ops.getFirst(), onFailure);
+      ops.subList(1, ops.size()).forEach(this::write);
+      ops.forEach(op -> uncontended.add(bufferFor(CommandOperation.of(op).key(op))));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns the key that would go first in the commit, or null if there is none yet. */
+  @Nullable ByteString firstKey() {
+    lock.lock();
+    try {
+      return inCommitOrder().findFirst().map(first -> first.key).orElse(null);
+    } finally {
+      lock.unlock();
+    }
+  }
+
   private BufferedKey require(Command op, Supplier<NotAppliedException> onFailure) {
     BufferedKey key = bufferFor(CommandOperation.of(op).key(op));
     key.required.add(op);
@@ -225,7 +253,12 @@ final class TransactionRun {
   }
 
   private Stream<BufferedKey> inCommitOrder() {
-    return Stream.concat(Stream.ofNullable(contended), keys.values().stream()).distinct();
+    return Stream.concat(
+            Stream.ofNullable(contended),
+            Stream.concat(
+                keys.values().stream().filter(key -> !uncontended.contains(key)),
+                uncontended.stream()))
+        .distinct();
   }
 
   private void commit() {

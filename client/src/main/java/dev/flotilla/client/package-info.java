@@ -6,6 +6,9 @@
  *       or a condition.
  *   <li>{@link dev.flotilla.client.Transaction}: reads and writes of several keys that take effect
  *       atomically.
+ *   <li>{@link dev.flotilla.client.ShardedLock}, {@link dev.flotilla.client.Store} and {@link
+ *       dev.flotilla.client.JobQueue}: a lock, typed values and background jobs, which one
+ *       transaction can combine.
  *   <li>{@link dev.flotilla.client.Outcome}: the result of a request. Blocking calls throw a {@link
  *       dev.flotilla.client.FlotillaException} instead.
  * </ul>

@@ -51,6 +51,7 @@ final class DeterminismTest {
           "dev/flotilla/client/meta/",
           "dev/flotilla/client/history/",
           "dev/flotilla/client/lock/",
+          "dev/flotilla/client/queue/",
           "dev/flotilla/control/",
           "dev/flotilla/backup/",
           "dev/flotilla/redis/",

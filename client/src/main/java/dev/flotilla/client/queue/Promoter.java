@@ -1,0 +1,96 @@
+package dev.flotilla.client.queue;
+
+import dev.flotilla.client.routing.RouterEnvironment.Cancellable;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.proto.kv.v1.Command;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** Makes the delayed jobs of one partition ready when they are due by the cluster's clock. */
+final class Promoter {
+  private static final long NONE = Long.MAX_VALUE;
+  private static final long MAX_WAIT_MILLIS = TimeUnit.HOURS.toMillis(1);
+
+  private final QueueAccess access;
+  private final Membership membership;
+  private final int partition;
+
+  /** The earliest due time that is known. */
+  private long dueMillis = NONE;
+
+  private Cancellable timer = () -> {};
+  private boolean busy;
+
+  Promoter(QueueAccess access, Membership membership, int partition) {
+    this.access = access;
+    this.membership = membership;
+    this.partition = partition;
+  }
+
+  void onDelayed(long millis) {
+    if (millis <= dueMillis) {
+      dueMillis = millis;
+      schedule();
+    }
+  }
+
+  private void schedule() {
+    timer.cancel();
+    if (busy || dueMillis == NONE) {
+      return;
+    }
+    long waitMillis = Math.min(dueMillis - membership.nowMillis(), MAX_WAIT_MILLIS);
+    if (waitMillis > 0) {
+      timer = access.after(TimeUnit.MILLISECONDS.toNanos(waitMillis), this::schedule);
+      return;
+    }
+    busy = true;
+    dueMillis = NONE;
+    access.list(
+        access.keys.prefix(JobState.DELAYED, partition),
+        QueueAccess.BATCH,
+        /* withValues= */ true,
+        page -> page.ifPresentOrElse(this::promote, this::retry));
+  }
+
+  private void promote(QueueAccess.Page page) {
+    long now = membership.nowMillis();
+    List<StoredJob> jobs = access.jobsOf(page);
+    List<Command> ops =
+        jobs.stream()
+            .filter(job -> job.key().timeMillis() <= now)
+            .flatMap(job -> access.transitions.promote(job).stream())
+            .toList();
+    long next =
+        jobs.stream()
+            .mapToLong(job -> job.key().timeMillis())
+            .filter(millis -> millis > now)
+            .findFirst()
+            .orElse(page.hasMore() ? now : NONE);
+    if (!ops.isEmpty()) {
+      access.commit(
+          ops,
+          answer -> {
+            if (answer instanceof KvAnswer.Committed) {
+              continueAt(next);
+            } else {
+              retry();
+            }
+          });
+    } else if (next == now) {
+      retry(); // The page had no readable job, and its keys are being set aside.
+    } else {
+      continueAt(next);
+    }
+  }
+
+  private void retry() {
+    access.after(QueueAccess.RETRY_NANOS, () -> continueAt(0));
+  }
+
+  private void continueAt(long millis) {
+    busy = false;
+    dueMillis = Math.min(dueMillis, millis);
+    schedule();
+  }
+}
