@@ -372,6 +372,12 @@ public final class FlotillaClient implements AutoCloseable {
         runtime, options, KeyInterval.ofPrefix(Utf8.of(prefix)), /* namesOnly= */ false, from);
   }
 
+  /** Watches the names of keys, and also reports when one gets a new time to live. */
+  ShardedWatch watchNames(String prefix) {
+    return ShardedWatch.fromNow(
+        runtime, options, KeyInterval.ofPrefix(Utf8.of(prefix)), /* namesOnly= */ true);
+  }
+
   /**
    * Executes a request and waits for its result.
    *

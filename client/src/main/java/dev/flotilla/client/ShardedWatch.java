@@ -128,6 +128,11 @@ public final class ShardedWatch implements AutoCloseable {
     return nextEvents(timeout).stream().map(ShardedWatch::toChange).toList();
   }
 
+  /** Returns whether the watch is open, and within its {@link #maxLag}. Thread-safe. */
+  boolean isCurrent() {
+    return !closed && lag.isCurrent();
+  }
+
   List<Event> nextEvents(Duration timeout) {
     runtime.checkMayBlock();
     long startNanos = System.nanoTime();

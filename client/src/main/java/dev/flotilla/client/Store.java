@@ -1,5 +1,6 @@
 package dev.flotilla.client;
 
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -23,9 +24,9 @@ import java.util.stream.Stream;
  * causes an {@link IllegalArgumentException}, and one that it cannot decode an {@link
  * IllegalStateException}. So does a write that omits the transaction within {@code transact}.
  */
-public final class Store<T> {
-  private final FlotillaClient client;
-  private final String prefix;
+public sealed class Store<T> permits CachedStore {
+  final FlotillaClient client;
+  final String prefix;
   private final Codec<T> codec;
 
   Store(FlotillaClient client, String prefix, Codec<T> codec) {
@@ -77,6 +78,23 @@ public final class Store<T> {
                           "the key '%s' has the type %s".formatted(key.text(), key.type())));
           return Map.entry(id, decode(id, bytes));
         });
+  }
+
+  /**
+   * Returns this store with a cache in this process, which a watch keeps current. Close it when it
+   * is no longer needed. All callers share the cached objects, which must therefore be immutable.
+   *
+   * {@snippet :
+   * CachedStore<String> prices =
+   *     client.store("price/", Codec.text()).cached(10_000, Duration.ofSeconds(3));
+   * }
+   *
+   * @param maxEntries how many values the cache holds, including those that are absent
+   * @param maxStaleness how long a value may still be returned after it has changed; 100 ms or more
+   * @throws NotAppliedException when the watch cannot be started
+   */
+  public CachedStore<T> cached(int maxEntries, Duration maxStaleness) {
+    return CachedStore.open(client, prefix, codec, maxEntries, maxStaleness);
   }
 
   String key(String id) {

@@ -48,6 +48,8 @@ final class TransactionRun {
   /** Gives the exception for each required operation, in case it fails. */
   private final Map<Command, Supplier<NotAppliedException>> requirements = new LinkedHashMap<>();
 
+  private final List<Runnable> afterCommit = new ArrayList<>();
+
   /** The reads of a single request are consistent without validation. */
   private int readRequests;
 
@@ -188,6 +190,13 @@ final class TransactionRun {
     return key;
   }
 
+  /** Runs a task after this attempt's commit has been sent and awaited, whatever its outcome. */
+  void afterCommit(Runnable task) {
+    lock.lock();
+    afterCommit.add(task);
+    lock.unlock();
+  }
+
   private BufferedKey bufferFor(ByteString key) {
     // The public limit is the one for transactions that users send, as opposed to internal ones.
     if (keys.size() == TxnLimits.MAX_PUBLIC_OPS && !keys.containsKey(key)) {
@@ -275,6 +284,8 @@ final class TransactionRun {
       validateReads();
       Command op = ops.get(e.failedOperation().getAsInt());
       throw requirements.getOrDefault(op, () -> e.withKey(CommandOperation.of(op).key(op))).get();
+    } finally {
+      afterCommit.forEach(Runnable::run);
     }
   }
 

@@ -1,12 +1,19 @@
 package dev.flotilla.system.client;
 
+import static dev.flotilla.system.client.GuardedCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import dev.flotilla.client.CachedStore;
 import dev.flotilla.client.Codec;
 import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Store;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -42,6 +49,91 @@ final class StoreTest extends ClientPaths {
     assertThat(orders.entries()).containsExactly(Map.entry("2", large), Map.entry("3", TEA));
     assertThat(orders.delete("3")).isTrue();
     assertThat(orders.get("3")).isEmpty();
+  }
+
+  @ParameterizedTest(autoCloseArguments = false)
+  @MethodSource("clients")
+  void aCacheFollowsItsOwnWritesAtOnceAndThoseOfOthersByItsWatch(FlotillaClient client) {
+    Store<Order> orders = client.store("shop/cached/", JSON);
+    try (CachedStore<Order> cached = orders.cached(100, Duration.ofHours(1))) {
+      assertThat(cached.get("1")).isEmpty();
+      for (int i = 0; i < 10; i++) {
+        Order order = new Order("tea", i);
+        cached.put("1", order);
+        assertThat(cached.get("1")).contains(order);
+        client.transact(tx -> {
+          cached.delete(tx, "1");
+          return null;
+        });
+        assertThat(cached.get("1")).isEmpty();
+      }
+
+      orders.put("1", TEA);
+      await().atMost(TIMEOUT).until(() -> cached.get("1").isPresent() && isHit(cached));
+      client.touch("shop/cached/1", Duration.ofMillis(1));
+      await().atMost(TIMEOUT).until(() -> cached.get("1").isEmpty());
+    }
+  }
+
+  /** Each read of the cluster decodes another object. */
+  @SuppressWarnings("ReferenceEquality")
+  private static boolean isHit(Store<Order> store) {
+    return store.get("1").orElseThrow() == store.get("1").orElseThrow();
+  }
+
+  @Test
+  void aCacheThatIsCutOffFailsInsteadOfReturningAnOldValue() throws IOException {
+    Duration bound = Duration.ofSeconds(1);
+    Store<Order> orders = ann.store("shop/cut/", JSON);
+    orders.put("1", TEA);
+    try (Relay relay = new Relay(cluster.port(0));
+        FlotillaClient client = GuardedCluster.patient(relay.url()).token("ann").connect();
+        CachedStore<Order> cached =
+            client.withTimeout(bound.multipliedBy(2)).store("shop/cut/", JSON).cached(100, bound)) {
+      // Hits go on beyond the bound, although only other keys change.
+      long startNanos = System.nanoTime();
+      await()
+          .atMost(TIMEOUT)
+          .until(() ->
+              ann.put("shop/other", "") > 0
+                  && System.nanoTime() - startNanos > 2 * bound.toNanos()
+                  && isHit(cached));
+
+      relay.losesAnswers = true;
+      Order milk = new Order("milk", 1);
+      orders.put("1", milk);
+      long changedNanos = System.nanoTime();
+      await().until(() -> System.nanoTime() - changedNanos > bound.toNanos());
+      assertThatThrownBy(() -> cached.get("1")).isInstanceOf(NotAppliedException.class);
+
+      relay.cut();
+      await().atMost(TIMEOUT).ignoreException(NotAppliedException.class).until(() -> isHit(cached));
+      assertThat(cached.get("1")).contains(milk);
+    }
+  }
+
+  @Test
+  void aCacheEndsWithThePermissionAndStartsEmptyWhenItReturns() {
+    var withGuest = GuardedCluster.table().addUsers(GuardedCluster.user("guest", "reader"));
+    cluster.enforce(withGuest);
+    Store<Order> orders = ann.store("shop/guest/", JSON);
+    orders.put("1", TEA);
+    try (FlotillaClient guest = cluster.connectAs("guest");
+        CachedStore<Order> cached =
+            guest.store("shop/guest/", JSON).cached(100, Duration.ofSeconds(2))) {
+      await().atMost(TIMEOUT).until(() -> isHit(cached));
+      cluster.enforce(GuardedCluster.table());
+      Order milk = new Order("milk", 1);
+      orders.put("1", milk);
+      await()
+          .atMost(TIMEOUT)
+          .untilAsserted(
+              () -> assertThatThrownBy(() -> cached.get("1")).hasMessageContaining("token"));
+
+      cluster.enforce(withGuest);
+      await().atMost(TIMEOUT).until(() -> isHit(cached));
+      assertThat(cached.get("1")).contains(milk);
+    }
   }
 
   @Test
