@@ -210,7 +210,7 @@ final class ClientRuntime implements AutoCloseable {
         .thenCompose(answer -> {
           CallOptions left = options.remainingAfter(System.nanoTime() - startNanos);
           return answer instanceof KvAnswer.Keys page
-              ? LargeValues.addTo(page, read -> execute(read, left))
+              ? OmittedValues.addTo(page, read -> execute(read, left))
               : CompletableFuture.completedFuture(answer);
         });
   }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class Attempts {
   private final QueueAccess access;
   private final WorkerSettings settings;
-  private final Membership membership;
+  private final WorkerMembership membership;
   private final QueueEvents events;
   private final Runnable onChange;
   private final List<Attempt> all = new ArrayList<>();
@@ -21,7 +21,7 @@ final class Attempts {
   Attempts(
       QueueAccess access,
       WorkerSettings settings,
-      Membership membership,
+      WorkerMembership membership,
       QueueEvents events,
       Runnable onChange) {
     this.access = access;

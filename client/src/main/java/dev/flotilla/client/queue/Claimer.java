@@ -50,7 +50,7 @@ final class Claimer {
   }
 
   private final QueueAccess access;
-  private final Membership membership;
+  private final WorkerMembership membership;
   private final Attempts attempts;
   private final Runnable onChange;
   private final List<Partition> partitions =
@@ -62,7 +62,7 @@ final class Claimer {
   private Cancellable wakeUp = () -> {};
   private boolean stopped;
 
-  Claimer(QueueAccess access, Membership membership, Attempts attempts, Runnable onChange) {
+  Claimer(QueueAccess access, WorkerMembership membership, Attempts attempts, Runnable onChange) {
     this.access = access;
     this.membership = membership;
     this.attempts = attempts;

@@ -27,7 +27,6 @@ public record JobRecord(
   /** One rescue usually follows a killed process, and is no reason to leave threads idle. */
   private static final int RESCUES_TO_RUN_ALONE = 2;
 
-  private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
   private static final Pattern HEADER =
       Pattern.compile(
           "v1 attempts=([0-9]{1,9}) rescues=([0-9]{1,9}) unique=(\\S*+) error=(.*)",
@@ -81,9 +80,12 @@ public record JobRecord(
   }
 
   JobRecord failed(String reason) {
-    String brief = reason.substring(0, Math.min(reason.length(), MAX_ERROR_CHARS));
-    return new JobRecord(
-        attempts + 1, rescues, unique, CONTROL.matcher(brief).replaceAll(" "), payload);
+    StringBuilder line = new StringBuilder();
+    reason
+        .chars()
+        .limit(MAX_ERROR_CHARS)
+        .forEach(c -> line.append(Character.isISOControl(c) ? ' ' : (char) c));
+    return new JobRecord(attempts + 1, rescues, unique, line.toString(), payload);
   }
 
   JobRecord withRescues(int count) {

@@ -12,7 +12,7 @@ final class Promoter {
   private static final long MAX_WAIT_MILLIS = TimeUnit.HOURS.toMillis(1);
 
   private final QueueAccess access;
-  private final Membership membership;
+  private final WorkerMembership membership;
   private final int partition;
 
   /** The earliest due time that is known. */
@@ -21,7 +21,7 @@ final class Promoter {
   private Cancellable timer = () -> {};
   private boolean busy;
 
-  Promoter(QueueAccess access, Membership membership, int partition) {
+  Promoter(QueueAccess access, WorkerMembership membership, int partition) {
     this.access = access;
     this.membership = membership;
     this.partition = partition;

@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
 public final class QueueWorker {
   private final QueueAccess access;
   private final QueueEvents events;
-  private final Membership membership;
+  private final WorkerMembership membership;
   private final Attempts attempts;
   private final Claimer claimer;
   private final Rescuer rescuer;
@@ -50,7 +50,8 @@ public final class QueueWorker {
     this.sweepNanos = settings.lease().toNanos() / 2;
     this.access = new QueueAccess(keys, host, loop);
     this.membership =
-        new Membership(access, description, settings.lease(), this::onJoined, this::onLockLost);
+        new WorkerMembership(
+            access, description, settings.lease(), this::onJoined, this::onLockLost);
     this.attempts = new Attempts(access, settings, membership, events, this::onChange);
     this.claimer = new Claimer(access, membership, attempts, this::onChange);
     this.rescuer = new Rescuer(access, settings, membership, attempts);

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  * own if their claim has taken effect without an answer. The next sweep makes up for any failure.
  */
 record Rescuer(
-    QueueAccess access, WorkerSettings settings, Membership membership, Attempts attempts) {
+    QueueAccess access, WorkerSettings settings, WorkerMembership membership, Attempts attempts) {
   void sweep() {
     list(
         access.keys.prefix(JobState.RUNNING),

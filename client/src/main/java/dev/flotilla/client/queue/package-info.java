@@ -17,7 +17,7 @@
  *
  * <p>A job stays in one of 64 partitions {@code P}. Each is a hash tag, so a change of state needs
  * one group, and a group that is down stops only its own partitions. Each partition has a preferred
- * worker, by rank in {@code workers/} ({@code Membership}).
+ * worker, by rank in {@code workers/} ({@code WorkerMembership}).
  *
  * <p>A {@code QueueWorker} watches the queue's key names, and also lists them periodically in case
  * the watch is stuck. Its {@code Claimer} takes ready jobs, its {@code Promoter} makes delayed jobs

@@ -54,6 +54,8 @@ public record Scenario(
     BATCHES,
     /** Additional clients send transactions. */
     TRANSACTIONS,
+    /** The Java client's job queue runs beside the {@link #TRANSACTIONS}. */
+    JOBS,
     /** Additional clients send Redis commands. */
     REDIS,
     /** An operator sets storage quotas, and additional clients exhaust them. */

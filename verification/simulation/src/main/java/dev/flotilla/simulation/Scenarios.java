@@ -86,6 +86,9 @@ public final class Scenarios {
       Scenario scenario = TxnScenarios.withLargeTransactions(generate(seed, Profile.REDIS));
       return Math.floorMod(seed, 3) == 0 ? scenario.with(Scenario.Feature.LARGE_VALUES) : scenario;
     }
+    if (profile == Profile.JOBS) {
+      return generate(seed, Profile.TRANSACTIONS).with(Scenario.Feature.JOBS);
+    }
     if (profile == Profile.QUOTAS) {
       return TxnScenarios.generate(
               seed,
@@ -289,6 +292,8 @@ public final class Scenarios {
      * writes and evict keys.
      */
     QUOTAS(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), /* unreliableLinks= */ true),
+    /** Like {@link #TRANSACTIONS}, with a job queue whose workers die, pause and hang. */
+    JOBS(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), /* unreliableLinks= */ true),
     /**
      * Like {@link #SWARM}, {@link #ELASTIC}, {@link #TRANSACTIONS} or {@link #REDIS}, with two
      * balancers that cache reads.

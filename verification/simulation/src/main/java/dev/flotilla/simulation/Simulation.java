@@ -135,6 +135,9 @@ public final class Simulation {
       if (scenario.features().contains(Scenario.Feature.TRANSACTIONS)) {
         transactions = elastic.addTransactions(scenario.workload());
       }
+      if (scenario.features().contains(Scenario.Feature.JOBS)) {
+        elastic.addJobs();
+      }
       RedisWorkload redis =
           scenario.features().contains(Scenario.Feature.REDIS)
               ? elastic.addRedis(

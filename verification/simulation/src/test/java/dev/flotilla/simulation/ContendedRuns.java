@@ -124,6 +124,11 @@ public final class ContendedRuns {
         false);
   }
 
+  /** A job queue runs beside few other clients, and only its workers have faults. */
+  public static Scenario jobs(long seed) {
+    return scenario(seed, 4, 1_000, List.of(), 3_000).with(Scenario.Feature.JOBS);
+  }
+
   /** Returns the scenario with Redis clients instead of transaction clients. */
   public static Scenario ofRedis(Scenario run) {
     Set<Scenario.Feature> services = EnumSet.copyOf(run.features());

@@ -40,6 +40,7 @@ record RestoredTransactionCheck(
     groups.forEach(
         group -> StateAudits.requireNoTransactionState(group, "a restore leaves no locks"));
     audit("a restored cut keeps a bank's total", cut);
+    workload.checkRestoredJobs(groups);
     // Resend the Commits that stored a commit decision in the original cluster after the cut began.
     workload.checker().decidedCommits().stream()
         .filter(decided -> decided.atNanos() > cut.beganNanos())

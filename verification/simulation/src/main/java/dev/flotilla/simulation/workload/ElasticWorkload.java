@@ -116,6 +116,11 @@ public final class ElasticWorkload extends Workload {
     return transactions;
   }
 
+  /** Adds a job queue with its workers. Must be called after {@link #addTransactions}. */
+  public void addJobs() {
+    clients.add(Objects.requireNonNull(transactions).addJobs());
+  }
+
   /**
    * Adds a client that tests storage quotas.
    *

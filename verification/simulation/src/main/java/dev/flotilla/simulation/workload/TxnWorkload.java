@@ -7,12 +7,14 @@ import dev.flotilla.simulation.check.TxnChecker;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The simulated clients that send transactions. Each run uses a different random mix of list
@@ -45,6 +47,7 @@ public final class TxnWorkload {
   private final List<BiConsumer<TxnCaller, Runnable>> weightedKinds = new ArrayList<>();
   private final List<Client> clients = new ArrayList<>();
   private final List<SequentialClient> auxiliaryClients = new ArrayList<>();
+  private @Nullable JobWorkload jobs;
   private int finalReadsLeft;
 
   TxnWorkload(World world, WorkloadPlan plan, TxnChecker checker, KeyHistory history) {
@@ -108,6 +111,19 @@ public final class TxnWorkload {
     List<SequentialClient> all = new ArrayList<>(clients);
     all.addAll(auxiliaryClients);
     return all;
+  }
+
+  /** Adds a job queue, and returns its client. */
+  SequentialClient addJobs() {
+    jobs = new JobWorkload(world);
+    return jobs;
+  }
+
+  /** Checks the job queue in a restored cluster, if the run has one. */
+  public void checkRestoredJobs(Collection<StateMachine> groups) {
+    if (jobs != null) {
+      jobs.checker.checkRestored(groups);
+    }
   }
 
   public BankTransfers bank() {

@@ -453,6 +453,8 @@ enum Focus {
   /** Quotas under all faults, in a cluster whose slots move. */
   QUOTAS(new Script(seed -> Scenarios.generate(seed, Scenarios.Profile.QUOTAS))),
 
+  /** The workers of a job queue die, pause, hang and lose answers. */
+  JOBS(new Script(ContendedRuns::jobs)),
   /** Backups of a cluster with quotas are restored. */
   CUT_QUOTAS(new Script(seed -> ContendedRuns.cuts(seed).with(Scenario.Feature.QUOTAS))),
 

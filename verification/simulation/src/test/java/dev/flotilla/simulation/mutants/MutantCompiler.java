@@ -33,12 +33,12 @@ import org.jspecify.annotations.Nullable;
 /** Patches the sources of a mutant and compiles just those against everything else. */
 final class MutantCompiler {
   private static final List<String> MODULES =
-      List.of("raft-node", "kv-fsm", "client", "control", "tools/backup", "redis", "common");
+      List.of("raft-node", "kv-fsm", "control", "tools/backup", "redis", "common", "client");
 
   private final List<Path> classPath;
   private final JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
 
-  /** The source files by file name. No two types in these modules share a name. */
+  /** The source files by file name. Of two types with one name, the earlier module's counts. */
   private final Map<String, Path> sourceFiles = new TreeMap<>();
 
   private @Nullable StandardJavaFileManager files;

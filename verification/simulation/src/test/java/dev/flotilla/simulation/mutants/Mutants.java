@@ -26,6 +26,7 @@ final class Mutants {
             RedisMutants.all(),
             FieldExpiryMutants.all(),
             QuotaMutants.all(),
+            JobMutants.all(),
             KeyCountMutants.all(),
             FlushMutants.all(),
             RangeMutants.all(),

@@ -34,7 +34,8 @@ import org.awaitility.Awaitility;
 /**
  * A small cluster whose balancers check tokens. A user's token equals the user's name. The users
  * {@code ann}, {@code bob} and {@code slow} may read and write the prefix {@code shop/}, but {@code
- * slow} only once per second. The user {@code reader} may only read it.
+ * slow} only once per second. The user {@code reader} may only read it. The same holds for the
+ * queues whose names start with {@code shop-}.
  */
 final class GuardedCluster implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -105,7 +106,13 @@ final class GuardedCluster implements AutoCloseable {
     ByteString prefix = ByteString.copyFromUtf8("shop/");
     KeyGrant.Builder keys =
         KeyGrant.newBuilder().setKey(prefix).setRangeEnd(KeyInterval.afterPrefix(prefix));
-    return Role.newBuilder().setName(name).addGrants(keys.setRead(true).setWrite(writes));
+    ByteString queues = ByteString.copyFromUtf8("jobs/shop-");
+    KeyGrant.Builder jobs =
+        KeyGrant.newBuilder().setKey(queues).setRangeEnd(KeyInterval.afterPrefix(queues));
+    return Role.newBuilder()
+        .setName(name)
+        .addGrants(keys.setRead(true).setWrite(writes))
+        .addGrants(jobs.setRead(true).setWrite(writes));
   }
 
   static User.Builder user(String name, String role) {

@@ -5,15 +5,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.spring.FlotillaAutoConfiguration;
+import dev.flotilla.spring.FlotillaCacheManager;
 import dev.flotilla.system.cluster.SmallCluster;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -36,8 +39,11 @@ import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.interceptor.SimpleKey;
+import org.springframework.cache.support.NullValue;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.serializer.support.SerializationDelegate;
+import tools.jackson.databind.json.JsonMapper;
 
 final class SpringStarterTest {
   private static final AtomicInteger LOOKUPS = new AtomicInteger();
@@ -261,6 +267,31 @@ final class SpringStarterTest {
     Tenant used = new Tenant("a");
     used.calls++;
     assertThat(cache.evictIfPresent(used)).as("after %d calls", used.calls).isTrue();
+  }
+
+  record Price(int cents) {}
+
+  @Test
+  void theManualsJsonFormatStoresValuesAndNull() {
+    FlotillaClient client = application.getBean(FlotillaClient.class);
+    JsonMapper mapper = new JsonMapper();
+    Cache cache =
+        new FlotillaCacheManager(
+                client,
+                Duration.ofHours(1),
+                new SerializationDelegate(
+                    (value, out) ->
+                        mapper.writeValue(out, value instanceof NullValue ? null : value),
+                    in ->
+                        Objects.requireNonNullElse(
+                            mapper.readValue(in, Price.class), NullValue.INSTANCE)))
+            .getCache("json");
+    cache.put("tea", new Price(3));
+    cache.put("none", null);
+
+    assertThat(client.get("cache/json/tea").orElseThrow().text()).isEqualTo("{\"cents\":3}");
+    assertThat(cache.get("tea", Price.class)).isEqualTo(new Price(3));
+    assertThat(cache.get("none").get()).isNull();
   }
 
   @Test

@@ -78,7 +78,8 @@ final class StoreTest extends ClientPaths {
   /** Each read of the cluster decodes another object. */
   @SuppressWarnings("ReferenceEquality")
   private static boolean isHit(Store<Order> store) {
-    return store.get("1").orElseThrow() == store.get("1").orElseThrow();
+    Order first = store.get("1").orElseThrow();
+    return store.get("1").orElseThrow() == first;
   }
 
   @Test

@@ -93,7 +93,9 @@ final class NodeMemoryIT {
         String position = clients.getFirst().watch("large").position();
         List<Future<Boolean>> received = new ArrayList<>();
         for (int i = 0; i < WATCHERS; i++) {
-          ShardedWatch watch = clients.get(i % CLIENTS).watch("large", position);
+          // The node serves the value to only a few watchers at a time.
+          ShardedWatch watch =
+              clients.get(i % CLIENTS).watch("large", position).maxLag(TIMEOUT.multipliedBy(2));
           received.add(readers.submit(() -> receivesTheValue(watch)));
         }
         await().atMost(TIMEOUT).until(() -> metric(cluster, "raft_proposals_pending") >= WATCHERS);

@@ -14,8 +14,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the values that the groups leave out of a scan's page because of their size. */
-final class LargeValues {
-  private LargeValues() {}
+final class OmittedValues {
+  private OmittedValues() {}
 
   /**
    * Returns the page with all its values, or the failure of a read. The page ends early when the

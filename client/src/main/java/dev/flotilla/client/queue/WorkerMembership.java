@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * A worker's lock, and what follows from it: the worker's name, its preferred partitions and the
  * cluster's time. A name is never used twice, so a worker whose key is absent has gone for good.
  */
-final class Membership {
+final class WorkerMembership {
   private final QueueAccess access;
   private final ByteString description;
   private final Duration ttl;
@@ -36,7 +36,7 @@ final class Membership {
   private long clusterMillis;
   private long clockNanos;
 
-  Membership(
+  WorkerMembership(
       QueueAccess access, String description, Duration ttl, Runnable onJoined, Runnable onLost) {
     this.access = access;
     this.description = ByteString.copyFromUtf8(description);
