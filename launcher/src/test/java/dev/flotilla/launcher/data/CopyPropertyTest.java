@@ -200,7 +200,8 @@ final class CopyPropertyTest {
 
   private void assertAnRdbExportLoads(Other other) throws IOException {
     Path folder = Files.createTempDirectory(temp, "export");
-    String format = other == Other.VALKEY_SERVER ? "valkey" : "rdb";
+    String format =
+        other == Other.VALKEY_SERVER ? "valkey" : other == Other.REDIS_7 ? "rdb7" : "rdb";
     Files.write(
         folder.resolve("dump.rdb"), rig.run(0, "export", "redis/", "--format", format).outBytes());
     try (RedisProcess server = start(other, "--dir", folder.toString());
@@ -282,7 +283,6 @@ final class CopyPropertyTest {
       int exitCode =
           run.run(Stream.concat(words.stream(), cluster.stream()).toArray(String[]::new));
       output = (words + " => " + exitCode + "\n" + run.out() + run.err()).replace('%', '_');
-      System.out.println(words + " => " + exitCode);
       return exitCode;
     }
 

@@ -501,11 +501,11 @@ final class RedisSourceTest {
         "XADD jobs 3-0 n 3",
         "XGROUP CREATE jobs g 2-0 ENTRIESREAD 2");
     AtomicBoolean alwaysCaps = new AtomicBoolean();
-    // Redis 8.8 caps the counter at the entries added so far.
+    // A server may cap the counter, as Redis 8.8 does at the entries added so far.
     proxy.on(
-        "XGROUP",
+        "EXEC",
         (_, real) -> {
-          if (alwaysCaps.get() || source.call("XLEN jobs").equals(":0")) {
+          if (alwaysCaps.get()) {
             source.call("XGROUP SETID jobs g 2-0 ENTRIESREAD 0");
           }
           return real;

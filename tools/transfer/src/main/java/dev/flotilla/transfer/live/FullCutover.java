@@ -81,6 +81,14 @@ final class FullCutover {
             .sourceProblems
             .add("The source was lost during the comparison. Copy again.");
       }
+      // The findings have passed on all other omissions at once.
+      for (Findings shard : findings) {
+        shard.omissions.forEach((key, omission) -> {
+          if (omission.keepsDiffering()) {
+            uncopiedKeyListener.accept(key, omission.reason());
+          }
+        });
+      }
       long keys = sum(shard -> shard.keys);
       // "keys" is passed twice: as the total, and as the number read after the writers stopped.
       return new CutoverOutcome(
