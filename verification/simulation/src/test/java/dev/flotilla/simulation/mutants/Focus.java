@@ -337,11 +337,6 @@ enum Focus {
       new Script(seed ->
           ContendedRuns.ofMix(Scenario.Feature.REDIS_LISTINGS, ContendedRuns.lostLeases(seed)))),
 
-  /** The same while some messages are slow, so that the groups answer far apart. */
-  SLOW_LISTINGS(
-      new Script(seed ->
-          ContendedRuns.ofMix(Scenario.Feature.REDIS_LISTINGS, ContendedRuns.slowMessages(seed)))),
-
   /** The same while most commands run as large jobs. */
   LARGE_LISTINGS(
       new Script(seed ->

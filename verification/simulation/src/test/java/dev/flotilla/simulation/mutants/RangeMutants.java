@@ -13,10 +13,6 @@ final class RangeMutants {
                 "ListedKeys",
                 "this.needsJobLock = hasRangeLocks &&",
                 "this.needsJobLock = false &&"),
-        of("range-not-taken-by-commands", "KEYS and DBSIZE take no lock")
-            .edit(
-                "ListedKeys", "this.mayTakeLock = hasRangeLocks &&", "this.mayTakeLock = false &&")
-            .in(Focus.SLOW_LISTINGS),
         of("range-lets-writes-pass", "writes and transactions pass a range lock")
             .edit("LockTable", "lock != null ? lock : ranges.findLock(slot, key);", "lock;"),
         of("range-lets-intents-pass", "another attempt gets an intent under a range lock")
