@@ -10,6 +10,7 @@ import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.StepAnswer;
 import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.common.range.KeyPatterns;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.KeyPattern;
@@ -41,7 +42,7 @@ final class PinCall {
   CompletableFuture<KvAnswer> attempt(int losses) {
     RouterEnvironment environment =
         new RouterEnvironment(router::now, router.timer(), router.random());
-    List<KeyPattern> patterns = List.of(KeyPattern.newBuilder().setPrefix(prefix).build());
+    List<KeyPattern> patterns = List.of(KeyPatterns.of(prefix, ByteString.EMPTY));
     // With the age 0 it waits for transactions without yielding to them. It holds its lock briefly.
     RangeLock lock = RangeLock.forSnapshot(router.service(), environment, patterns, 0, losses);
     long leftNanos = Math.max(1, deadlineNanos - router.now());

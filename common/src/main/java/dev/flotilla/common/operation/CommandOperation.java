@@ -44,7 +44,7 @@ public enum CommandOperation implements Operation<Command> {
 
     @Override
     public int level(Command command) {
-      return command.getPut().hasUpload() ? Levels.V0_8 : Levels.MINIMUM;
+      return command.getPut().hasUpload() ? Levels.V0_8 : super.level(command);
     }
 
     @Override

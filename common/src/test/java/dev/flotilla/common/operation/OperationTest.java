@@ -3,6 +3,7 @@ package dev.flotilla.common.operation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Batch;
@@ -62,6 +63,18 @@ final class OperationTest {
                 command().setTouch(touch.setReturnValue(true))))
         .allSatisfy(write -> assertThat(uses(write)).containsExactly(READ_AND_WRITE))
         .noneMatch(OperationTest::fitsBatch);
+  }
+
+  @Test
+  void aConditionOnAMarkNeedsTheLevelOfMarksInEveryWrite() {
+    Condition marked = Condition.newBuilder().setAbsentSince(1).build();
+    assertThat(
+            List.of(
+                command().setPut(put.setCondition(marked)).build(),
+                command().setDelete(delete.setCondition(marked)).build(),
+                command().setTouch(touch.setCondition(marked)).build(),
+                command().setAdd(add.setCondition(marked)).build()))
+        .allMatch(write -> CommandOperation.of(write).level(write) == Levels.V0_8);
   }
 
   @Test

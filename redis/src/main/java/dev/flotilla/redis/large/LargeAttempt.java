@@ -4,10 +4,13 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.coordinator.RangeLock;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.request.KvAnswer.Cause.Unanswered;
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.StepRequest;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.range.KeyPatterns;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Check;
@@ -143,6 +146,13 @@ public final class LargeAttempt {
    * @param losses how many earlier attempts have lost their locks
    */
   public CompletableFuture<?> lockRanges(List<KeyPattern> patterns, int losses) {
+    if (patterns.size() > KeyPatterns.MAX_COUNT) {
+      String limit =
+          "a MULTI or script may list at most %d separately permitted prefixes"
+              .formatted(KeyPatterns.MAX_COUNT);
+      return CompletableFuture.failedFuture(
+          new AttemptFailure(Failed.notApplied(0, 0, FailureCode.TOO_LARGE, limit)));
+    }
     RangeLock lock =
         RangeLock.forTransaction(router, environment.router(), patterns, startMillis, losses, id);
     return RangeLocks.acquire(lock, router, environment)

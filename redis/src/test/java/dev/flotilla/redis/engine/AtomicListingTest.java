@@ -3,9 +3,15 @@ package dev.flotilla.redis.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.range.KeyPatterns;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Pin;
 import dev.flotilla.proto.kv.v1.RangeStep;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
@@ -270,6 +276,52 @@ class AtomicListingTest {
         "local n = 0 for i = 1, 50 do n = n + #redis.call('KEYS', 'p' .. i) end "
             + "redis.call('SELECT', 1) return n + redis.call('DBSIZE')";
     assertThat(redis.call("EVAL", script, "0")).isEqualTo(Reply.integer(2));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "for i = 1, 20 do redis.call('KEYS', 'a:' .. i) redis.call('KEYS', 'z:' .. i) end",
+        "for i, p in ipairs({'a:1', 'z:1', 'a:2', 'z:2', 'a:3'}) do "
+            + "if #redis.call('KEYS', p) == 0 then break end end"
+      })
+  void aScriptLocksNoKeyThatItsUserMayNotList(String script) {
+    redis.run("MSET a:1 1 z:1 1 a:2 1 z:2 1");
+    Client client = redis.connect();
+    client.rights = PrefixRights.of("redis/0/a:", "redis/0/z:");
+    groups.recording = true;
+
+    assertThat(client.call("EVAL", script, "0")).isEqualTo(Reply.NULL);
+    assertThat(groups.commands)
+        .flatMap(step -> step.getRangeStep().getPatternsList())
+        .isNotEmpty()
+        .allMatch(pattern -> client.rights.mayRead(KeyInterval.ofPrefix(pattern.getPrefix())));
+  }
+
+  @Test
+  void aScriptMayNotListMorePermittedPrefixesThanALockHasPatterns() {
+    Client client = redis.connect();
+    client.rights =
+        PrefixRights.of(
+            IntStream.rangeClosed(1, 33).mapToObj("redis/0/%d:"::formatted).toArray(String[]::new));
+    String script = "for i = 1, ARGV[1] + 0 do redis.call('KEYS', i .. ':*') end";
+
+    assertThat(client.call("EVAL", script, "0", "32")).isEqualTo(Reply.NULL);
+    assertThat(client.call("EVAL", script, "0", "33"))
+        .isEqualTo(
+            Reply.error("ERR a MULTI or script may list at most 32 separately permitted prefixes"));
+  }
+
+  @Test
+  void anExportMayHaveALongerPrefixThanALock() {
+    Pin.Builder pin =
+        Pin.newBuilder()
+            .setKind(Pin.Kind.KIND_TAKE)
+            .setPrefix(ByteString.copyFromUtf8("p".repeat(KeyPatterns.MAX_BYTES + 1)));
+    var answer = second.router.execute(new KvRequest.Pinning(0, pin.build()), CallOptions.DEFAULT);
+    redis.advance(Duration.ofMillis(10));
+
+    assertThat(answer.resultNow()).isInstanceOf(KvAnswer.Committed.class);
   }
 
   @Test
