@@ -32,9 +32,11 @@ final class RequestTest {
   @Test
   void aPutHasTheExpiryThatItWasGivenLast() throws Exception {
     Request.Put put = Request.put("k", "v").ttl(TTL).expireAt(Instant.ofEpochMilli(7));
-    sends(put, "put { key: 'k' value: 'v' expires_at_millis: 7 }");
+    sends(put, "put { key: 'k' value: 'v' expires_at_millis: 7 unix_time: true }");
     sends(put.ttl(TTL), "put { key: 'k' value: 'v' ttl_millis: 5 }");
-    sends(put.expireAt(Instant.EPOCH), "put { key: 'k' value: 'v' expires_at_millis: 1 }");
+    sends(
+        put.expireAt(Instant.EPOCH),
+        "put { key: 'k' value: 'v' expires_at_millis: 1 unix_time: true }");
   }
 
   @Test

@@ -178,10 +178,10 @@ public record KvRestore(
 
   private void copy(
       byte[] key, byte[] stored, long oldClockMillis, KvState state, BulkWriter writer) {
-    RecordKind kind = RecordKind.of(key);
-    if (kind == RecordKind.MARK) {
+    if (KeyCodec.isMark(key)) {
       return;
     }
+    RecordKind kind = RecordKind.of(key);
     RecordValue value = kind.restore(stored, oldClockMillis, ttlShiftMillis);
     updateCountersAndIndexes(key, value, state, writer::putIndexEntry);
     writer.put(key, value.bytes());

@@ -175,6 +175,16 @@ final class RecordedResultsTest {
     apply(first, true, toExpiredKeys.map(Command::toByteArray).toList());
   }
 
+  /**
+   * A full disk now also admits an empty batch. Only the leader decides that, so no log differs.
+   */
+  private static boolean freesSpaceAsOf030(KvStateMachine machine, byte[] bytes) {
+    Command command = Messages.parse(Command.parser(), bytes);
+    boolean isEmptyBatch =
+        command != null && command.hasBatch() && command.getBatch().getCommandsCount() == 0;
+    return !isEmptyBatch && machine.freesSpace(bytes);
+  }
+
   private void apply(KvReplica replica, boolean fromClients, List<byte[]> commands) {
     KvStateMachine machine = replica.machine;
     long index = machine.applied().index() + 1;
@@ -186,7 +196,7 @@ final class RecordedResultsTest {
       statuses.add(result.getStatus());
       result.getResultsList().forEach(write -> statuses.add(write.getStatus()));
     }
-    commands.forEach(command -> hash("results").putBoolean(machine.freesSpace(command)));
+    commands.forEach(command -> hash("results").putBoolean(freesSpaceAsOf030(machine, command)));
     ReadEvents.Builder events = ReadEvents.newBuilder().setRevision(index).setFollowsMoves(true);
     note("events", machine.query(Query.newBuilder().setEvents(events).build().toByteArray(), 0));
     hash("states")

@@ -227,9 +227,10 @@ public final class CallFormat {
     requireNotNegative(put.getRestoredRevision());
     Put.Builder known = put.toBuilder().setUnknownFields(NO_FIELDS);
     // An empty condition would waste space in the log.
-    return put.getCondition().getTestCase() == Condition.TestCase.TEST_NOT_SET
+    Condition condition = sanitize(put.getCondition());
+    return condition.getTestCase() == Condition.TestCase.TEST_NOT_SET
         ? known.clearCondition()
-        : known.setCondition(sanitize(put.getCondition()));
+        : known.setCondition(condition);
   }
 
   private static Delete.Builder sanitize(Delete delete) {
@@ -266,6 +267,9 @@ public final class CallFormat {
    * the same as true. A group would reject false, so it is replaced.
    */
   private static Condition sanitize(Condition condition) {
+    if (condition.getAbsentSince() != 0) {
+      throw new IllegalArgumentException("only the Redis port may test the mark of an absent key");
+    }
     return switch (condition.getTestCase()) {
       case REVISION_IS -> Conditions.revisionIs(condition.getRevisionIs());
       case CHANGE_REVISION_IS -> Conditions.changeRevisionIs(condition.getChangeRevisionIs());

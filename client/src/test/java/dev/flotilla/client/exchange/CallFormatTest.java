@@ -54,7 +54,9 @@ final class CallFormatTest {
     List<Command> writes = new ArrayList<>();
     for (FieldDescriptor op : Command.getDescriptor().getOneofs().getFirst().getFields()) {
       Command.Builder empty = Command.newBuilder();
-      if (CommandOperation.of(empty.setField(op, empty.getField(op)).build()).isSingleKey()) {
+      CommandOperation operation =
+          CommandOperation.of(empty.setField(op, empty.getField(op)).build());
+      if (operation.isSingleKey() && operation != CommandOperation.MARK_ABSENT) {
         writes.add((Command) fill(Command.newBuilder(), op, Set.of()).build());
         writes.add((Command) fill(Command.newBuilder(), op, OF_LEVEL_5).build());
       }
@@ -65,6 +67,7 @@ final class CallFormatTest {
   private static Message.Builder fill(
       Message.Builder message, FieldDescriptor field, Set<String> without) {
     if (field.isRepeated()
+        || field.getName().equals("absent_since")
         || without.contains(field.getContainingType().getName() + "." + field.getName())) {
       return message;
     }
@@ -117,6 +120,19 @@ final class CallFormatTest {
     Call call = (Call) withUnknownFields(sent(write));
 
     assertThat(received(call).toByteString()).isEqualTo(write.toByteString());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "mark_absent { key: 'k' }",
+        "put { condition { absent_since: 1 } }",
+        "delete { condition { present: true absent_since: 1 } }"
+      })
+  void theMarksOfWatchAreOnlyForTheRedisPort(String write) throws Exception {
+    Call call = Call.newBuilder().setWrite(TextFormat.parse(write, Command.class)).build();
+
+    assertThatExceptionOfType(IllegalArgumentException.class).isThrownBy(() -> received(call));
   }
 
   /** An old balancer would otherwise drop the field and write without the condition. */

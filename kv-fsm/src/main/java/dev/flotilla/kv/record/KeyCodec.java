@@ -316,6 +316,11 @@ public final class KeyCodec {
     return key.length > PREFIX_BYTES && typeOf(key) == RecordKind.PART.type;
   }
 
+  /** Returns whether the bytes are the key of a {@link RecordKind#MARK}. */
+  public static boolean isMark(byte[] key) {
+    return typeOf(key) == RecordKind.MARK.type;
+  }
+
   static int typeOf(byte[] key) {
     return key[2] & 0xFF;
   }

@@ -327,14 +327,14 @@ public final class LockTable {
             || intents.suspendsExpiry(slot, KeyCodec.userKey(dataKey)));
   }
 
-  /** Returns whether the key is locked, and had not expired when the lock was taken. */
+  /** Returns whether a transaction that may write the key locked it before it expired. */
   public boolean wasLockedBeforeExpiry(int slot, ByteString key) {
     List<KeyLock> held = keys.get(key);
     if (held == null) {
       return lockedSlots.get(slot) && intents.suspendsExpiry(slot, key);
     }
     Locks locks = Objects.requireNonNull(find(KeyCodec.locks(slot, held.getFirst().attempt())));
-    return !held.getFirst().isPastExpiry(locks.preparedAtMillis());
+    return held.getFirst().writes() && !held.getFirst().isPastExpiry(locks.preparedAtMillis());
   }
 
   /** Returns the ordinary locks on the given key and all greater keys, in key order. */

@@ -3,7 +3,6 @@ package dev.flotilla.redis.batch;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.cache.CachedRecord;
 import dev.flotilla.redis.view.Item;
-import dev.flotilla.redis.view.KeyType;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -165,7 +164,7 @@ final class BatchKey {
         && version != null
         && version.partsDropped
         && version.item != null
-        && version.item.type() != KeyType.HASH;
+        && !version.item.type().mayHaveExpiringFields();
   }
 
   /** Returns {@link #clockMillis} if known, otherwise the estimate, or 0 if there is neither. */

@@ -105,7 +105,7 @@ class DatabaseView implements KeyView {
     if (wallMillis == 0) {
       return 0;
     }
-    if (isReplaced && type != KeyType.HASH && (key.gotExpiryUnread || !key.isRead())) {
+    if (isReplaced && !type.mayHaveExpiringFields() && (key.gotExpiryUnread || !key.isRead())) {
       key.gotExpiryUnread = true;
       return TimeAhead.toGroupTime(wallMillis, 0);
     }

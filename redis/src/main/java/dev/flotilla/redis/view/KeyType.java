@@ -164,6 +164,10 @@ public enum KeyType {
     return forClients() == STRING;
   }
 
+  public boolean mayHaveExpiringFields() {
+    return this == HASH;
+  }
+
   public WaiterKind waiterKind() {
     return waiterKind;
   }

@@ -38,6 +38,7 @@ final class KvRequestTest {
             "delete",
             "add",
             "touch",
+            "mark",
             "probe",
             "get",
             "scan",
