@@ -71,6 +71,7 @@ public final class RangeLock {
   private volatile List<Grant> grants = List.of();
   private volatile boolean needsRenewal;
   private volatile boolean isLost;
+  private volatile CompletableFuture<?> holderSteps = CompletableFuture.allOf();
 
   private RangeLock(
       KvService router, RouterEnvironment environment, RangeStep.Builder step, int losses) {
@@ -177,6 +178,16 @@ public final class RangeLock {
     return sendToGrants(RangeStep.Kind.KIND_SNAPSHOT);
   }
 
+  /**
+   * Reports that the holder waits for a group's answer. If the group stays silent, the leases end,
+   * even if the lock does not cover it. Calls must not overlap.
+   */
+  public void renewOnlyAfter(int group, CompletableFuture<?> answered) {
+    if (grants.stream().noneMatch(grant -> grant.group() == group)) {
+      holderSteps = CompletableFuture.allOf(holderSteps, answered);
+    }
+  }
+
   /** A round begins only after all groups have answered, so a silent one ends all leases. */
   private void renewAfter(long lastRoundNanos) {
     environment
@@ -188,7 +199,8 @@ public final class RangeLock {
               if (needsRenewal) {
                 var unused =
                     sendToGrants(RangeStep.Kind.KIND_RENEW)
-                        .thenAccept(isHeld -> onRenewed(isHeld, sentNanos));
+                        .thenAcceptBoth(
+                            holderSteps, (isHeld, steps) -> onRenewed(isHeld, sentNanos));
               }
             });
   }

@@ -86,6 +86,9 @@ public final class LargeAttempt {
   /** The header number, or 0 if unknown, for each slot in which this attempt may have one. */
   private final Map<Integer, Long> headers = new TreeMap<>();
 
+  /** The next answer of each group for which a step waits, however often that is sent. */
+  private final Map<Integer, CompletableFuture<Void>> awaitedGroups = new TreeMap<>();
+
   private @Nullable CompletableFuture<?> begun;
 
   /** Null unless the attempt holds a range lock. */
@@ -161,6 +164,7 @@ public final class LargeAttempt {
             throw new AttemptFailure(AttemptFailure.Kind.TIMED_OUT, failure.get());
           }
           ranges = lock;
+          awaitedGroups.forEach(lock::renewOnlyAfter);
         });
   }
 
@@ -260,14 +264,37 @@ public final class LargeAttempt {
     }
   }
 
+  /** Lets the range lock end while a group is silent, so that its writers do not wait for that. */
+  private abstract class Steps<T> extends StepDelivery<T> {
+    Steps(int maxRecordsPerStep) {
+      super(router, environment, maxRecordsPerStep);
+    }
+
+    @Override
+    void onSending(int group) {
+      CompletableFuture<Void> answered = new CompletableFuture<>();
+      if (awaitedGroups.putIfAbsent(group, answered) == null && ranges != null) {
+        ranges.renewOnlyAfter(group, answered);
+      }
+    }
+
+    @Override
+    void onAnswered(int group) {
+      CompletableFuture<Void> answered = awaitedGroups.remove(group);
+      if (answered != null) {
+        answered.complete(null);
+      }
+    }
+  }
+
   /**
    * Sends items in steps. A successful step counts as progress of the attempt, unless all its
    * operations are still waiting for locks. {@code accept} returns how many of a step's items are
    * done.
    */
-  private abstract class ProgressSteps<T> extends StepDelivery<T> {
+  private abstract class ProgressSteps<T> extends Steps<T> {
     ProgressSteps() {
-      super(router, environment, stepRecords);
+      super(stepRecords);
     }
 
     @Override
@@ -279,13 +306,13 @@ public final class LargeAttempt {
     }
   }
 
-  private final class SingleStep extends StepDelivery<Integer> {
+  private final class SingleStep extends Steps<Integer> {
     private final int slot;
     private final Supplier<StepRequest> step;
     private CommandResult result = CommandResult.getDefaultInstance();
 
     SingleStep(int slot, Supplier<StepRequest> step) {
-      super(router, environment, 1);
+      super(1);
       this.slot = slot;
       this.step = step;
     }

@@ -77,6 +77,11 @@ abstract class StepDelivery<T> {
     return items.size();
   }
 
+  void onSending(int group) {}
+
+  /** Called when a step that was sent to the group has reached a state machine. */
+  void onAnswered(int group) {}
+
   /** Sends the item again after a pause. */
   final void postpone(T item) {
     postponed.add(item);
@@ -145,10 +150,17 @@ abstract class StepDelivery<T> {
     }
     List<T> items = queue.subList(from, to);
     StepRequest step = step(items, slotOf(items.getFirst()));
+    int group = step.group(router.slots());
+    onSending(group);
     LoopFutures.thenAccept(
         router.executeStep(step, ClusterTimeouts.callOptions(router)),
         environment.loop(),
-        answer -> runGuarded(() -> onResponse(queue, from, items, answer)));
+        answer -> {
+          if (answer instanceof StepAnswer) {
+            onAnswered(group);
+          }
+          runGuarded(() -> onResponse(queue, from, items, answer));
+        });
   }
 
   private void onResponse(List<T> queue, int from, List<T> items, GroupAnswer answer) {

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Listings and flushes beside the clients of another balancer. */
@@ -198,6 +199,25 @@ class AtomicListingTest {
         .matches(EngineErrors::isTransient);
     assertThat(groups.commands).noneMatch(Command::hasRangeStep);
     assertThat(redis.run("KEYS " + tag + "*")).isEqualTo(Reply.array());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, ANSWERS_LOST", "2, ANSWERS_LOST", "1, DOWN", "2, COMMANDS_DELAYED"})
+  void aDeadGroupEndsTheLockOfAScriptThatNeedsItOnlyForOtherKeys(int dead, Trouble trouble) {
+    assertThat(redis.balancer().router.slots().groupOf(slotOf("{t}"))).isNotEqualTo(dead);
+    String text =
+        "EVAL \"if #redis.call('KEYS', '{t}*') > 0 then return redis.call('INCR', '%s') end\" 0"
+            .formatted(groups.keyIn(dead, "k"));
+    redis.pipeline("SET {t}a 1", text);
+    Client script = startAndPause(text);
+    groups.set(dead, trouble);
+    resume();
+    long before = redis.now();
+    assertThat(other.run("SET {t}b 1")).isEqualTo(Reply.OK);
+    assertThat(redis.now() - before).isLessThan(1_200);
+
+    groups.set(dead, Trouble.NONE);
+    assertThat(script.await()).containsExactly(Reply.integer(2));
   }
 
   private static int slotOf(String key) {
