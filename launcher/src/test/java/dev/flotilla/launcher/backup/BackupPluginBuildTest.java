@@ -23,7 +23,7 @@ final class BackupPluginBuildTest {
       while [ "$1" != -pl ]; do shift; done
       echo "$2" >>built
       mkdir -p "$2/target/quick/flotilla/lib"
-      touch "$2/target/quick/flotilla/lib/flotilla-$2-1.jar"
+      touch "$2/target/quick/flotilla/lib/flotilla-${2##*/}-1.jar"
       """;
 
   @TempDir Path root;
@@ -72,7 +72,7 @@ final class BackupPluginBuildTest {
     start(command);
     assertThat(start(command))
         .containsSequence("-cp", root.toRealPath() + "/launcher/target/flotilla/lib/*");
-    assertThat(root.resolve("built")).hasContent("launcher\nbackup-plugins");
+    assertThat(root.resolve("built")).hasContent("launcher\ntools/backup-plugins");
   }
 
   @Test
@@ -87,13 +87,16 @@ final class BackupPluginBuildTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"bench, bench, BenchMain", "simulate, simulation, SimulateCommand"})
+  @CsvSource({
+    "bench, bench, bench.BenchMain",
+    "simulate, verification/simulation, simulation.SimulateCommand"
+  })
   void aCheckoutToolRunsWithItsOwnJarsAndWithoutTheCommandNameAsArgument(
       String command, String module, String mainClass) throws Exception {
     assertThat(start(command + " --help"))
         .endsWith(
             root.toRealPath() + "/" + module + "/target/flotilla/lib/*",
-            "dev.flotilla." + module + "." + mainClass,
+            "dev.flotilla." + mainClass,
             "--help");
     assertThat(root.resolve("built")).hasContent(module);
   }
