@@ -8,7 +8,6 @@ import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;
 import dev.flotilla.transfer.cluster.StoredLibraries;
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,14 +17,10 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Produces warnings for export and import: about data that an export omits, and about imported keys
- * that may be evicted by a quota (a size limit on a key prefix).
+ * Checks for the data that an export omits, and for imported keys that may be evicted by a quota (a
+ * size limit on a key prefix).
  */
 public final class CopyWarnings {
-  private static final Duration TIMEOUT = Duration.ofSeconds(2);
-
-  private static final String UNKNOWN_QUOTAS =
-      "note: the quotas cannot be read, so it is unknown whether one evicts these keys.";
 
   private final HttpApi balancer;
 
@@ -44,19 +39,18 @@ public final class CopyWarnings {
     }
   }
 
-  public Optional<String> etcdKeysWarning() {
-    return warnOfKeys(
-        "note: the separate keyspace of etcd's clients has keys, which are not exported.",
-        "note: the separate keyspace of etcd's clients is not exported, and could not be checked for keys.",
-        "/api/keyspace/keys" + HttpApi.query("limit", 1));
-  }
-
-  public Optional<String> nonRedisKeysWarning() {
-    return warnOfKeys(
-        "warning: the keys outside redis/ stay behind. Export them as JSON lines.",
-        "note: any keys outside redis/ stay behind. They could not be listed.",
-        "/v1/kv" + HttpApi.query("end", "redis/", "limit", 1),
-        "/v1/kv" + HttpApi.query("start", "redis0", "limit", 1));
+  /** Reports the keys that a copy into Redis leaves out, unless it is known that there are none. */
+  public void reportNonRedisKeys(CopyReport report) {
+    String advice = "export them as JSON lines, and give this copy the prefix redis/";
+    List<Optional<Boolean>> answers =
+        List.of(
+            hasKeys("/v1/kv" + HttpApi.query("end", "redis/", "limit", 1)),
+            hasKeys("/v1/kv" + HttpApi.query("start", "redis0", "limit", 1)));
+    if (answers.contains(Optional.of(true))) {
+      report.omit("the keys outside redis/", advice);
+    } else if (answers.contains(Optional.<Boolean>empty())) {
+      report.add(CopyOutcome.UNKNOWN, "whether there are keys outside redis/", advice);
+    }
   }
 
   /**
@@ -65,10 +59,10 @@ public final class CopyWarnings {
    */
   public Optional<String> omittedFunctionsWarning(String prefix) {
     String key = StoredLibraries.KEY.toStringUtf8();
-    String warning = "warning: functions are exported only without a PREFIX.";
-    return key.startsWith(prefix)
-        ? Optional.empty()
-        : warnOfKeys(warning, warning, "/v1/kv" + HttpApi.query("prefix", key, "limit", 1));
+    return !key.startsWith(prefix)
+            && hasKeys("/v1/kv" + HttpApi.query("prefix", key, "limit", 1)).orElse(true)
+        ? Optional.of("warning: functions are exported only without a PREFIX.")
+        : Optional.empty();
   }
 
   /**
@@ -76,14 +70,15 @@ public final class CopyWarnings {
    * command does not show such quotas.
    */
   public List<String> redisQuotaWarnings() {
-    Map<ByteString, JsonNode> quotas = evictingQuotas();
-    if (quotas == null) {
-      return List.of(UNKNOWN_QUOTAS);
-    }
-    return quotas.keySet().stream()
+    return evictingQuotas(CopyReport.silent()).keySet().stream()
         .filter(prefix -> prefix.toStringUtf8().matches("(?s)redis/\\d+/.+"))
         .map(CopyWarnings::evictionWarning)
         .toList();
+  }
+
+  /** Reports it if the quotas cannot be read. */
+  public void reportUnknownQuotas(CopyReport report) {
+    var _ = evictingQuotas(report);
   }
 
   private static String evictionWarning(ByteString prefix) {
@@ -96,19 +91,21 @@ public final class CopyWarnings {
    * any written key.
    */
   public KeyTarget withQuotaCheck(KeyTarget target, CopyReport report) {
-    Map<ByteString, JsonNode> quotas = evictingQuotas();
-    if (quotas == null) {
-      report.printNotice(UNKNOWN_QUOTAS);
-      return target;
-    }
+    Map<ByteString, JsonNode> quotas = evictingQuotas(report);
     return quotas.isEmpty() ? target : new QuotaCheckingTarget(target, quotas, report);
   }
 
-  /** Returns the evicting quotas by prefix, or null if they are unknown. */
-  private @Nullable Map<ByteString, JsonNode> evictingQuotas() {
+  /**
+   * Returns the evicting quotas by prefix. If they are unknown, it reports that and returns none.
+   */
+  private Map<ByteString, JsonNode> evictingQuotas(CopyReport report) {
     JsonNode document = get(balancer, "/api/quotas");
     if (document == null) {
-      return null;
+      report.add(
+          CopyOutcome.UNKNOWN,
+          "whether a quota evicts these keys",
+          "reading the quotas needs a balancer and the privilege observe; or add --skip-quota-check");
+      return Map.of();
     }
     Map<ByteString, JsonNode> quotas = new LinkedHashMap<>();
     for (JsonNode quota : document.path("quotas")) {
@@ -119,21 +116,14 @@ public final class CopyWarnings {
     return quotas;
   }
 
-  private Optional<String> warnOfKeys(String ifAny, String ifUnknown, String... listings) {
-    boolean isUnknown = false;
-    for (String path : listings) {
-      JsonNode page = get(balancer.withMaxTimeout(TIMEOUT), path);
-      if (page != null && !page.path("keys").isEmpty()) {
-        return Optional.of(ifAny);
-      }
-      isUnknown |= page == null;
-    }
-    return isUnknown ? Optional.of(ifUnknown) : Optional.empty();
+  /** Returns whether a listing has any keys, or empty if that is unknown. */
+  private Optional<Boolean> hasKeys(String listing) {
+    return Optional.ofNullable(get(balancer, listing)).map(page -> !page.path("keys").isEmpty());
   }
 
   /**
    * Fetches a document, which is empty if the cluster lacks the feature. Returns null after any
-   * other failure, such as a missing permission, which must not fail the copy.
+   * other failure, such as a missing permission.
    */
   private static @Nullable JsonNode get(HttpApi balancer, String path) {
     try {
@@ -188,8 +178,7 @@ public final class CopyWarnings {
     @Override
     public void finish() {
       target.finish();
-      Map<ByteString, JsonNode> quotasAfter =
-          Objects.requireNonNullElse(evictingQuotas(), quotasBefore);
+      Map<ByteString, JsonNode> quotasAfter = evictingQuotas(report);
       importedBytes.forEach((prefix, bytes) -> {
         JsonNode old = Objects.requireNonNull(quotasBefore.get(prefix));
         JsonNode current = quotasAfter.getOrDefault(prefix, old);

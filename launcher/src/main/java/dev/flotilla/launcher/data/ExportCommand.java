@@ -24,8 +24,10 @@ import dev.flotilla.transfer.jsonl.JsonTarget;
 import dev.flotilla.transfer.live.DirectReads;
 import dev.flotilla.transfer.live.FlotillaChanges;
 import dev.flotilla.transfer.rdb.RdbTarget;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -53,14 +55,15 @@ import picocli.CommandLine.Parameters;
       "",
       "With --redis: copies the keys of the Redis port with their expiry, then recopies keys that",
       "change, and compares both sides. When prompted, stop the writers and press Ctrl-C: it compares",
-      "the latest changes, and reports each key that it could not copy. Exit code 1 if there are any."
+      "the latest changes, and reports each key that it could not copy. Exit code 1 if there are any.",
+      "The cluster's other keys count too, unless you give the PREFIX redis/, --prefix or a database."
     },
     footer = {
       "  flotilla export > all.jsonl",
       "  flotilla export user/ | gzip > users.jsonl.gz",
       "  flotilla export | flotilla import --cluster http://other:8080",
       "  flotilla export --format rdb > dump.rdb",
-      "  flotilla export --redis redis://10.0.0.5:6379"
+      "  flotilla export redis/ --redis redis://10.0.0.5:6379"
     })
 public final class ExportCommand implements Callable<Integer> {
   @Mixin private ClientOptions options = new ClientOptions();
@@ -120,11 +123,7 @@ public final class ExportCommand implements Callable<Integer> {
                   report)
               : new JsonTarget(terminal.out(), report),
           options.progress(terminal, "exported"));
-      if (prefix.isEmpty() && !withoutEtcd) {
-        RawClient.of(client).layout().groups().stream()
-            .filter(group -> group.kind() == GroupKind.MVCC && !group.isMeta())
-            .forEach(group -> warnings.reportKeyspace(group.name(), report));
-      }
+      missedKeyspaces(client).forEach(name -> warnings.reportKeyspace(name, report));
     }
     if (isRdb()) {
       warnings.omittedFunctionsWarning(prefix).ifPresent(terminal::printErr);
@@ -135,6 +134,15 @@ public final class ExportCommand implements Callable<Integer> {
           "The export is not complete.", "What the file has can still be loaded.");
     }
     return ExitCode.DONE;
+  }
+
+  /** Returns the etcd keyspaces that the user has not chosen to leave behind. */
+  private List<String> missedKeyspaces(FlotillaClient client) {
+    return RawClient.of(client).layout().groups().stream()
+        .filter(group -> group.kind() == GroupKind.MVCC && !group.isMeta())
+        .filter(_ -> prefix.isEmpty() && !withoutEtcd)
+        .map(group -> group.name())
+        .toList();
   }
 
   private boolean isRdb() {
@@ -156,9 +164,9 @@ public final class ExportCommand implements Callable<Integer> {
     if (!redis.hasTarget()) {
       throw CommandFailure.usage("The options for a copy into a Redis need --redis.", "");
     }
-    if (format != null || !prefix.isEmpty()) {
+    if (format != null || !(prefix.isEmpty() || prefix.equals("redis/"))) {
       throw CommandFailure.usage(
-          "--redis takes no --format and no PREFIX.",
+          "--redis takes no --format, and no PREFIX but redis/.",
           "Choose keys with --prefix, and a database with /N at the end of the URL.");
     }
     String explicitUrl = redis.from();
@@ -173,17 +181,27 @@ public final class ExportCommand implements Callable<Integer> {
       if (explicitUrl == null) {
         redis.useDirectReads(new DirectReads(exchange));
       }
-      int exitCode =
-          redis.run(
-              port,
-              scope -> new FlotillaChanges(exchange::position, exchange::watch, scope),
-              terminal,
-              options.json(),
-              StopSignals::install);
-      CopyWarnings warnings = new CopyWarnings(options.client());
-      warnings.nonRedisKeysWarning().ifPresent(terminal::printErr);
-      warnings.etcdKeysWarning().ifPresent(terminal::printErr);
-      return exitCode;
+      if (prefix.isEmpty() && !redis.isFiltered()) {
+        redis.checkClusterWith(otherKeysCheck());
+      }
+      return redis.run(
+          port,
+          scope -> new FlotillaChanges(exchange::position, exchange::watch, scope),
+          terminal,
+          options.json(),
+          StopSignals::install);
+    }
+  }
+
+  /** Returns the check for the keys that a Redis cannot hold. */
+  private Consumer<CopyReport> otherKeysCheck() {
+    CopyWarnings warnings = new CopyWarnings(options.client());
+    try (FlotillaClient client = options.connect()) {
+      List<String> keyspaces = missedKeyspaces(client);
+      return report -> {
+        warnings.reportNonRedisKeys(report);
+        keyspaces.forEach(name -> warnings.reportKeyspace(name, report));
+      };
     }
   }
 }

@@ -104,6 +104,11 @@ public final class ImportCommand implements Callable<Integer> {
           "Writes without checking the input first, and accepts an incomplete export, empty input, or the base file of an AOF directory.")
   private boolean partial;
 
+  @Option(
+      names = "--skip-quota-check",
+      description = "Accepts that a quota may evict the keys, for a user who may not read quotas.")
+  private boolean skipsQuotaCheck;
+
   @Mixin private CopyOptions copy = new CopyOptions();
 
   @Mixin private RedisImport redis = new RedisImport();
@@ -171,7 +176,9 @@ public final class ImportCommand implements Callable<Integer> {
       StoreTarget target = storeTarget(options.bulkConnection(client), !copy.overwrite(), report);
       Copier.copy(
           source,
-          new CopyWarnings(options.client()).withQuotaCheck(target, report),
+          skipsQuotaCheck
+              ? target
+              : new CopyWarnings(options.client()).withQuotaCheck(target, report),
           options.progress(terminal, "imported"));
       options.print(terminal, report.document("notImported"), report.summary("written"));
       if (report.total(CopyOutcome.KEPT) > 0 && !ifAbsent) {
@@ -210,7 +217,11 @@ public final class ImportCommand implements Callable<Integer> {
       // Direct reads and writes use this cluster's native protocol, which is faster than its Redis
       // API. Use them only without --to, because that option may name another cluster's port.
       if (explicitUrl == null) {
-        new CopyWarnings(options.client()).redisQuotaWarnings().forEach(terminal::printErr);
+        if (!skipsQuotaCheck) {
+          CopyWarnings warnings = new CopyWarnings(options.client());
+          warnings.redisQuotaWarnings().forEach(terminal::printErr);
+          redis.checkClusterWith(warnings::reportUnknownQuotas);
+        }
         redis.useDirectAccess(
             new DirectWrites(report -> storeTarget(exchange, /* keepsExisting= */ false, report)),
             new DirectReads(exchange));

@@ -5,6 +5,7 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.live.ChangeFeed;
 import dev.flotilla.transfer.live.CopyTarget;
 import dev.flotilla.transfer.live.DirectReads;
@@ -14,11 +15,14 @@ import dev.flotilla.transfer.live.RedisScope;
 import dev.flotilla.transfer.live.RedisShard;
 import dev.flotilla.transfer.live.ShardCopy;
 import dev.flotilla.transfer.live.SourceState;
+import dev.flotilla.transfer.resp.RedisAddress;
 import dev.flotilla.transfer.resp.RedisEndpoint;
 import dev.flotilla.transfer.resp.RedisServerException;
 import dev.flotilla.transfer.resp.RedisServerException.Cause;
+import dev.flotilla.transfer.resp.SentinelUrl;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -75,6 +79,12 @@ public final class RedisExport {
   private boolean comparesAll;
 
   private @Nullable DirectReads directReads;
+  private Consumer<CopyReport> clusterCheck = _ -> {};
+
+  /** Supplies the check for {@link RedisMigration#checkClusterWith}. */
+  public void checkClusterWith(Consumer<CopyReport> check) {
+    clusterCheck = check;
+  }
 
   /** Supplies a faster way to read from the cluster that bypasses its Redis port. */
   public void useDirectReads(DirectReads reads) {
@@ -94,6 +104,16 @@ public final class RedisExport {
         || prune
         || comparesAll
         || redisOptions.isAnySet();
+  }
+
+  /** Returns whether the user has chosen a database or a prefix. */
+  public boolean isFiltered() {
+    String to = Objects.requireNonNull(url);
+    RedisAddress address =
+        SentinelUrl.hasSentinelScheme(to)
+            ? SentinelUrl.parse("--redis", to).sentinels().getFirst()
+            : RedisAddress.parse("--redis", to);
+    return !prefix.isEmpty() || address.database() != null;
   }
 
   /** Returns the URL of {@code --from}, or null if the option is absent. */
@@ -143,6 +163,7 @@ public final class RedisExport {
                 .withDirectReads(directReads),
             changes.apply(scope));
       }
+      migration.checkClusterWith(clusterCheck);
       return host.run(migration);
     } catch (RedisServerException e) {
       throw redisOptions.toCommandFailure(e, RedisExport::advice);

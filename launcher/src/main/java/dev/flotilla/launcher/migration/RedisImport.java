@@ -5,6 +5,7 @@ import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.live.ChangeFeed;
 import dev.flotilla.transfer.live.CopyTarget;
 import dev.flotilla.transfer.live.DirectReads;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -69,6 +71,12 @@ public final class RedisImport {
 
   private @Nullable DirectWrites directWrites;
   private @Nullable DirectReads directReads;
+  private Consumer<CopyReport> clusterCheck = _ -> {};
+
+  /** Supplies the check for {@link RedisMigration#checkClusterWith}. */
+  public void checkClusterWith(Consumer<CopyReport> check) {
+    clusterCheck = check;
+  }
 
   /** Supplies faster ways to write to and read from the cluster that bypass its Redis port. */
   public void useDirectAccess(DirectWrites writes, DirectReads reads) {
@@ -139,6 +147,7 @@ public final class RedisImport {
           checkNotifications(source);
         }
       }
+      migration.checkClusterWith(clusterCheck);
       return host.run(migration);
     } catch (RedisServerException e) {
       throw redisOptions.toCommandFailure(e, RedisImport::advice);

@@ -133,6 +133,11 @@ public final class UndeleteCommand implements Callable<Integer> {
   private boolean overwrite;
 
   @Option(
+      names = "--skip-quota-check",
+      description = "Accepts that a quota may evict the keys, for a user who may not read quotas.")
+  private boolean skipsQuotaCheck;
+
+  @Option(
       names = "--dry-run",
       description = "Counts the keys, reports those that already exist, and writes nothing.")
   private boolean dryRun;
@@ -206,7 +211,12 @@ public final class UndeleteCommand implements Callable<Integer> {
     terminal.setInterruptNotice("Some keys may be written. Repeat the command with the same time.");
     CopyReport report = newReport();
     KeyTarget target = new StoreTarget(cluster, !overwrite, random, scratch, report);
-    return copy(sources, new CopyWarnings(options.client()).withQuotaCheck(target, report), report);
+    return copy(
+        sources,
+        skipsQuotaCheck
+            ? target
+            : new CopyWarnings(options.client()).withQuotaCheck(target, report),
+        report);
   }
 
   private CopyReport copyToFile(RestoreGoal goal, Path path)

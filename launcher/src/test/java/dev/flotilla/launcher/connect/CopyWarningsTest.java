@@ -3,6 +3,8 @@ package dev.flotilla.launcher.connect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.data.FakeBalancer;
+import dev.flotilla.transfer.CopyOutcome;
+import dev.flotilla.transfer.CopyReport;
 import java.net.URI;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
@@ -14,20 +16,26 @@ final class CopyWarningsTest {
   private final CopyWarnings warnings =
       new CopyWarnings(new HttpApi(URI.create(balancer.url()), Duration.ofMinutes(1)));
 
+  private final CopyReport report = CopyReport.silent();
+
   @Test
-  void aDeniedCheckProducesAWarning() {
+  void aDeniedCheckHasTheAnswerUnknown() {
     balancer.token = "secret";
 
-    assertThat(warnings.etcdKeysWarning().orElseThrow()).contains("could not be checked");
-    assertThat(warnings.nonRedisKeysWarning().orElseThrow()).contains("could not be listed");
+    warnings.reportKeyspace("etcd", report);
+    warnings.reportNonRedisKeys(report);
+    warnings.reportUnknownQuotas(report);
+
+    assertThat(report.total(CopyOutcome.UNKNOWN)).isEqualTo(3);
     assertThat(warnings.omittedFunctionsWarning("redis/0/")).isPresent();
-    assertThat(warnings.redisQuotaWarnings()).singleElement().asString().contains("unknown");
   }
 
   @Test
   void aReleaseWithoutTheQuotaApiProducesNoQuotaWarning() {
     balancer.answerNext("GET", 404, "{\"outcome\":\"not_applied\"}");
 
-    assertThat(warnings.redisQuotaWarnings()).isEmpty();
+    warnings.reportUnknownQuotas(report);
+
+    assertThat(report.isComplete()).isTrue();
   }
 }

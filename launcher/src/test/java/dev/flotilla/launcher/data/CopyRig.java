@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
@@ -33,9 +34,14 @@ public final class CopyRig implements AutoCloseable {
   private final List<RespSocket> sockets = new ArrayList<>();
 
   public CopyRig(Path temp) throws IOException, InterruptedException {
+    this(temp, _ -> {});
+  }
+
+  CopyRig(Path temp, Consumer<ClusterBuilder> additions) throws IOException, InterruptedException {
     assumeTrue(StartScript.isOnPath("redis-server"), "redis-server is not installed");
     this.temp = temp;
     ClusterBuilder builder = ClusterBuilder.in(temp).nodes(1).group("g1", "n1").redisPort();
+    additions.accept(builder);
     var config = builder.write();
     clusterFile = builder.file();
     port = config.balancer().redis().listen().port();

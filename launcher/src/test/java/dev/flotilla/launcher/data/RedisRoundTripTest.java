@@ -93,6 +93,7 @@ final class RedisRoundTripTest {
   void startRedis() throws IOException {
     here = rig.emptyCluster();
     write(here, "FUNCTION FLUSH");
+    var _ = new CommandRun().run(rig.withCluster("delete", "config/colour").toArray(String[]::new));
     redis = rig.redis("--databases", "20", "--list-compress-depth", "1");
     source = rig.connect(redis);
   }
@@ -618,6 +619,6 @@ final class RedisRoundTripTest {
         .doesNotContain("database 0");
     rig.run(DONE, "set", "config/colour", "green");
     assertThat(rig.run(DONE, "export", "--redis", rig.redis().url() + "/0", "--once").err())
-        .contains("database 2 has 2 keys, which stay behind", "keys outside redis/");
+        .contains("database 2 has 2 keys, which stay behind");
   }
 }

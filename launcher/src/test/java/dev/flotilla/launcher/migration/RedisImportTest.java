@@ -221,7 +221,7 @@ final class RedisImportTest {
 
     CommandRun run = copy(ExitCode.FAILED, redis.url(), "--once");
 
-    assertThat(run.out()).contains("Not equal: 6 keys compared, 5 not copied.");
+    assertThat(run.out()).contains("Not equal: 1 keys match, 5 not copied.");
     assertThat(run.err())
         .contains(
             "not copied: huge in database 0: ERR a field or member exceeds the fixed limit",

@@ -65,6 +65,14 @@ public final class CopyReport {
     output.accept("exists already: " + subject);
   }
 
+  /** Records a kept key that may differ. That is no failure if the user asked to keep keys. */
+  public void keepUncompared(String subject, String reason) {
+    add(
+        accepted.contains(CopyOutcome.KEPT) ? CopyOutcome.KEPT : CopyOutcome.UNKNOWN,
+        subject,
+        reason);
+  }
+
   /** Prints advice. Anything that is missing, inexact or unknown needs {@link #add} instead. */
   public void printNotice(String line) {
     output.accept(line);

@@ -32,6 +32,8 @@ final class ExistingKeys {
     /** The key is absent, and the value to write has expired too. */
     EXPIRED,
     EQUAL,
+    /** Only expiry times differ, and they shift while the group's time is ahead of the clock. */
+    TIMES_UNKNOWN,
     DIFFERENT
   }
 
@@ -115,10 +117,11 @@ final class ExistingKeys {
         CollectionReader.open(
                 cluster::call, put.getKey(), new KvAnswer.Committed(0, 0, List.of(found)))
             .orElseThrow();
-    boolean isEqual =
+    boolean hasSameTimes =
         candidate.key.isExpiryRelative()
-            ? stored.expiresAtMillis() != 0 && stored.expiresAtMillis() <= put.getExpiresAtMillis()
+            ? stored.expiresAtMillis() <= put.getExpiresAtMillis()
             : stored.expiresAtMillis() == put.getExpiresAtMillis();
+    boolean isEqual = (stored.expiresAtMillis() == 0) == (put.getExpiresAtMillis() == 0);
     if (put.getType() == ValueType.VALUE_TYPE_STRING && found.getType() == put.getType()) {
       isEqual &= found.getValue().equals(put.getValue());
     } else if (isEqual) {
@@ -126,30 +129,45 @@ final class ExistingKeys {
       KvRequest root = CollectionReader.request(put.getKey());
       CollectionReader wanted =
           CollectionReader.open(local, put.getKey(), local.apply(root)).orElseThrow();
-      isEqual =
-          stored.type() == wanted.type()
-              && Objects.equals(stored.header(), wanted.header())
-              && digest(stored, nowMillis) == digest(wanted, nowMillis);
+      if (stored.type() != wanted.type() || !Objects.equals(stored.header(), wanted.header())) {
+        return Result.DIFFERENT;
+      }
+      Digest ofStored = digest(stored, nowMillis);
+      Digest ofWanted = digest(wanted, nowMillis);
+      isEqual = ofStored.withoutTimes == ofWanted.withoutTimes;
+      hasSameTimes &= ofStored.exact == ofWanted.exact;
     }
-    return isEqual ? Result.EQUAL : Result.DIFFERENT;
+    if (isEqual && hasSameTimes) {
+      return Result.EQUAL;
+    }
+    return isEqual && found.getAheadMillis() > 0 ? Result.TIMES_UNKNOWN : Result.DIFFERENT;
   }
 
+  /** The hash {@code withoutTimes} covers whether a field expires, but not when. */
+  private record Digest(long exact, long withoutTimes) {}
+
   /** Sums the hashes of the elements, because every stored set has an order of its own. */
-  private static long digest(CollectionReader value, long nowMillis) {
+  private static Digest digest(CollectionReader value, long nowMillis) {
     if (value.largeStringBytes() > HeapLimit.VALUE_BYTES) {
       throw new DumpException(HeapLimit.MESSAGE);
     }
-    long sum = 0;
+    long exact = 0;
+    long withoutTimes = 0;
     long position = 0;
     do {
       for (Element element : value.next()) {
         if (!(element instanceof Element.Field field && field.hasExpired(nowMillis))) {
-          sum +=
+          long hash =
               ElementHashes.hash(
                   value.type(), element, value.type() == KeyType.LIST ? position++ : 0);
+          exact += hash;
+          withoutTimes +=
+              element instanceof Element.Field field && field.expiresAtMillis() != 0
+                  ? ElementHashes.hash(value.type(), field.withExpiry(1), 0)
+                  : hash;
         }
       }
     } while (value.hasMore());
-    return sum;
+    return new Digest(exact, withoutTimes);
   }
 }

@@ -173,6 +173,10 @@ public final class StoreTarget implements KeyTarget {
         report.printNotice("exists already: " + key.describe());
       } else if (result == ExistingKeys.Result.EQUAL) {
         report.count(CopyOutcome.EQUAL);
+      } else if (result == ExistingKeys.Result.TIMES_UNKNOWN) {
+        report.keepUncompared(
+            key.describe(),
+            "its value is equal, but expiry times shift while its group's time is ahead of the clock");
       } else {
         report.keep(key.describe());
       }
@@ -183,10 +187,8 @@ public final class StoreTarget implements KeyTarget {
       if (cause.isClusterFailure()) {
         throw abortException(key, "could not be compared: " + cause.getMessage());
       }
-      report.add(
-          CopyOutcome.UNKNOWN,
-          key.describe(),
-          "the existing key cannot be compared, because " + cause.getMessage());
+      report.keepUncompared(
+          key.describe(), "the existing key cannot be compared, because " + cause.getMessage());
     }
   }
 

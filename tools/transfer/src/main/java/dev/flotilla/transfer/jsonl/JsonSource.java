@@ -5,9 +5,9 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.dump.ValueEncoder;
-import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.ValueSizes;
+import dev.flotilla.transfer.AbandonedValueException;
 import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyProgress;
 import dev.flotilla.transfer.CopyReport;
@@ -146,7 +146,7 @@ public final class JsonSource implements KeySource {
   @Override
   public @Nullable SourceKey next() {
     while (true) {
-      readRemainingLines(null, _ -> {});
+      var _ = readRemainingLines(_ -> {});
       JsonNode line = nextLine();
       if (line == null) {
         return null;
@@ -192,7 +192,12 @@ public final class JsonSource implements KeySource {
         firstLine,
         elements -> {
           pass(first, elements);
-          return readRemainingLines(first.header(), elements);
+          ExportedChunk last = first.more() ? readRemainingLines(elements) : first;
+          if (last == null) {
+            report.omit(SourceKey.describe(first.key()), "the input ends within its value");
+            throw new AbandonedValueException();
+          }
+          return last.header();
         });
   }
 
@@ -208,20 +213,14 @@ public final class JsonSource implements KeySource {
     }
   }
 
-  /** Reads the current collection's remaining lines, and returns the header from the last. */
-  private @Nullable CollectionHeader readRemainingLines(
-      @Nullable CollectionHeader firstHeader, Consumer<Element> elements) {
-    CollectionHeader header = firstHeader;
+  /** Reads the current key's remaining lines. Returns the last, or null if the input lacks it. */
+  private @Nullable ExportedChunk readRemainingLines(Consumer<Element> elements) {
+    ExportedChunk last = null;
     for (ExportedChunk previous = unfinished; previous != null; previous = unfinished) {
       unfinished = null;
       JsonNode line = nextLine();
-      if (line == null && previous.continued()) {
-        throw damaged("The input ends within a value of the key of line " + firstLine, null);
-      } else if (line == null) {
-        report.printNotice(
-            "warning: the input ends within the collection of line %d, which lacks its last elements"
-                .formatted(firstLine));
-        break;
+      if (line == null) {
+        return null;
       }
       ExportedChunk chunk =
           ExportedChunk.isChunk(line) ? parse(() -> ExportedChunk.parse(line, 0)) : null;
@@ -237,9 +236,9 @@ public final class JsonSource implements KeySource {
       }
       unfinished = chunk.more() ? chunk : null;
       pass(chunk, elements);
-      header = chunk.header();
+      last = chunk;
     }
-    return header;
+    return last;
   }
 
   private long expiry(OptionalLong given) {

@@ -25,10 +25,20 @@ public final class MigrationReport {
   private final List<Map<String, Object>> examples = new ArrayList<>();
   private final List<Map<String, Object>> keptKeys = new ArrayList<>();
   private final Map<String, Object> jsonResult = new LinkedHashMap<>();
-  private final CopyReport account = CopyReport.silent();
+  private final List<String> obstacles = new ArrayList<>();
+
+  /** Its lines say why the sides are not equal, other than by single keys and active writers. */
+  final CopyReport account;
 
   MigrationReport(MigrationHost host) {
     this.host = host;
+    this.account =
+        new CopyReport(
+            "not copied",
+            line -> {
+              obstacles.add(line);
+              host.printProblem(line);
+            });
   }
 
   public boolean isEqual() {
@@ -56,6 +66,12 @@ public final class MigrationReport {
               Map.<String, Object>of(
                   "database", key.database(), "key", formatKey(key), "reason", reason)));
     }
+  }
+
+  /** Records why the sides are not equal, in a line that needs no label. */
+  void addObstacle(CopyOutcome outcome, String line) {
+    account.count(outcome);
+    account.printNotice(line);
   }
 
   /** Names the keys that only the target has, after the source may have lost them. */
@@ -102,37 +118,26 @@ public final class MigrationReport {
   /**
    * Decides and prints the final result.
    *
-   * @param blockers why the sides are not equal, other than individual keys and active writers
    * @param hadKeys whether the target may have keys that did not come from the source
    * @param prunes whether the operator asked to delete the keys that the source lacks
    */
-  void conclude(
-      CutoverOutcome outcome,
-      List<String> blockers,
-      CopyTarget target,
-      boolean hadKeys,
-      boolean prunes) {
-    blockers.forEach(host::printProblem);
+  void conclude(CutoverOutcome outcome, CopyTarget target, boolean hadKeys, boolean prunes) {
     long omitted = outcome.sum(Findings::omittedKeys);
     long targetOnlyKeys = outcome.sum(Findings::targetOnlyCount);
     boolean mayEvict = outcome.any(shard -> shard.mayEvict);
-    account.count(CopyOutcome.EQUAL, Math.max(0, outcome.keys() - omitted));
+    account.count(CopyOutcome.COPIED, Math.max(0, outcome.keys() - omitted));
     account.count(CopyOutcome.LEFT_OUT, omitted);
-    account.count(CopyOutcome.UNKNOWN, blockers.size());
     // A key that only the target has was deleted at the source after it was copied.
     account.count(
         CopyOutcome.CHANGED, (outcome.isStillWritten() ? 1 : 0) + (hadKeys ? 0 : targetOnlyKeys));
     boolean isEqual = isEqual();
-    host.printLine(
-        "%s %,d keys compared%s%s%s%s."
-            .formatted(
-                isEqual ? "Equal:" : "Not equal:",
-                outcome.keys(),
-                CopyReport.formatCount(outcome.uncountedChanges(), "changes replicated"),
-                CopyReport.formatCount(outcome.repaired(), "copied again"),
-                CopyReport.formatCount(
-                    outcome.deleted(), target.isFlotilla() ? "deleted here" : "deleted there"),
-                CopyReport.formatCount(omitted, "not copied")));
+    String verb =
+        (isEqual ? "compared" : "match")
+            + CopyReport.formatCount(outcome.uncountedChanges(), "changes replicated")
+            + CopyReport.formatCount(outcome.repaired(), "copied again")
+            + CopyReport.formatCount(
+                outcome.deleted(), target.isFlotilla() ? "deleted here" : "deleted there");
+    host.printLine((isEqual ? "Equal: " : "Not equal: ") + account.summary(verb) + ".");
     warnOfTargetOnlyKeys(targetOnlyKeys, target, prunes);
     if (isEqual && mayEvict) {
       host.printProblem(target.evictionWarning());
@@ -149,7 +154,7 @@ public final class MigrationReport {
     jsonResult.put(target.isFlotilla() ? "onlyHere" : "onlyThere", targetOnlyKeys);
     jsonResult.put("notCopied", omitted);
     jsonResult.put("examples", examples);
-    jsonResult.put("obstacles", blockers);
+    jsonResult.put("obstacles", obstacles);
     jsonResult.put("stillWritten", outcome.isStillWritten());
     jsonResult.put("equal", isEqual);
     jsonResult.put("comparedAfterStop", outcome.keysAfterStop());

@@ -1,5 +1,7 @@
 package dev.flotilla.transfer.live;
 
+import dev.flotilla.transfer.CopyOutcome;
+import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.TransferException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -8,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
@@ -42,6 +45,7 @@ public final class RedisMigration implements AutoCloseable {
   private final List<LibraryCopier> libraries = new ArrayList<>();
   private final Set<String> announcedReasons = new HashSet<>();
   private final ReplicationLoop loop;
+  private Consumer<CopyReport> clusterCheck = _ -> {};
 
   /**
    * Whether the source restarted or failed over with fewer keys before the initial copy was
@@ -65,6 +69,11 @@ public final class RedisMigration implements AutoCloseable {
     libraries.add(new LibraryCopier(settings.overwrites() || settings.prunes()));
   }
 
+  /** Sets a check for what the Redis port cannot show, such as other keys and quotas. */
+  public void checkClusterWith(Consumer<CopyReport> check) {
+    clusterCheck = check;
+  }
+
   public MigrationReport run() throws InterruptedException {
     boolean hadKeys = checkTarget();
     host.beginWriting();
@@ -79,6 +88,9 @@ public final class RedisMigration implements AutoCloseable {
       report.warnOfSkippedDatabases(databasesLeftOut());
       missingFeatures(firstShard().scope.isUnfiltered())
           .forEach(missing -> host.printProblem("warning: cannot copy " + missing));
+      // The operator learns this early, and not only after the writers have stopped.
+      clusterCheck.accept(
+          new CopyReport("cannot copy", line -> host.printProblem("warning: " + line)));
     }
     shards.forEach(shard -> shard.copy.mayHaveOwnValues = hadKeys);
     report.jsonResult().put("copied", copyAll());
@@ -100,12 +112,9 @@ public final class RedisMigration implements AutoCloseable {
     ShardCopy first = firstShard();
     List<String> namespaces =
         first.withRetries(() -> first.source.namespacesLeftOut(first.initialState));
-    report.conclude(
-        outcome,
-        findBlockers(outcome, !leftOut.isEmpty()),
-        firstShard().target,
-        mayHaveUnrelatedKeys(hadKeys),
-        settings.prunes());
+    reportObstacles(outcome, !leftOut.isEmpty());
+    clusterCheck.accept(report.account);
+    report.conclude(outcome, firstShard().target, mayHaveUnrelatedKeys(hadKeys), settings.prunes());
     report.warnOfSkippedDatabases(leftOut);
     for (String namespace : namespaces) {
       host.printProblem(
@@ -277,24 +286,23 @@ public final class RedisMigration implements AutoCloseable {
     return missing;
   }
 
-  /** Returns why the sides are not equal, other than individual keys and active writers. */
-  private List<String> findBlockers(CutoverOutcome outcome, boolean skipsDatabases)
+  /** Reports why the sides are not equal, other than by single keys and active writers. */
+  private void reportObstacles(CutoverOutcome outcome, boolean skipsDatabases)
       throws InterruptedException {
-    List<String> blockers =
-        new ArrayList<>(
-            outcome.shards().stream()
-                .flatMap(shard -> shard.sourceProblems.stream())
-                .distinct()
-                .toList());
+    outcome.shards().stream()
+        .flatMap(shard -> shard.sourceProblems.stream())
+        .distinct()
+        .forEach(problem -> report.addObstacle(CopyOutcome.UNKNOWN, problem));
     if (outcome.any(Findings::mayHaveEvictedKeys)) {
-      blockers.add(firstShard().target.evictionError());
+      report.addObstacle(CopyOutcome.UNKNOWN, firstShard().target.evictionError());
     }
     if (IntStream.range(0, shards.size())
         .anyMatch(i -> !shards.get(i).copy.hasSameDataset(outcome.states().get(i)))) {
       String restart = "The source may have restarted or failed over during the copy";
       if (hasLostKeys || outcome.sum(Findings::targetOnlyCount) > 0) {
         outcome.shards().forEach(shard -> report.nameKeptKeys(shard, firstShard().target));
-        blockers.add(
+        report.addObstacle(
+            CopyOutcome.UNKNOWN,
             restart
                 + ", and lost keys. Their copies are kept, and may be the only ones. Copy again with --prune only if nobody needs them.");
       } else {
@@ -304,7 +312,8 @@ public final class RedisMigration implements AutoCloseable {
     if (!settings.prunes()
         && IntStream.range(0, shards.size())
             .anyMatch(i -> shards.get(i).hasMissedDeletions(outcome.shards().get(i)))) {
-      blockers.add(
+      report.addObstacle(
+          CopyOutcome.UNKNOWN,
           "Keys may have been deleted at the source without a notification, and their copies remain.");
     }
     // Functions and indexes belong to a whole server. If some keys are not migrated, they may
@@ -318,10 +327,9 @@ public final class RedisMigration implements AutoCloseable {
       if (skipsKeys) {
         host.printProblem("warning: not copied: " + missing);
       } else {
-        blockers.add("not copied: " + missing);
+        report.addObstacle(CopyOutcome.LEFT_OUT, "not copied: " + missing);
       }
     }
-    return blockers;
   }
 
   @Override

@@ -431,6 +431,52 @@ class FileImportTest {
     assertThat(warnings).hasSize(kept);
   }
 
+  /** A key is stored with the difference of that moment, which shrinks as the clock catches up. */
+  @ParameterizedTest
+  @CsvSource({"'', 9000, ''", "'', 8875, unknown: a", "other, 8875, exists already: a"})
+  void anExpiryThatHasShiftedWithAGroupsTimeIsNotCalledDifferent(
+      String stored, long aheadMillis, String verdict) throws Exception {
+    CommandResult found =
+        CommandResult.newBuilder()
+            .setStatus(Status.STATUS_OK)
+            .setValue(ByteString.copyFromUtf8(stored))
+            .setExpiresAtMillis(1_900_000_009_000L)
+            .setAheadMillis(aheadMillis)
+            .build();
+    answers =
+        request ->
+            request.isWrite()
+                ? new KvAnswer.ConditionFailed(1, 1, 7)
+                : new KvAnswer.Committed(1, 1, List.of(found));
+
+    written("{\"key\":\"a\",\"value\":\"\",\"expires_at_millis\":1900000000000}");
+
+    assertThat(warnings)
+        .hasSize(verdict.isEmpty() ? 0 : 1)
+        .allMatch(line -> line.startsWith(verdict));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          'type':'list'                       | 1
+          'type':'list','continued':true      | 1
+          'type':'string','continued':true    | 1
+          'type':'set','expires_at_millis':1000000000000 | 0
+          """)
+  void aPartialImportLeavesOutAKeyThatIsCutOff(String fields, int leftOut) throws Exception {
+    String cut = "{'key':'redis/0/cut','more':true,'elements':['a']," + fields + "}";
+    String input = export(1, 1) + cut.replace('\'', '"');
+
+    assertThat(written(input.getBytes(StandardCharsets.UTF_8), true)).isOne();
+
+    assertThat(sent).hasSize(1);
+    assertThat(warnings).hasSize(leftOut).allMatch(line -> line.startsWith("not imported: cut"));
+  }
+
   private static String hashWith(String... deadlines) {
     return Stream.of(deadlines)
         .map(at -> "{\"field\":\"f%s\",\"value\":\"v\",\"expires_at_millis\":%s}".formatted(at, at))

@@ -466,7 +466,10 @@ final class ClientWithTokenTest {
     Files.writeString(export, run(ExitCode.DONE, "export", "shop/export/").out());
     assertThat(run(ExitCode.FAILED, "export").err()).contains("permission denied");
     ann.delete("shop/export/k");
-    run(ExitCode.DONE, "import", export.toString());
+    assertThat(run(ExitCode.FAILED, "import", export.toString()).err())
+        .contains("unknown: whether a quota evicts", "--skip-quota-check");
+    ann.delete("shop/export/k");
+    run(ExitCode.DONE, "import", export.toString(), "--skip-quota-check");
     assertThat(ann.get("shop/export/k").orElseThrow().text()).isEqualTo("v");
     String revision = Long.toString(ann.keyspace().put("shop/cli/k", "w"));
     assertThat(run(ExitCode.DONE, "watch", "shop/cli/", "--from", revision, "--count", "1").out())

@@ -89,7 +89,8 @@ final class TypedKeysTest {
         Files.writeString(temp.resolve("lines"), String.join("\n", lines).replace('\'', '"'));
     return run(
         exitCode,
-        Stream.concat(Stream.of("import", file.toString()), Stream.of(options))
+        Stream.concat(
+                Stream.of("import", file.toString(), "--skip-quota-check"), Stream.of(options))
             .toArray(String[]::new));
   }
 
@@ -283,7 +284,7 @@ final class TypedKeysTest {
     assertThat(load(ExitCode.DONE, first).out()).startsWith("0 keys written, 6 equal");
     assertThat(load(ExitCode.DONE, first, "--overwrite").out()).startsWith("6 keys written");
     assertThat(load(ExitCode.DONE, first, "--if-absent").out())
-        .startsWith("0 keys written, 6 kept");
+        .startsWith("0 keys written, 6 equal");
     assertThat(withoutRevisions(export("shop/all/"))).isEqualTo(withoutRevisions(first));
   }
 
@@ -300,8 +301,9 @@ final class TypedKeysTest {
         .contains("Line 2 does not continue the list of line 1 at the offset 1000");
     assertThat(ann.scan("shop/cut")).isEmpty();
 
-    load(ExitCode.DONE, lines.subList(0, 1), "--partial");
-    assertThat(export("shop/cut")).singleElement().asString().contains("'999']");
+    assertThat(load(ExitCode.FAILED, lines.subList(0, 1), "--partial").err())
+        .contains("not imported: shop/cut");
+    assertThat(ann.scan("shop/cut")).isEmpty();
   }
 
   @Test
