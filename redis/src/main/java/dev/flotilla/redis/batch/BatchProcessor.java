@@ -78,6 +78,9 @@ public final class BatchProcessor {
   /** The quotas that the last run, and so all later attempts, treat as used up, by prefix. */
   private Map<ByteString, QuotaState> fullQuotas = Map.of();
 
+  /** Orders the start of the latest attempt's reads among the changes that wake waiters. */
+  private long readTicket;
+
   private int runs;
   private int commits;
   private int largeReadConflicts;
@@ -175,6 +178,7 @@ public final class BatchProcessor {
     // A first attempt that may write can speculate on cached records. After a recent conflict, a
     // batch reserves its keys instead.
     boolean speculates = runs == 0 && !batch.reservesKeys() && batch.anyJob(Job::mayWrite);
+    readTicket = context.blockedClients.newTicket();
     BatchReader reader =
         new BatchReader(context, batch, this::runOnLoop, needsSnapshot, speculates);
     batch.memory.release();
@@ -376,7 +380,7 @@ public final class BatchProcessor {
       shrinkOrRunAsLargeJob();
       return;
     }
-    switch (BatchWaiters.check(context, batch, run)) {
+    switch (BatchWaiters.check(context, batch, run, readTicket)) {
       case BatchWaiters.Next.COMMIT -> send(run, plan);
       case BatchWaiters.Next.RUN_AGAIN -> run(reader);
       case BatchWaiters.Next.END -> finish();

@@ -61,7 +61,8 @@ final class BatchWaiters implements Waiters.Batch {
     this.first = jobs.get(Math.min(leading.size(), jobs.size() - 1));
   }
 
-  static Step check(BatchContext context, JobBatch batch, BatchRun run) {
+  /** The run's reads have started after the {@linkplain Waiters#newTicket ticket} was taken. */
+  static Step check(BatchContext context, JobBatch batch, BatchRun run, long readTicket) {
     if (context.blockedClients.awaitedKeys() == 0 || batch.jobs().getFirst().isProbe) {
       return Next.COMMIT;
     }
@@ -71,10 +72,12 @@ final class BatchWaiters implements Waiters.Batch {
         awaited.add(key);
       }
     }
-    return awaited.isEmpty() ? Next.COMMIT : new BatchWaiters(context, batch).check(awaited, run);
+    return awaited.isEmpty()
+        ? Next.COMMIT
+        : new BatchWaiters(context, batch).check(awaited, run, readTicket);
   }
 
-  private Step check(List<BatchKey> awaited, BatchRun run) {
+  private Step check(List<BatchKey> awaited, BatchRun run, long readTicket) {
     Set<Waiter> missing = new LinkedHashSet<>();
     for (BatchKey key : awaited) {
       // Each pop counts as an access too, so the number grows from round to round.
@@ -88,9 +91,13 @@ final class BatchWaiters implements Waiters.Batch {
         && first.waiterRounds++ < MAX_ROUNDS
         && first.waiterSplits < 2
         && !batch.anyJob(Job::runsAlone)) {
-      return !batch.addWaiters(missing)
-          ? Next.COMMIT
-          : batch.jobs().isEmpty() ? Next.END : Next.RUN_AGAIN;
+      if (!batch.addWaiters(missing)) {
+        return Next.COMMIT;
+      }
+      // The batch may have read a key before the change that woke its waiters. If they find
+      // nothing, and no commit validates that, they must run once more.
+      missing.forEach(waiter -> waiter.usesReadsSince(readTicket));
+      return batch.jobs().isEmpty() ? Next.END : Next.RUN_AGAIN;
     }
     boolean hasElementsLeft =
         leading.size() >= MAX_WAITERS

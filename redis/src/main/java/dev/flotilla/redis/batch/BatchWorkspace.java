@@ -244,7 +244,7 @@ final class BatchWorkspace {
     if (!isDiscarded() || !unlockedRanges.isEmpty()) {
       unlockedRanges.add(keys);
     }
-    completeJobs = isDiscarded() ? completeJobs : job - 1;
+    completeJobs = isDiscarded() ? completeJobs : position - 1;
   }
 
   /** Discards this run, because the running job needs a key's record. */

@@ -83,6 +83,11 @@ public final class Waiter {
     return command.keys();
   }
 
+  /** Records that the current run may use what was read as early as at this ticket. */
+  public void usesReadsSince(long ticket) {
+    runTicket = Math.min(runTicket, ticket);
+  }
+
   boolean isIdle() {
     return wokenBy.isEmpty();
   }

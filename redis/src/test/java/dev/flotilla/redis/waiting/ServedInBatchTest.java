@@ -8,6 +8,7 @@ import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.engine.ReplyText;
 import dev.flotilla.redis.runtime.LargeJobOptions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -112,6 +113,38 @@ class ServedInBatchTest {
       assertThat(pipeline("LPUSH q a;DEL q")).as("after %d steps", steps).isEqualTo(":1;:0");
       assertThat(replies(waiter)).isEqualTo("[q, a]");
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          BLPOP q 0 | RPUSH q a | [q, a]
+          BZPOPMIN q 0 | ZADD q 1 a | [q, a, 1]
+          XREAD BLOCK 0 STREAMS q 0 | XADD q 1 f a | [[q, [[1-0, [f, a]]]]]
+          """)
+  void aWaiterThatJoinsABatchWithAnOlderReadStillGetsItsElement(
+      String wait, String push, String reply) {
+    String read = "EVAL_RO \"return redis.call('EXISTS', KEYS[1])\" 1 q";
+    Client pusher = redis.addBalancer().connect();
+    List<Client> waiter = blocked(Stream.of(wait));
+    for (int i = 0; i < 3; i++) {
+      pipeline(read); // The script is then cached, so that its batch reads nothing else.
+      redis.advance(Duration.ofMillis(5));
+    }
+    List<Runnable> heldRuns = new ArrayList<>();
+    balancer.scripts = heldRuns::add;
+    balancer.connect().send(read);
+    redis.advance(Duration.ofMillis(5));
+
+    pusher.run(push);
+    redis.advance(Duration.ofMillis(50));
+    balancer.scripts = redis.loop;
+    heldRuns.forEach(redis.loop::execute);
+
+    assertThat(heldRuns).hasSize(1);
+    assertThat(replies(waiter)).isEqualTo(reply);
   }
 
   @Test
