@@ -6,6 +6,7 @@ import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.memory.MemoryPool;
+import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
@@ -17,7 +18,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -121,7 +124,7 @@ public final class Broker {
 
   /** Returns a future for when closed subscriptions no longer count, or storing that has failed. */
   public CompletableFuture<?> whenCountsAreStored() {
-    return Objects.requireNonNullElseGet(counts.whenStored(), CompletableFuture::allOf);
+    return Objects.requireNonNullElseGet(counts.whenStoredIn(_ -> true), CompletableFuture::allOf);
   }
 
   private MessageFeed feedOf(Topic topic) {
@@ -153,8 +156,21 @@ public final class Broker {
           prerequisiteOfMessage(
               arguments.get(1), spec.keyPositions() instanceof KeyPositions.ShardedChannels);
       case COUNT_SUBSCRIBERS ->
-          storesCounts() ? counts.whenStored() : subscriptions.counter.refresh();
+          storesCounts()
+              ? counts.whenStoredIn(logsCountedBy(arguments))
+              : subscriptions.counter.refresh();
       default -> null;
+    };
+  }
+
+  /** Returns a test for the heads of the logs that a subcommand of PUBSUB needs. */
+  private static Predicate<ByteString> logsCountedBy(List<ByteString> arguments) {
+    return switch (Arguments.keyword(arguments.get(1))) {
+      case "SHARDCHANNELS" -> head -> !head.equals(MessageLog.HEAD);
+      case "SHARDNUMSUB" ->
+          arguments.stream().skip(2).map(MessageLog::shardedHead).collect(Collectors.toSet())
+              ::contains;
+      default -> MessageLog.HEAD::equals;
     };
   }
 

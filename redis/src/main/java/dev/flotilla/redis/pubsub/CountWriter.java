@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -111,18 +112,20 @@ public final class CountWriter {
   }
 
   /**
-   * Returns a future for when all changed counts are stored or have failed, or null if they are.
+   * Returns a future for when the changed counts of the logs with these heads are stored or have
+   * failed, or null if they are stored.
    */
-  @Nullable CompletableFuture<?> whenStored() {
+  @Nullable CompletableFuture<?> whenStoredIn(Predicate<ByteString> heads) {
     CompletableFuture<?>[] all =
         logs.values().stream()
+            .filter(log -> heads.test(log.head))
             .map(Log::whenStored)
             .filter(Objects::nonNull)
             .toArray(CompletableFuture[]::new);
     return all.length == 0 ? null : CompletableFuture.allOf(all);
   }
 
-  /** Like {@link #whenStored()}, but only for the counts that a message to the channel needs. */
+  /** Like {@link #whenStoredIn}, but only for the counts that a message to the channel needs. */
   @Nullable CompletableFuture<?> whenStored(Topic channel) {
     Log log = logs.isEmpty() ? null : logs.get(channel.head());
     boolean isAffected =

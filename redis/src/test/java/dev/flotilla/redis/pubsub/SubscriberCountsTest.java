@@ -2,7 +2,9 @@ package dev.flotilla.redis.pubsub;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.redis.engine.MemoryGroups;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.engine.RedisFixture.Balancer;
@@ -130,6 +132,42 @@ class SubscriberCountsTest {
     redis.advance(Duration.ofSeconds(5));
 
     assertThat(run("PUBSUB NUMSUB a b")).containsExactly("[a, :0, b, :1]");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "NUMSUB a, '[a, :1]'",
+    "CHANNELS, [a]",
+    "NUMPAT, :0",
+    "SHARDNUMSUB NEAR, '[NEAR, :0]'"
+  })
+  void aCountDoesNotWaitForADeadGroupOfOtherShardedChannels(String subcommand, String expected) {
+    int healthy = groupOf(MessageLog.HEAD);
+    String near = shardedChannelIn(healthy);
+    int dead = healthy % MemoryGroups.COUNT + 1;
+    redis.connect().run("SUBSCRIBE a");
+    Client leaving = redis.connect();
+    leaving.run("SSUBSCRIBE " + shardedChannelIn(dead));
+    redis.groups.set(dead, MemoryGroups.Trouble.DOWN);
+    leaving.session.close();
+    redis.advance(Duration.ofMillis(10));
+    long start = redis.now();
+
+    assertThat(run("PUBSUB " + subcommand.replace("NEAR", near)))
+        .containsExactly(expected.replace("NEAR", near));
+    assertThat(redis.now() - start).isLessThan(100);
+  }
+
+  private int groupOf(ByteString key) {
+    return other.router.slots().groupOf(Slots.of(key));
+  }
+
+  private String shardedChannelIn(int group) {
+    return IntStream.range(0, 1_000)
+        .mapToObj(i -> "s" + i)
+        .filter(name -> groupOf(MessageLog.shardedHead(ByteString.copyFromUtf8(name))) == group)
+        .findFirst()
+        .orElseThrow();
   }
 
   private static void setRoster(
