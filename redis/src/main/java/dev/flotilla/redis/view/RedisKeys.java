@@ -25,7 +25,8 @@ public final class RedisKeys {
   /** The names of all internal keys, relative to {@link #ROOT}. Each new kind must match. */
   private static final Pattern RESERVED =
       Pattern.compile(
-          "(?s)clock|flush|flush-waiting|functions|(cursors|messages|script[a-z-]*|settings|shards|subscribers)/.*|\\{.*");
+          "(?s)clock|flush|flush-waiting|functions|loaded-scripts"
+              + "|(cursors|messages|script[a-z-]*|settings|shards|subscribers)/.*|\\{.*");
 
   private static final ByteString[] DATABASE_PREFIXES = new ByteString[CommandContext.DATABASES];
 
