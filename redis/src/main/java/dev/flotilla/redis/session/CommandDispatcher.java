@@ -307,6 +307,7 @@ final class CommandDispatcher {
       queue.complete(command, abort);
       return;
     }
+    command.transaction = exec.queue().commands();
     if (isOnlyAFlush) {
       execFlush(command, exec.queue().commands().getFirst());
       return;

@@ -3,6 +3,7 @@ package dev.flotilla.redis.session;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.job.JobResult;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
@@ -42,6 +43,9 @@ public class PendingCommand {
 
   /** The reads that CLIENT TRACKING must register before the reply, or null if none are left. */
   SessionTracking.@Nullable Reads trackedReads;
+
+  /** The commands that this EXEC runs, or empty. */
+  List<Invocation> transaction = List.of();
 
   @Nullable Reply reply;
   @Nullable JobResult result;

@@ -217,6 +217,7 @@ public final class RedisSession {
     if (completed != null) {
       dispatcher.recordReply(completed);
       connection.reply(completed);
+      tracking.onReplySent(completed);
     }
     return completed != null;
   }

@@ -2,7 +2,6 @@ package dev.flotilla.redis.session;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.range.KeyInterval;
-import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.job.JobResult;
@@ -14,7 +13,6 @@ import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.tracking.InvalidationInbox;
 import dev.flotilla.redis.tracking.Tracker;
 import dev.flotilla.redis.tracking.TrackingMode;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -70,13 +68,7 @@ public final class SessionTracking implements InvalidationInbox {
   /** The sequence number of the last command whose reads were registered. */
   private long lastRegistered;
 
-  /** The latest write whose reply has not been sent, unless it may block. */
-  private @Nullable PendingCommand runningWrite;
-
-  /**
-   * The invalidations of that write's keys, which the watch may report before the reply is sent.
-   */
-  private final List<Runnable> held = new ArrayList<>(0);
+  private final RunningWrites runningWrites;
 
   SessionTracking(
       SessionContext context,
@@ -89,6 +81,7 @@ public final class SessionTracking implements InvalidationInbox {
     this.source = source;
     this.channel = channel;
     this.isSubscriber = isSubscriber;
+    this.runningWrites = new RunningWrites(context);
   }
 
   /** Returns the tracking mode, or null if tracking is off. */
@@ -158,8 +151,10 @@ public final class SessionTracking implements InvalidationInbox {
       long clock = tracker == null ? UNTRACKED : context.trackedKeys().clock();
       command.trackedReads = new Reads(clock, new LinkedHashMap<>(), cachingOverride, isExec);
       cachingOverride &= keepsOverride;
-      if (spec.mayWrite() && !spec.has(CommandFlag.BLOCKING)) {
-        runningWrite = command;
+      if (command.reply == null) { // not merely queued in a MULTI
+        runningWrites.add(command, spec, command.arguments);
+        command.transaction.forEach(
+            call -> runningWrites.add(command, call.spec(), call.arguments()));
       }
     }
   }
@@ -186,7 +181,6 @@ public final class SessionTracking implements InvalidationInbox {
     Tracker activeTracker = tracker;
     if (activeTracker == null || mode == null || (result == null && !command.isFromCache)) {
       command.trackedReads = null;
-      releaseHeld(command);
       return;
     }
     boolean shouldTrack =
@@ -201,7 +195,6 @@ public final class SessionTracking implements InvalidationInbox {
         () -> {
           command.trackedReads = null;
           queue.complete(command, command.reply(), command.outcome);
-          releaseHeld(command);
         };
     Runnable onEngine =
         () -> {
@@ -215,22 +208,8 @@ public final class SessionTracking implements InvalidationInbox {
     context.link().toEngine().execute(onEngine);
   }
 
-  @SuppressWarnings("ReferenceEquality") // each command is a distinct object
-  private void releaseHeld(PendingCommand answered) {
-    runningWrite = answered == runningWrite ? null : runningWrite;
-    while (!held.isEmpty()) {
-      held.removeFirst().run();
-    }
-  }
-
-  /** In Redis, the invalidation for a connection's own write follows that write's reply. */
-  private boolean isOfRunningWrite(Reply names) {
-    return runningWrite != null
-        && mode != null
-        && mode.scope() != TrackingMode.Scope.BROADCAST
-        && names instanceof Reply.Array keys
-        && keys.items().getFirst() instanceof Reply.Bulk key
-        && runningWrite.arguments.contains(key.value());
+  void onReplySent(PendingCommand command) {
+    runningWrites.onReplySent(command);
   }
 
   @Override
@@ -246,18 +225,16 @@ public final class SessionTracking implements InvalidationInbox {
   @Override
   public void invalidate(Broadcast shared, boolean redirected) {
     Reply names = shared.messages.getFirst();
-    channel.push(
-        shared.heapBytes,
+    Runnable send =
         () -> {
-          if (connection.version() == RespVersion.RESP3 && !redirected && isOfRunningWrite(names)) {
-            held.add(() -> connection.push(new Reply.Push(List.of(INVALIDATE, names))));
-          } else if (connection.version() == RespVersion.RESP3) {
+          if (connection.version() == RespVersion.RESP3) {
             connection.push(new Broadcast(new Reply.Push(List.of(INVALIDATE, names)), shared));
           } else if (redirected && isSubscriber.getAsBoolean()) {
             connection.push(
                 new Broadcast(new Reply.Push(List.of(MESSAGE, CHANNEL, names)), shared));
           }
-        });
+        };
+    channel.push(shared.heapBytes, () -> runningWrites.sendInOrder(names, send));
   }
 
   @Override

@@ -112,7 +112,7 @@ class TrackingTest {
     String key = redis.groups.keyIn(1, "k");
     String unrelated = redis.groups.keyIn(2, "k");
     client.run("MGET " + key + " " + unrelated);
-    redis.groups.set(1, MemoryGroups.Trouble.ANSWERS_LOST);
+    redis.groups.set(1, MemoryGroups.Trouble.LEADERSHIP_LOST);
 
     client.send("SET " + key + " 1");
     redis.run("SET " + unrelated + " 1");
@@ -120,6 +120,49 @@ class TrackingTest {
     assertThat(received(client)).containsExactly("[invalidate, [" + unrelated + "]]");
     redis.groups.set(1, MemoryGroups.Trouble.NONE);
     assertThat(ReplyText.of(client.await())).hasSize(2).endsWith("[invalidate, [" + key + "]]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "MULTI;SET %s 1;EXEC",
+        "SET %s 1;SET %s 1",
+        "BLPOP %s 0",
+        "EVAL \"redis.call('DEL', '%s')\" 0"
+      })
+  void anInvalidationFollowsTheReplyOfAnyKindOfOwnWrite(String commands) {
+    String key = redis.groups.keyIn(1, "k");
+    String[] lines = commands.formatted(key, redis.groups.keyIn(1, "other")).split(";");
+    // The first EVAL stores its script, which involves further groups.
+    redis.run("RPUSH " + key + " a");
+    other.connect().pipeline(lines);
+    for (TrackingMode.Scope scope :
+        List.of(TrackingMode.Scope.ALL_READS, TrackingMode.Scope.BROADCAST)) {
+      redis.pipeline("DEL " + key, "RPUSH " + key + " a");
+      RedisFixture.Client client = track(other.connect(), scope, false, key);
+      client.run("EXISTS " + key);
+      received(client);
+      redis.groups.set(1, MemoryGroups.Trouble.ANSWERS_LOST);
+
+      client.send(lines);
+
+      assertThat(received(client)).noneMatch(reply -> reply.contains("invalidate"));
+      redis.groups.set(1, MemoryGroups.Trouble.NONE);
+      assertThat(Stream.concat(ReplyText.of(client.await()).stream(), received(client).stream()))
+          .contains("[invalidate, [" + key + "]]");
+    }
+  }
+
+  @Test
+  void aBlockedWriteDelaysTheInvalidationOfAnotherClientsWriteByASecondAtMost() {
+    RedisFixture.Client client = tracker();
+    client.run("LLEN to");
+    client.send("BLMOVE from to LEFT LEFT 0");
+
+    redis.run("RPUSH to a");
+
+    redis.advance(Duration.ofSeconds(1));
+    assertThat(received(client)).containsExactly("[invalidate, [to]]");
   }
 
   /** Otherwise a lock that is renewed on each invalidation, as in rueidis, would spin. */
