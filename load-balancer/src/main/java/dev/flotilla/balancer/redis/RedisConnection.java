@@ -6,6 +6,7 @@ import dev.flotilla.balancer.admission.ConnectionBuffers;
 import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.common.admission.Presence;
 import dev.flotilla.common.tls.TlsDetector;
+import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.memory.Holdings;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.memory.ConnectionMemory;
@@ -320,6 +321,15 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   @Override
   public CompletableFuture<Reply> runLocal(CommandSpec spec, List<ByteString> args) {
     return service.runLocal(client, spec, args);
+  }
+
+  @Override
+  public boolean mayHaveOtherBalancers() {
+    BalancerMembership membership = clients.host().membership();
+    return membership == null
+        || !membership.hasRoster()
+        || membership.roster().alive().stream()
+            .anyMatch(other -> !other.getName().equals(membership.self().getName()));
   }
 
   @Override

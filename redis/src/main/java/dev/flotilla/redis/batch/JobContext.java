@@ -526,6 +526,12 @@ final class JobContext extends DatabaseView implements CommandContext {
         : now();
   }
 
+  @Override
+  public long readTimeOf(ByteString internalKey) {
+    BatchKey key = workspace.useInternal(RedisKeys.ROOT.concat(internalKey));
+    return key.clockMillis != 0 ? key.clockMillis - key.aheadMillis : now();
+  }
+
   /** Returns the replicated time by which the key's Raft group expires keys and hash fields. */
   @Override
   public long clockOf(ByteString key) {

@@ -16,6 +16,8 @@ public enum SessionAction implements CommandTrait {
   /** Deletes the keys of the selected database in batches. */
   FLUSH_DATABASE,
   FLUSH_ALL_DATABASES,
+  /** Delays the reply until the other balancers no longer trust their cached scripts. */
+  FLUSH_SCRIPTS,
   /**
    * Waits for the SUBSCRIBE and UNSUBSCRIBE commands on the channel that this balancer has received
    * but not yet confirmed, so that the message cannot overtake them.
@@ -31,6 +33,9 @@ public enum SessionAction implements CommandTrait {
   UNSUBSCRIBE,
   UNSUBSCRIBE_FROM_PATTERNS,
   UNSUBSCRIBE_FROM_SHARDED;
+
+  /** The time for which a balancer runs a cached script without checking for a flush. */
+  public static final long SCRIPT_TRUST_MILLIS = 1000;
 
   public boolean subscribes() {
     return this == SUBSCRIBE || this == SUBSCRIBE_TO_PATTERNS || this == SUBSCRIBE_TO_SHARDED;

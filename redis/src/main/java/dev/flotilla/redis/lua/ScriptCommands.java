@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lua;
 
+import static dev.flotilla.redis.command.CommandFlag.BARRIER;
 import static dev.flotilla.redis.command.CommandFlag.MAY_WRITE;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
@@ -12,6 +13,7 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.lua.vm.LuaBudget;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
@@ -73,7 +75,7 @@ public final class ScriptCommands {
         .traits(NOSCRIPT)
         .runs(scripts::exists);
     api.define("SCRIPT|FLUSH [ASYNC | SYNC]", "Deletes all scripts.")
-        .traits(NOSCRIPT, MAY_WRITE)
+        .traits(NOSCRIPT, MAY_WRITE, BARRIER, SessionAction.FLUSH_SCRIPTS)
         .runs(scripts::flush);
     api.define(
             "SCRIPT|KILL",

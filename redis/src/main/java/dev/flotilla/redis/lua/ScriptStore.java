@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lua;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.lua.library.ScriptText;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
@@ -33,11 +34,7 @@ final class ScriptStore {
   /** The retention after SCRIPT LOAD or EVALSHA. A use renews it once half of it has passed. */
   static final long LOAD_RETENTION_MILLIS = Duration.ofDays(30).toMillis();
 
-  /**
-   * The time for which a cached script is trusted without reading its record. A script may
-   * therefore still run this long after a SCRIPT FLUSH on another balancer.
-   */
-  static final long TRUST_MILLIS = 1000;
+  static final long TRUST_MILLIS = SessionAction.SCRIPT_TRUST_MILLIS;
 
   static final ByteString GENERATION_KEY = ByteString.copyFromUtf8("scripts/generation");
 
@@ -187,7 +184,8 @@ final class ScriptStore {
   private static void trust(CommandContext context, ScriptCache.Entry entry) {
     long now = context.now();
     entry.trustedUntil.values().removeIf(until -> until <= now);
-    entry.trustedUntil.put(context.user(), now + TRUST_MILLIS);
+    // A slow batch may have read the generation long ago.
+    entry.trustedUntil.put(context.user(), context.readTimeOf(GENERATION_KEY) + TRUST_MILLIS);
   }
 
   /**

@@ -36,6 +36,10 @@ import org.jspecify.annotations.Nullable;
  * to its group's leader. Everything else is sent as a {@link Job} to the engine loop.
  */
 final class CommandDispatcher {
+  /** Outlasts the trust in a cached script, with a margin for the differences between clocks. */
+  private static final long SCRIPT_FLUSH_NANOS =
+      TimeUnit.MILLISECONDS.toNanos(SessionAction.SCRIPT_TRUST_MILLIS + 250);
+
   private final SessionContext context;
 
   private final SessionConnection connection;
@@ -106,6 +110,7 @@ final class CommandDispatcher {
         }
         case FLUSH_DATABASE, FLUSH_ALL_DATABASES ->
             completeAsync(command, flush(spec, command.arguments));
+        case FLUSH_SCRIPTS -> flushScripts(command, invocation(command, spec));
         default -> run(command, invocation(command, spec), mayBypassLanes);
       }
     } catch (CommandError e) {
@@ -229,6 +234,24 @@ final class CommandDispatcher {
     return context.callOnEngine(() -> context.listing().delete(ranges));
   }
 
+  private void flushScripts(PendingCommand command, Invocation call) {
+    Consumer<JobResult> onResult =
+        result -> complete(command, result, result.reply(), /* sentAlone= */ false);
+    send(command, job(call, afterScriptCachesExpire(onResult)));
+  }
+
+  private Consumer<JobResult> afterScriptCachesExpire(Consumer<JobResult> onResult) {
+    return result -> {
+      if (result.reply() instanceof Reply.Failure || !connection.mayHaveOtherBalancers()) {
+        onResult.accept(result);
+      } else {
+        context
+            .environment()
+            .after(SCRIPT_FLUSH_NANOS, context.link().loop(), () -> onResult.accept(result));
+      }
+    };
+  }
+
   // ---- blocking commands ----
 
   private void block(PendingCommand command, Invocation call) {
@@ -315,7 +338,8 @@ final class CommandDispatcher {
     KeyPermissions current = permissions.get();
     List<Invocation> calls = exec.queue().commands();
     calls.replaceAll(call -> call.withPermissions(current));
-    if (exec.queue().changesSession()) {
+    boolean flushesScripts = exec.queue().flushesScripts();
+    if (exec.queue().changesSession() || flushesScripts) {
       queue.makeBarrier(command);
     }
     Consumer<JobResult> onResult =
@@ -328,8 +352,9 @@ final class CommandDispatcher {
             complete(command, result, result.reply(), /* sentAlone= */ true);
           }
         };
-    send(
-        command, new Job(source, calls, database, exec.watched(), context.link().onLoop(onResult)));
+    Consumer<JobResult> onLoop =
+        context.link().onLoop(flushesScripts ? afterScriptCachesExpire(onResult) : onResult);
+    send(command, new Job(source, calls, database, exec.watched(), onLoop));
   }
 
   /** Libraries wrap pipelines in a MULTI, which need not make their flush list the keys. */

@@ -28,6 +28,7 @@ final class MultiQueue {
   private long bytes;
   private @Nullable Reply abortError;
   private boolean changesSession;
+  private boolean flushesScripts;
 
   MultiQueue(int database) {
     this.database = database;
@@ -56,6 +57,7 @@ final class MultiQueue {
     }
     commands.add(command);
     changesSession |= command.local();
+    flushesScripts |= command.spec().sessionHandling() == SessionAction.FLUSH_SCRIPTS;
     if (command.spec().sessionHandling() == SessionAction.SELECT) {
       changesSession = true;
       long number = Integers.parse(command.arguments().get(1)).orElse(-1);
@@ -79,6 +81,10 @@ final class MultiQueue {
   /** Returns whether the MULTI has a SELECT or a local command, which later ones may depend on. */
   boolean changesSession() {
     return changesSession;
+  }
+
+  boolean flushesScripts() {
+    return flushesScripts;
   }
 
   List<Invocation> commands() {

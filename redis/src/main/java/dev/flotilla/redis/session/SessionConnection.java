@@ -44,6 +44,11 @@ public interface SessionConnection {
     return "";
   }
 
+  /** Returns false only if no other balancer is alive. */
+  default boolean mayHaveOtherBalancers() {
+    return true;
+  }
+
   /** Returns the size of the replies that the client has not read yet. */
   long unreadBytes();
 

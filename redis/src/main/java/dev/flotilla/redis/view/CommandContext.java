@@ -60,6 +60,11 @@ public interface CommandContext extends KeyView {
     return now();
   }
 
+  /** Returns the time at which one of the {@link #internalKeys} was read from its group. */
+  default long readTimeOf(ByteString internalKey) {
+    return now();
+  }
+
   /**
    * Returns the current time of the key's own Raft group, which determines when the key's hash
    * fields expire. That time is {@link #aheadOf ahead of} the wall clock after a jump of the nodes'

@@ -71,6 +71,7 @@ public final class RedisFixture {
   private int maxValueBytes = MAX_VALUE_BYTES;
   private final CommandTable table;
   private final Random random = new Random(1);
+  private int balancers;
   private Balancer first;
   private Client client;
 
@@ -105,6 +106,7 @@ public final class RedisFixture {
 
   /** Adds a balancer with a separate command table, so that it shares no compiled scripts. */
   public Balancer addBalancer(CommandTable commands) {
+    balancers++;
     return new Balancer(commands);
   }
 
@@ -419,6 +421,11 @@ public final class RedisFixture {
       @Override
       public void reply(PendingCommand answered) {
         received.add(answered.reply());
+      }
+
+      @Override
+      public boolean mayHaveOtherBalancers() {
+        return balancers > 1;
       }
 
       @Override

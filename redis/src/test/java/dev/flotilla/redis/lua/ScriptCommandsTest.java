@@ -128,17 +128,24 @@ final class ScriptCommandsTest {
   }
 
   @Test
-  void scriptFlushIsImmediateLocallyAndReachesOtherBalancersInASecond() {
+  void scriptFlushDoesNotWaitAtTheOnlyBalancer() {
+    long start = redis.now();
+    assertThat(redis.run("SCRIPT FLUSH")).isEqualTo(Reply.OK);
+    assertThat(redis.now() - start).isLessThan(ScriptStore.TRUST_MILLIS);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"SCRIPT FLUSH ASYNC", "MULTI;SCRIPT FLUSH;EXEC"})
+  void noBalancerRunsAScriptAfterTheReplyOfItsFlush(String flush) {
     RedisFixture.Client other = newBalancer();
     redis.call("SCRIPT", "LOAD", INCREMENT);
     redis.advance(Duration.ofSeconds(1));
     redis.call("EVALSHA", SHA, "1", "n");
     other.call("EVALSHA", SHA, "1", "n");
 
-    assertThat(redis.run("SCRIPT FLUSH ASYNC")).isEqualTo(Reply.OK);
+    assertThat(redis.pipeline(flush.split(";")).getLast()).isIn(Reply.OK, Reply.array(Reply.OK));
     assertThat(redis.call("EVALSHA", SHA, "1", "n")).isEqualTo(NO_SCRIPT);
     assertThat(other.call("SCRIPT", "EXISTS", SHA)).isEqualTo(Reply.array(Reply.ZERO));
-    redis.advance(Duration.ofMillis(ScriptStore.TRUST_MILLIS));
     assertThat(other.call("EVALSHA", SHA, "1", "n")).isEqualTo(NO_SCRIPT);
 
     other.call("EVAL", INCREMENT, "1", "n");
