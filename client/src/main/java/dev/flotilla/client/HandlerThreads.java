@@ -96,7 +96,7 @@ final class HandlerThreads<T> implements WorkerHost {
       T value =
           CodecCalls.decode(
               codec, stored.record().payload().toByteArray(), "job " + stored.key().id());
-      Job<T> job = new Job<>(client, attempt, value);
+      ClaimedJob<T> job = new ClaimedJob<>(client, attempt, value);
       handler.handle(job);
       failure = job.failure();
     } catch (Throwable e) {

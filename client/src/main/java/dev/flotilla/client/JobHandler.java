@@ -6,5 +6,5 @@ package dev.flotilla.client;
  */
 @FunctionalInterface
 public interface JobHandler<T> {
-  void handle(Job<T> job) throws Exception;
+  void handle(ClaimedJob<T> job) throws Exception;
 }

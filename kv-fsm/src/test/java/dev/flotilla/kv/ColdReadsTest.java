@@ -46,7 +46,7 @@ final class ColdReadsTest {
           new WriteBackEngine(
               counted(),
               Runnable::run,
-              SlowDisk.readPool(),
+              SlowReads.readPool(),
               16 << 10,
               KvStateMachine.SCANNED_PREFIX),
           OPTIONS);

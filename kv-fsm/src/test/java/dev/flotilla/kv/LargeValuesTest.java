@@ -61,7 +61,7 @@ final class LargeValuesTest {
                 KvEngine.class.getClassLoader(), new Class<?>[] {KvEngine.class}, counter);
     return new KvReplica(
         new WriteBackEngine(
-            counted, Runnable::run, SlowDisk.readPool(), 16 << 10, KvStateMachine.SCANNED_PREFIX),
+            counted, Runnable::run, SlowReads.readPool(), 16 << 10, KvStateMachine.SCANNED_PREFIX),
         OPTIONS);
   }
 

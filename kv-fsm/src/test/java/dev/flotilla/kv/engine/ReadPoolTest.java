@@ -4,7 +4,7 @@ import static dev.flotilla.kv.engine.KvEngineContract.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.flotilla.kv.SlowDisk;
+import dev.flotilla.kv.SlowReads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,7 +43,7 @@ final class ReadPoolTest {
   }
 
   private KvEngine cached() {
-    return new WriteBackEngine(rocksDb(), Runnable::run, SlowDisk.readPool(), 8 << 10, 'k' << 8);
+    return new WriteBackEngine(rocksDb(), Runnable::run, SlowReads.readPool(), 8 << 10, 'k' << 8);
   }
 
   private static byte[] value(int seed) {
@@ -153,7 +153,7 @@ final class ReadPoolTest {
     try (KvEngine engine = rocksDb()) {
       fill(engine, 1);
       assertThat(engine.warm(KEYS.getFirst())).isEqualTo(VALUE_BYTES);
-      warmed = SlowDisk.readPool(queued::add).warm(engine, KEYS);
+      warmed = SlowReads.readPool(queued::add).warm(engine, KEYS);
     }
     assertThat(warmed).isNotDone();
 
@@ -165,7 +165,7 @@ final class ReadPoolTest {
   @Test
   void aPrefetchRejectedByAFullPoolCompletesImmediately() {
     ReadPool full =
-        SlowDisk.readPool(_ -> {
+        SlowReads.readPool(_ -> {
           throw new RejectedExecutionException();
         });
     try (KvEngine engine = rocksDb()) {

@@ -5,7 +5,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.transfer.resp.DeltaSync;
 import dev.flotilla.transfer.resp.FieldExpiryReader;
-import dev.flotilla.transfer.resp.KeyScan;
+import dev.flotilla.transfer.resp.KeyCursor;
 import dev.flotilla.transfer.resp.ListSync;
 import dev.flotilla.transfer.resp.RedisEndpoint;
 import dev.flotilla.transfer.resp.RedisLink;
@@ -419,15 +419,16 @@ public final class ShardCopy implements AutoCloseable {
     boolean isTarget = server.equals(target.server());
     BooleanSupplier listsAll =
         () -> target.isFlotilla() && server.equals(source.server) && !hasSeenKeyOutsidePrefix;
-    KeyScan.Scanner scanner =
+    KeyCursor.Scanner scanner =
         (cursor, count) -> {
           String pattern = listsAll.getAsBoolean() ? "*" : scope.pattern();
           return withRetries(() ->
               server.inDatabase(database).call("SCAN", cursor, "MATCH", pattern, "COUNT", count));
         };
     // Redis may return slightly more keys than COUNT, and they should still fit in one batch.
-    try (KeyScan scan =
-        withRetries(() -> new KeyScan(server.inDatabase(database), MAX_BATCH_KEYS - 20, scanner))) {
+    try (KeyCursor scan =
+        withRetries(
+            () -> new KeyCursor(server.inDatabase(database), MAX_BATCH_KEYS - 20, scanner))) {
       for (List<ByteString> all = scan.next(); all != null; all = scan.next()) {
         seen += all.size();
         hasSeenKeyOutsidePrefix |=

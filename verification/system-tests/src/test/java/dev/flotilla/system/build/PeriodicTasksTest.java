@@ -49,6 +49,11 @@ final class PeriodicTasksTest {
           Map.entry("Request", "times one large gRPC request, and ends with it"),
           Map.entry("AdmissionQueue", "logs a request's failure, and goes on with the others"),
           Map.entry("BalancerServer", "checks a few times when to start what a request starts too"),
+          Map.entry("CachedStore", "reads ask the cluster while its watch proves nothing"),
+          Map.entry("Call", "waits for the balancers' answers until one deadline"),
+          Map.entry(
+              "KeyLease", "a renewal that stops makes its holder lose the lock, and tells it"),
+          Map.entry("RangeLock", "a renewal that stops ends the lease, which fails the attempt"),
           Map.entry("ClusterDriver", "HealthMonitor's task repeats its rounds"),
           Map.entry("ConnectionLoop", "logs a connection's failure, and goes on with the others"),
           Map.entry("Delivery", "ends at a deadline, and LockResolver finishes what it leaves"),

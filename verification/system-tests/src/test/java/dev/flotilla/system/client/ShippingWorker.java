@@ -1,10 +1,10 @@
 package dev.flotilla.system.client;
 
+import dev.flotilla.client.ClaimedJob;
 import dev.flotilla.client.Codec;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.client.FlotillaException;
-import dev.flotilla.client.Job;
 import dev.flotilla.client.JobQueue;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Outcome;
@@ -39,7 +39,7 @@ final class ShippingWorker {
     });
   }
 
-  private static void ship(Job<String> job) throws InterruptedException {
+  private static void ship(ClaimedJob<String> job) throws InterruptedException {
     if (job.value().equals(CRASH)) {
       Runtime.getRuntime().halt(1);
     }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Lists a database's keys with SCAN. Kvrocks is listed into a temporary file first, because it
  * would forget a cursor that waits while a page's keys are copied.
  */
-public final class KeyScan implements AutoCloseable {
+public final class KeyCursor implements AutoCloseable {
   /** Sends a SCAN, and returns its reply. */
   public interface Scanner {
     Reply scan(ByteString cursor, int count) throws InterruptedException;
@@ -27,7 +27,7 @@ public final class KeyScan implements AutoCloseable {
   private @Nullable ByteString cursor = START;
   private long position;
 
-  public KeyScan(RedisLink server, int count, Scanner scanner) {
+  public KeyCursor(RedisLink server, int count, Scanner scanner) {
     this.scanner = scanner;
     this.count = count;
     this.kvrocks = server.isKvrocks() ? new KvrocksScan(server.isInCluster()) : null;

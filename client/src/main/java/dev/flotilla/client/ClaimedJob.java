@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** One attempt at a job, as a {@link JobHandler} gets it. */
-public final class Job<T> {
+public final class ClaimedJob<T> {
   private final FlotillaClient client;
   private final Attempt attempt;
   private final T value;
@@ -13,7 +13,7 @@ public final class Job<T> {
   /** The failure of a call of {@link #complete} after which none has succeeded. */
   private volatile @Nullable Throwable failure;
 
-  Job(FlotillaClient client, Attempt attempt, T value) {
+  ClaimedJob(FlotillaClient client, Attempt attempt, T value) {
     this.client = client;
     this.attempt = attempt;
     this.value = value;

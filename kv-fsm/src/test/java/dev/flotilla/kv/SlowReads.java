@@ -5,8 +5,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Read pools to which every read seems to take a millisecond. */
-public final class SlowDisk {
-  private SlowDisk() {}
+public final class SlowReads {
+  private SlowReads() {}
 
   /** Returns a pool that reads on the calling thread. */
   public static ReadPool readPool() {
