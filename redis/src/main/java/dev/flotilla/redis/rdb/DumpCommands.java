@@ -82,8 +82,7 @@ public final class DumpCommands {
       // A large job must have enough memory left for the payload.
       context.limits().checkWriteSize(StoredCollection.storedBytes(item));
     }
-    try (RdbValueWriter value =
-        new RdbValueWriter(whole.type(), RdbDialect.REDIS, limits(context), null)) {
+    try (RdbValueWriter value = RdbValueWriter.forDump(whole.type(), limits(context))) {
       whole.elements().forEach(value::add);
       String problem = value.rejectionReason();
       if (problem != null) {

@@ -23,12 +23,14 @@ final class RdbStreamWriter implements AutoCloseable {
   private static final class ConsumerState {
     final RdbOutput ids = new RdbOutput();
     long seenAtMillis;
+    long activeAtMillis;
     long count;
   }
 
   private final RdbSpool nodes;
   private final RdbSpool groups;
   private final RdbDialect dialect;
+  private final boolean keepsActiveTimes;
   private final RdbLimits limits;
   private final List<Element.Entry> node = new ArrayList<>();
   private long nodeBytes;
@@ -36,6 +38,7 @@ final class RdbStreamWriter implements AutoCloseable {
   private long length;
   private TreeStream.Id first = TreeStream.Id.MIN;
   private long groupCount;
+  private boolean hasConsumers;
   private boolean isTooLarge;
   private boolean dependsOnDialect;
 
@@ -49,10 +52,12 @@ final class RdbStreamWriter implements AutoCloseable {
   RdbStreamWriter(
       RdbSpool nodes,
       RdbDialect dialect,
+      boolean keepsActiveTimes,
       RdbLimits limits,
       @Nullable Supplier<SeekableByteChannel> tempFiles) {
     this.nodes = nodes;
     this.dialect = dialect;
+    this.keepsActiveTimes = keepsActiveTimes;
     this.groups = new RdbSpool(tempFiles);
     this.limits = limits;
     this.tempFiles = tempFiles;
@@ -116,7 +121,9 @@ final class RdbStreamWriter implements AutoCloseable {
         writeId(groups.out.string(group.group()), group.lastId()).number(group.entriesRead());
         pending = new RdbSpool(tempFiles);
       }
-      case Element.Consumer consumer -> owner(consumer.name(), consumer.seenAtMillis());
+      case Element.Consumer consumer ->
+          owner(consumer.name(), consumer.seenAtMillis()).activeAtMillis =
+              consumer.activeAtMillis();
       case Element.Pending entry -> {
         writeRawId(Objects.requireNonNull(pending).out, entry.id())
             .littleEndian(entry.deliveredAtMillis(), Long.BYTES)
@@ -135,6 +142,8 @@ final class RdbStreamWriter implements AutoCloseable {
     if (owner == null) {
       owner = new ConsumerState();
       owner.seenAtMillis = seenAtMillis;
+      owner.activeAtMillis = seenAtMillis;
+      hasConsumers = true;
       owners.put(name, owner);
       bufferedBytes += name.size() + RdbLimits.CONSUMER_BYTES;
     }
@@ -149,15 +158,24 @@ final class RdbStreamWriter implements AutoCloseable {
     pending.copyTo(out.number(pendingCount));
     pending.close();
     out.number(owners.size());
-    owners.forEach((name, owner) ->
-        out.string(name)
-            .littleEndian(owner.seenAtMillis, Long.BYTES)
-            .number(owner.count)
-            .bytes(owner.ids.buffered()));
+    owners.forEach((name, owner) -> {
+      out.string(name).littleEndian(owner.seenAtMillis, Long.BYTES);
+      if (keepsActiveTimes) {
+        out.littleEndian(owner.activeAtMillis, Long.BYTES);
+      }
+      out.number(owner.count).bytes(owner.ids.buffered());
+    });
     pending = null;
     owners.clear();
     pendingCount = 0;
     bufferedBytes = 0;
+  }
+
+  /** Returns the oldest type that can hold the stream. The two differ only in their consumers. */
+  int typeCode() {
+    return keepsActiveTimes && hasConsumers
+        ? RdbCodes.STREAM_LISTPACKS_3
+        : RdbCodes.STREAM_LISTPACKS_2;
   }
 
   /** Returns whether an element's backlen is encoded differently by different Redis releases. */

@@ -31,12 +31,28 @@ public final class RdbValueWriter implements AutoCloseable {
       RdbDialect dialect,
       RdbLimits limits,
       @Nullable Supplier<SeekableByteChannel> tempFiles) {
+    this(type, dialect, dialect != RdbDialect.REDIS_7, limits, tempFiles);
+  }
+
+  private RdbValueWriter(
+      KeyType type,
+      RdbDialect dialect,
+      boolean keepsActiveTimes,
+      RdbLimits limits,
+      @Nullable Supplier<SeekableByteChannel> tempFiles) {
     this.type = type;
     this.dialect = dialect;
     this.tempFiles = tempFiles;
     this.elements = new RdbSpool(tempFiles);
     this.stream =
-        type.hasHeader() ? new RdbStreamWriter(elements, dialect, limits, tempFiles) : null;
+        type.hasHeader()
+            ? new RdbStreamWriter(elements, dialect, keepsActiveTimes, limits, tempFiles)
+            : null;
+  }
+
+  /** Returns a writer for DUMP, which omits consumers' active times so that Redis 7.0 reads it. */
+  static RdbValueWriter forDump(KeyType type, RdbLimits limits) {
+    return new RdbValueWriter(type, RdbDialect.REDIS, /* keepsActiveTimes= */ false, limits, null);
   }
 
   /**
@@ -95,7 +111,7 @@ public final class RdbValueWriter implements AutoCloseable {
       case SET -> RdbCodes.SET;
       case HASH -> RdbCodes.HASH;
       case ZSET -> RdbCodes.ZSET_2;
-      case STREAM -> RdbCodes.STREAM_LISTPACKS_2;
+      case STREAM -> Objects.requireNonNull(stream).typeCode();
       case UNKNOWN -> throw new IllegalStateException("nothing reads such a key");
     };
   }

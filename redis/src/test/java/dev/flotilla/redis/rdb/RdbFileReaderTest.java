@@ -210,6 +210,33 @@ class RdbFileReaderTest {
         .hasMessageContaining("append-only file");
   }
 
+  @ParameterizedTest
+  @CsvSource({"REDIS, 3, 3", "REDIS, -1, -1", "VALKEY, 3, 3", "REDIS_7, 3, 5"})
+  void aConsumerKeepsItsActiveTimeExceptForRedis7(RdbDialect dialect, long active, long expected) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    RdbFileWriter file = new RdbFileWriter(out, dialect);
+    try (RdbValueWriter value =
+        new RdbValueWriter(KeyType.STREAM, dialect, RecordedFiles.LIMITS, null)) {
+      value.add(new Element.Group(bytes("g"), TreeStream.Id.MIN, 0));
+      value.add(new Element.Consumer(bytes("g"), bytes("c"), 5, active));
+      file.writeKey(
+          0, bytes("k"), 0, value, new StreamHeader(TreeStream.Id.MIN, 0, TreeStream.Id.MIN));
+    }
+    file.finish();
+
+    assertThat(RecordedFiles.read(out.toByteArray()).get("0/k").elements().getLast())
+        .isEqualTo(new Element.Consumer(bytes("g"), bytes("c"), 5, expected));
+  }
+
+  @Test
+  void theDumpOfAStreamWithConsumersHasTheTypeOfRedis7() {
+    RedisFixture redis = new RedisFixture();
+    redis.run("XGROUP CREATE s g 0 MKSTREAM");
+    redis.run("XGROUP CREATECONSUMER s g c");
+
+    assertThat((int) ((Reply.Bulk) redis.call("DUMP", "s")).value().byteAt(0)).isEqualTo(19);
+  }
+
   /** A value of more than 4 MiB spills to a temporary file, and so do a group's pending entries. */
   @Test
   void whatIsWrittenIsRead(@TempDir Path temp) {

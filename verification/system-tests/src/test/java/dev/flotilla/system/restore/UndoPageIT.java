@@ -55,6 +55,8 @@ final class UndoPageIT extends PageShell {
     run(ours + "set last written-after-the-cut; " + ours + "flushdb; " + ours + "rpush queue new");
     awaitCutAfter(Instant.now());
 
+    // The installed redis-check-rdb may be that of Redis 7.0.
+    replacements.put("--file before.rdb", "--file before.rdb --format rdb7");
     String time = "";
     for (String line : Files.readAllLines(root.resolve("docs/operate/undo.md"))) {
       if (line.startsWith("flotilla logs")) {
