@@ -193,6 +193,67 @@ final class RedisDialectTest {
     assertThat(here.call("GET balance")).isEqualTo("$3 100");
   }
 
+  private static void loadLibrary(RespSocket server, String name, String function)
+      throws IOException {
+    String code =
+        "#!lua name=%s\nredis.register_function('%s', function() return 1 end)"
+            .formatted(name, function);
+    assertThat(server.write(RespSocket.command("FUNCTION", "LOAD", code)).read()).endsWith(name);
+  }
+
+  @Test
+  void librariesThatTheCopyCreatedAreDeletedWithTheirOriginals() throws Exception {
+    write(source, "CONFIG SET notify-keyspace-events EA");
+    for (String name : List.of("kept", "gone", "earlier", "oldname")) {
+      loadLibrary(source, name, name);
+    }
+    loadLibrary(here, "earlier", "earlier");
+    RedisImport command = CommandLine.populateCommand(new RedisImport(), "--redis", redis.url());
+    FlotillaRedisPort into =
+        new FlotillaRedisPort("redis://127.0.0.1:" + rig.port, () -> null, null);
+    StopSignals signals = new StopSignals();
+    CommandRun run = new CommandRun();
+    FutureTask<Integer> copy =
+        new FutureTask<>(
+            () -> command.run(new CopyOptions(), into, run.terminal, false, () -> signals));
+    Thread.ofPlatform().daemon().start(copy);
+    try {
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> run.out().contains("Changes follow"));
+      write(source, "FUNCTION DELETE gone", "FUNCTION DELETE earlier", "FUNCTION DELETE oldname");
+      loadLibrary(source, "newname", "oldname");
+    } finally {
+      signals.stop("Ctrl-C");
+    }
+
+    int exitCode = copy.get();
+    String libraries = here.call("FUNCTION LIST");
+    write(here, "FUNCTION FLUSH");
+    assertThat(libraries).doesNotContain("gone").contains("kept", "earlier", "newname");
+    assertThat(exitCode).as(run::err).isEqualTo(DONE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void streamIsReportedOnlyIfItRemembersIdempotentIds(int ids) throws IOException {
+    write(source, "XADD jobs 1-0 n 1");
+    proxy.on(
+        "XINFO",
+        (command, real) -> {
+          if (!command.get(1).equals("STREAM")) {
+            return real;
+          }
+          List<Reply> fields = new ArrayList<>(((Reply.Array) real).items());
+          fields.addAll(List.of(Reply.bulk("iids-tracked"), Reply.integer(ids)));
+          return Reply.array(fields);
+        });
+
+    assertThat(copy(ids == 0 ? DONE : FAILED).err().contains("changed on the way: jobs in"))
+        .isEqualTo(ids > 0);
+    assertThat(here.call("XLEN jobs")).isEqualTo(":1");
+  }
+
   @Test
   void groupsArriveAlthoughTheStreamDoesNotCountThem() throws IOException {
     writeStreamWithPendingEntries();

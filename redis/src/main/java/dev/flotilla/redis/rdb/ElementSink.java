@@ -18,6 +18,7 @@ final class ElementSink {
   private @Nullable String rejectionReason;
   private boolean isTooLarge;
   private boolean hasExpiredFields;
+  private @Nullable String changeReason;
 
   ElementSink(RdbLimits limits, Consumer<Element> receiver) {
     this.limits = limits;
@@ -50,6 +51,11 @@ final class ElementSink {
     hasExpiredFields = true;
   }
 
+  /** Records that the elements lack some of the value's state. */
+  void markChanged(String reason) {
+    changeReason = changeReason == null ? reason : changeReason;
+  }
+
   void reject(String reason) {
     rejectionReason = rejectionReason == null ? reason : rejectionReason;
   }
@@ -65,6 +71,6 @@ final class ElementSink {
 
   /** Returns a summary of the value. */
   RdbValue finish(@Nullable CollectionHeader header) {
-    return new RdbValue(count, header, rejectionReason, isTooLarge, hasExpiredFields);
+    return new RdbValue(count, header, rejectionReason, isTooLarge, hasExpiredFields, changeReason);
   }
 }

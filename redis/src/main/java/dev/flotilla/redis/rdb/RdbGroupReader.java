@@ -62,7 +62,11 @@ final class RdbGroupReader {
     }
     if (rdbType >= RdbCodes.STREAM_LISTPACKS_5) {
       // Entries released by XNACK have no consumer. Redis also reports them with an empty name.
+      int ownerCount = owners.size();
       readOwned(ByteString.EMPTY);
+      if (owners.size() > ownerCount) {
+        out.markChanged("the entries that XNACK has released get a consumer with an empty name");
+      }
     }
     for (int i = 0; i < pendingCount && !out.isRejected(); i++) {
       if (get(i, OWNER) == 0) {

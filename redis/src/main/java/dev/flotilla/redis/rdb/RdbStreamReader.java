@@ -154,6 +154,7 @@ final class RdbStreamReader {
       for (long entries = in.length(); entries > 0; entries--) {
         in.string(0);
         id(in);
+        out.markChanged(RdbValue.LOST_PRODUCERS);
       }
     }
     in.number();

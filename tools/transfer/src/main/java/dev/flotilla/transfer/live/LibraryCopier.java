@@ -11,6 +11,8 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies Redis function libraries from one running server (the source) to another (the target).
@@ -19,6 +21,9 @@ import java.util.TreeMap;
 final class LibraryCopier {
   private final boolean replacesExisting;
   private final Set<String> copied = new HashSet<>();
+
+  /** The copied libraries whose names the target did not have before. */
+  private final Set<String> created = new HashSet<>();
 
   /**
    * Creates a copier. With {@code replacesExisting}, it may replace a library that the target had
@@ -42,8 +47,8 @@ final class LibraryCopier {
     }
 
     Map<String, ByteString> wanted = sources(listed);
-    Map<String, ByteString> present =
-        wanted.isEmpty() ? Map.of() : sources(target.tryCall("FUNCTION", "LIST", "WITHCODE"));
+    Reply atTarget = wanted.isEmpty() ? Reply.NULL : target.tryCall("FUNCTION", "LIST", "WITHCODE");
+    Map<String, ByteString> present = sources(atTarget);
     List<String> missing = new ArrayList<>();
     for (Map.Entry<String, ByteString> library : wanted.entrySet()) {
       String name = library.getKey();
@@ -64,12 +69,55 @@ final class LibraryCopier {
         problem = RedisReplies.text(refusal);
       } else {
         copied.add(name);
+        if (!replaces || (atTarget instanceof Reply.Array && !present.containsKey(name))) {
+          created.add(name);
+        }
       }
       if (problem != null) {
         missing.add("the library %s: %s".formatted(name, problem));
       }
     }
     return missing;
+  }
+
+  /**
+   * Deletes the libraries that this copier created and that none of the {@code shards} still has.
+   * Returns a description, with a reason, of each such library that remains.
+   */
+  List<String> deleteRemoved(List<ShardCopy> shards, RedisLink target, boolean prunes) {
+    Set<String> removed = new TreeSet<>(created);
+    String doubt = null;
+    for (ShardCopy shard : shards) {
+      if (removed.isEmpty()) {
+        break;
+      }
+      Reply listed = shard.source.server.inDatabase(0).tryCall("FUNCTION", "LIST", "WITHCODE");
+      removed.removeAll(sources(listed).keySet());
+      if (!(listed instanceof Reply.Array)) {
+        doubt = "the source no longer lists its libraries";
+      } else if (!prunes && !shard.hasSameDataset(shard.source.state())) {
+        doubt = "the source may have lost it in a restart or failover";
+      }
+    }
+    List<String> remaining = new ArrayList<>();
+    for (String name : removed) {
+      String problem = doubt == null ? delete(name, target) : doubt;
+      if (problem != null) {
+        remaining.add("the deletion of the library %s: %s".formatted(name, problem));
+      }
+    }
+    return remaining;
+  }
+
+  /** Deletes a library, and returns why the target may still have it, or null if it is gone. */
+  private static @Nullable String delete(String name, RedisLink target) {
+    if (!(target.tryCall("FUNCTION", "DELETE", name) instanceof Reply.Failure refusal)) {
+      return null;
+    }
+    Reply listed = target.tryCall("FUNCTION", "LIST", "WITHCODE");
+    return listed instanceof Reply.Array && !sources(listed).containsKey(name)
+        ? null
+        : RedisReplies.text(refusal);
   }
 
   /** Describes the functions of a source that has rejected FUNCTION LIST, unless it has none. */

@@ -1,7 +1,9 @@
 package dev.flotilla.transfer.live;
 
+import dev.flotilla.redis.rdb.RdbValue;
 import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.SourceKey;
 import dev.flotilla.transfer.TransferException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -274,6 +276,15 @@ public final class RedisMigration implements AutoCloseable {
    */
   private Set<String> missingFeatures(boolean loads) throws InterruptedException {
     Set<String> missing = new LinkedHashSet<>();
+    // Deletions come first, because a new library may have taken over a function's name.
+    List<ShardCopy> copies = shards.stream().map(shard -> shard.copy).toList();
+    ShardCopy first = firstShard();
+    for (LibraryCopier copier : libraries) {
+      missing.addAll(
+          first.withRetries(() ->
+              copier.deleteRemoved(
+                  copies, first.target.server().inDatabase(0), settings.prunes())));
+    }
     for (int i = 0; i < shards.size(); i++) {
       ShardCopy copy = shards.get(i).copy;
       LibraryCopier copier = libraries.get(i);
@@ -315,6 +326,15 @@ public final class RedisMigration implements AutoCloseable {
       report.addObstacle(
           CopyOutcome.UNKNOWN,
           "Keys may have been deleted at the source without a notification, and their copies remain.");
+    }
+    for (ChangeReplicator shard : shards) {
+      for (DatabaseKey key : shard.copy.streamsWithProducers) {
+        report.addObstacle(
+            CopyOutcome.CHANGED,
+            "changed on the way: %s: %s"
+                .formatted(
+                    SourceKey.describe(key.database(), key.name()), RdbValue.LOST_PRODUCERS));
+      }
     }
     // Functions and indexes belong to a whole server. If some keys are not migrated, they may
     // belong to the application that uses those keys, so leaving them behind is only a warning.

@@ -20,9 +20,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -78,6 +80,9 @@ public final class ShardCopy implements AutoCloseable {
    * leave a mix of that and the source's, so keys are only replaced whole.
    */
   boolean mayHaveOwnValues;
+
+  /** Some of the streams that remembered IDs of XADD IDMP when they were last read. */
+  final Set<DatabaseKey> streamsWithProducers = new LinkedHashSet<>();
 
   private final MigrationHost host;
 
@@ -392,6 +397,11 @@ public final class ShardCopy implements AutoCloseable {
       readListener.accept(database, key);
       if (key.type() != null) {
         copiedKeyNames.add(database, key.name());
+      }
+      if (!key.hasProducers()) {
+        streamsWithProducers.remove(new DatabaseKey(database, key.name()));
+      } else if (streamsWithProducers.size() < Findings.MAX_TRACKED_KEYS) {
+        streamsWithProducers.add(new DatabaseKey(database, key.name()));
       }
     }
     // Adapt the batch size to the values. If a batch's replies exceed their memory limit, some

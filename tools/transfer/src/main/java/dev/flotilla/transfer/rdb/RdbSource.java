@@ -179,6 +179,10 @@ public final class RdbSource implements KeySource {
       report.count(CopyOutcome.EXPIRED); // all fields of a hash have expired
       throw new AbandonedValueException();
     }
+    String change = value.changeReason();
+    if (change != null) {
+      report.add(CopyOutcome.CHANGED, describe(key), change);
+    }
     return value.header();
   }
 

@@ -304,6 +304,11 @@ public final class RespKey {
     return stream.hasGroups();
   }
 
+  /** Returns whether the key is a stream that remembers IDs of XADD IDMP. */
+  public boolean hasProducers() {
+    return stream.hasProducers();
+  }
+
   void discardFirstPage() {
     firstPage = null;
   }

@@ -16,15 +16,21 @@ import org.jspecify.annotations.Nullable;
  *     which has no counters
  * @param firstId the first entry's id, or null if the stream is empty
  * @param hasGroups false only if the server has counted no consumer groups. Kvrocks has no count
+ * @param hasProducers whether the stream remembers IDs of XADD IDMP
  */
 record StreamSummary(
-    StreamHeader header, long length, TreeStream.@Nullable Id firstId, boolean hasGroups) {
+    StreamHeader header,
+    long length,
+    TreeStream.@Nullable Id firstId,
+    boolean hasGroups,
+    boolean hasProducers) {
   static final StreamSummary NONE =
       new StreamSummary(
           new StreamHeader(TreeStream.Id.MIN, -1, TreeStream.Id.MIN),
           0,
           null,
-          /* hasGroups= */ false);
+          /* hasGroups= */ false,
+          /* hasProducers= */ false);
 
   /** Parses a reply, or returns null if it lacks the last id or the length. */
   static @Nullable StreamSummary of(Reply reply) {
@@ -43,7 +49,8 @@ record StreamSummary(
         fields.get("first-entry") instanceof Reply.Array first && !first.items().isEmpty()
             ? RedisReplies.streamId(item(first, 0))
             : null,
-        !Reply.ZERO.equals(fields.get("groups")));
+        !Reply.ZERO.equals(fields.get("groups")),
+        fields.get("iids-tracked") instanceof Reply.Int ids && ids.value() > 0);
   }
 
   boolean matches(StreamSummary other) {
