@@ -32,9 +32,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -170,6 +173,30 @@ class EtcdImportTest {
 
     assertThat(follower.finish(POLL).isEqual()).isTrue();
     assertThat(copied("live/")).containsExactly("live/c=2");
+  }
+
+  @Test
+  void readersSeeTheSourcesTransactionsWhole() throws Exception {
+    EtcdFollower follower = copyAndFollow("whole/");
+    for (int i = 0; i < 20; i++) {
+      putHundred("whole/" + i + "/");
+    }
+    AtomicBoolean isCopying = new AtomicBoolean(true);
+    CompletableFuture<Set<Integer>> counts =
+        CompletableFuture.supplyAsync(() -> {
+          Set<Integer> seen = new HashSet<>();
+          do {
+            seen.add(to.list("whole/").size());
+          } while (isCopying.get());
+          return seen;
+        });
+    try {
+      assertThat(follower.finish(POLL).isEqual()).isTrue();
+    } finally {
+      isCopying.set(false);
+    }
+
+    assertThat(counts.join()).allMatch(count -> count % 100 == 0);
   }
 
   @Test

@@ -27,8 +27,8 @@ import java.util.stream.Gatherers;
  * the copy ends, the target's leases outlast the source's, whose expiry arrives as deletes.
  */
 final class TargetWriter {
-  /** The batch size, below the default limit of 128 operations. */
-  private static final int MAX_CHANGES = 120;
+  /** The batch size, which is the default limit on a transaction's operations in both stores. */
+  private static final int MAX_CHANGES = 128;
 
   private static final int MAX_BYTES = 1 << 20;
 
@@ -124,23 +124,51 @@ final class TargetWriter {
 
   /** Adds a change, or returns false for a put whose lease has ended. */
   boolean add(Event change) throws CopyException, InterruptedException {
-    renewLeases();
+    int revisionStart = startOfRevision(change);
+    if (revisionStart == batch.size()) {
+      renewLeases(); // It flushes, which it must not do within a revision.
+    }
     if (!isLive(change.getKv().getLease())) {
       return false;
     }
-    if (batch.size() == MAX_CHANGES || batchBytes + change.getSerializedSize() > MAX_BYTES) {
-      flush();
+    if (isFullFor(change) && revisionStart > 0) {
+      flush(Math.min(revisionStart, batch.size()));
+    }
+    if (isFullFor(change)) {
+      flush(); // The revision alone exceeds a batch.
     }
     batch.add(change);
     batchBytes += change.getSerializedSize();
     return true;
   }
 
+  private boolean isFullFor(Event change) {
+    return batch.size() == MAX_CHANGES || batchBytes + change.getSerializedSize() > MAX_BYTES;
+  }
+
+  /**
+   * Returns where the batch's changes of the next change's revision start. A batch ends there, so
+   * that the target's readers see the source's transactions whole.
+   */
+  private int startOfRevision(Event next) {
+    int start = batch.size();
+    while (start > 0
+        && batch.get(start - 1).getKv().getModRevision() == next.getKv().getModRevision()) {
+      start--;
+    }
+    return start;
+  }
+
   void flush() throws CopyException, InterruptedException {
-    if (!batch.isEmpty()) {
-      commit(batch);
-      batch.clear();
-      batchBytes = 0;
+    flush(batch.size());
+  }
+
+  private void flush(int count) throws CopyException, InterruptedException {
+    if (count > 0) {
+      List<Event> sent = batch.subList(0, count);
+      commit(sent);
+      sent.clear();
+      batchBytes = batch.stream().mapToInt(Event::getSerializedSize).sum();
     }
   }
 
