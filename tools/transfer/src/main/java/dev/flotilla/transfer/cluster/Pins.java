@@ -42,7 +42,7 @@ final class Pins implements AutoCloseable {
   private static final int MAX_MISSES = 100;
 
   private final StoreConnection cluster;
-  private final Duration patience;
+  private final Duration timeout;
   private final Pin pin;
   private final Map<Integer, BitSet> slotsByGroup = new TreeMap<>();
 
@@ -54,9 +54,9 @@ final class Pins implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("pins").factory());
 
-  private Pins(StoreConnection cluster, Duration patience, Pin pin, List<CommandResult> groups) {
+  private Pins(StoreConnection cluster, Duration timeout, Pin pin, List<CommandResult> groups) {
     this.cluster = cluster;
-    this.patience = patience;
+    this.timeout = timeout;
     this.pin = pin.toBuilder().setId(groups.getFirst().getRevision()).build();
     groups.forEach(group ->
         slotsByGroup.put((int) group.getNumber(), BitSet.valueOf(group.getValue().toByteArray())));
@@ -73,18 +73,18 @@ final class Pins implements AutoCloseable {
   /**
    * Takes the pins, or returns null if the cluster's level has none.
    *
-   * @param patience how long to wait for a group that does not answer
+   * @param timeout how long to wait for a group that does not answer
    */
-  static @Nullable Pins take(StoreConnection cluster, ByteString prefix, Duration patience) {
+  static @Nullable Pins take(StoreConnection cluster, ByteString prefix, Duration timeout) {
     Pin pin = Pin.newBuilder().setKind(Pin.Kind.KIND_TAKE).setPrefix(prefix).build();
     for (long startNanos = System.nanoTime(); ; ) {
       KvAnswer answer = cluster.call(new KvRequest.Pinning(0, pin));
       if (answer instanceof KvAnswer.Committed taken) {
-        return new Pins(cluster, patience, pin, taken.results());
+        return new Pins(cluster, timeout, pin, taken.results());
       } else if (cluster.level() != Levels.UNKNOWN && cluster.level() < Levels.V0_8) {
         return null;
       }
-      Duration limit = isBusy(answer) ? patience.multipliedBy(BUSY_FACTOR) : patience;
+      Duration limit = isBusy(answer) ? timeout.multipliedBy(BUSY_FACTOR) : timeout;
       if (!isTemporary(answer) || !pause(TAKE_PAUSE, startNanos, limit)) {
         throw ExportScan.failure(answer);
       }
@@ -106,9 +106,9 @@ final class Pins implements AutoCloseable {
   }
 
   /** Waits before a retry, or returns false if there is to be none. */
-  private static boolean pause(Duration pause, long startNanos, Duration patience) {
+  private static boolean pause(Duration pause, long startNanos, Duration timeout) {
     LockSupport.parkNanos(pause.toNanos());
-    return System.nanoTime() - startNanos < patience.toNanos()
+    return System.nanoTime() - startNanos < timeout.toNanos()
         && !Thread.currentThread().isInterrupted();
   }
 
@@ -126,7 +126,7 @@ final class Pins implements AutoCloseable {
       KvAnswer answer = first.join();
       for (int misses = 0;
           (answer instanceof KvAnswer.Absent ? ++misses < MAX_MISSES : isTemporary(answer))
-              && pause(READ_PAUSE, startNanos, patience); ) {
+              && pause(READ_PAUSE, startNanos, timeout); ) {
         answer =
             cluster.call(
                 new KvRequest.PinnedRead(group, members.merge(group, 1, Integer::sum), read));

@@ -62,14 +62,14 @@ public final class StoreSource implements KeySource, AutoCloseable {
   /**
    * Fixes the instant of the export.
    *
-   * @param patience how long to wait for a group that does not answer
+   * @param timeout how long to wait for a group that does not answer
    * @param expectedKeys an estimate for the progress, or 0 if there is none
    */
   public StoreSource(
       StoreConnection cluster,
       ByteString prefix,
       Mode mode,
-      Duration patience,
+      Duration timeout,
       LongSupplier expectedKeys,
       CopyReport report) {
     this.cluster = cluster;
@@ -77,7 +77,7 @@ public final class StoreSource implements KeySource, AutoCloseable {
     this.mode = mode;
     this.expectedKeys = expectedKeys;
     this.report = report;
-    this.pins = Pins.take(cluster, prefix, patience);
+    this.pins = Pins.take(cluster, prefix, timeout);
     this.reads = pins == null ? cluster::call : pins::readKey;
     if (pins == null) {
       report.add(

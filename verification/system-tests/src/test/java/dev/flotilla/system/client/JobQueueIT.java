@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Worker processes are killed, paused, hung and crashed, while a leader dies and slots move. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class JobQueueIT {
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   @TempDir private Path temp;
   private final List<Process> workers = new ArrayList<>();
@@ -44,7 +44,7 @@ final class JobQueueIT {
       cluster.endBootstrap();
       try (FlotillaClient connected =
           FlotillaClient.builder(cluster.addresses().toArray(String[]::new))
-              .timeout(PATIENCE)
+              .timeout(TIMEOUT)
               .connect()) {
         client = connected;
         runFaults();
@@ -120,7 +120,7 @@ final class JobQueueIT {
   /** Also replaces the workers that have ended, as a supervisor would. */
   private void await(Callable<Boolean> condition) {
     Awaitility.await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(500))
         .pollInSameThread()
         .until(() -> {
