@@ -18,18 +18,18 @@ import org.jspecify.annotations.Nullable;
  * reply, but the watch can report the write before the commit's response arrives. An invalidation
  * that such a write may have caused is therefore held back. Confined to the connection's loop.
  */
-@SuppressWarnings("ReferenceEquality") // each command and write is a distinct object
+@SuppressWarnings("ReferenceEquality") // each write is a distinct object
 final class RunningWrites {
   /** Limits the delay if the write is blocked or stalled, and another client changed the key. */
   private static final long MAX_HOLD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final class Write {
-    final PendingCommand command;
+    final long commandNumber;
     final List<ByteString> keys = new ArrayList<>(1);
     final Deque<Runnable> held = new ArrayDeque<>(0);
 
-    Write(PendingCommand command) {
-      this.command = command;
+    Write(long commandNumber) {
+      this.commandNumber = commandNumber;
     }
   }
 
@@ -45,12 +45,12 @@ final class RunningWrites {
   }
 
   /** Records a call that a started command makes, of which an EXEC has several. */
-  void add(PendingCommand command, CommandSpec spec, List<ByteString> arguments) {
+  void add(long commandNumber, CommandSpec spec, List<ByteString> arguments) {
     if (!spec.mayWrite()) {
       return;
     }
-    if (writes.isEmpty() || writes.getLast().command != command) {
-      writes.add(new Write(command));
+    if (writes.isEmpty() || writes.getLast().commandNumber != commandNumber) {
+      writes.add(new Write(commandNumber));
     }
     Write write = writes.getLast();
     for (ByteString key : spec.keys(arguments)) {
@@ -68,7 +68,7 @@ final class RunningWrites {
     if (names instanceof Reply.Array keys) {
       for (Reply name : keys.items()) {
         Write write = name instanceof Reply.Bulk key ? latestByKey.get(key.value()) : null;
-        if (write != null && (cause == null || write.command.number > cause.command.number)) {
+        if (write != null && (cause == null || write.commandNumber > cause.commandNumber)) {
           cause = write;
         }
       }
@@ -78,15 +78,15 @@ final class RunningWrites {
       return;
     }
     if (cause.held.isEmpty()) {
-      // The timer retains only the queue, because the command may be large.
+      // The timer retains only the queue, because the keys may be many.
       Deque<Runnable> held = cause.held;
       context.environment().after(MAX_HOLD_NANOS, context.link().loop(), () -> release(held));
     }
     cause.held.add(send);
   }
 
-  void onReplySent(PendingCommand command) {
-    if (writes.isEmpty() || writes.getFirst().command != command) {
+  void onReplySent(long commandNumber) {
+    if (writes.isEmpty() || writes.getFirst().commandNumber != commandNumber) {
       return;
     }
     Write write = writes.removeFirst();

@@ -152,9 +152,9 @@ public final class SessionTracking implements InvalidationInbox {
       command.trackedReads = new Reads(clock, new LinkedHashMap<>(), cachingOverride, isExec);
       cachingOverride &= keepsOverride;
       if (command.reply == null) { // not merely queued in a MULTI
-        runningWrites.add(command, spec, command.arguments);
+        runningWrites.add(command.number, spec, command.arguments);
         command.transaction.forEach(
-            call -> runningWrites.add(command, call.spec(), call.arguments()));
+            call -> runningWrites.add(command.number, call.spec(), call.arguments()));
       }
     }
   }
@@ -209,7 +209,7 @@ public final class SessionTracking implements InvalidationInbox {
   }
 
   void onReplySent(PendingCommand command) {
-    runningWrites.onReplySent(command);
+    runningWrites.onReplySent(command.number);
   }
 
   @Override
