@@ -5,6 +5,7 @@ import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.range.RangeOrder;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandSpec;
@@ -15,6 +16,7 @@ import dev.flotilla.redis.waiting.Watches;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -168,7 +170,10 @@ public final class Broker {
     return switch (Arguments.keyword(arguments.get(1))) {
       case "SHARDCHANNELS" -> head -> !head.equals(MessageLog.HEAD);
       case "SHARDNUMSUB" ->
-          arguments.stream().skip(2).map(MessageLog::shardedHead).collect(Collectors.toSet())
+          arguments.stream()
+                  .skip(2)
+                  .map(MessageLog::shardedHead)
+                  .collect(Collectors.toCollection(() -> new TreeSet<>(RangeOrder.BYTES)))
               ::contains;
       default -> MessageLog.HEAD::equals;
     };

@@ -8,6 +8,8 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.transfer.AbandonedValueException;
+import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.SourceKey;
 import dev.flotilla.transfer.file.InputFile;
@@ -65,6 +67,7 @@ final class ElementPiecesTest {
     assertThat(lines.stream().mapToInt(String::length).max().orElseThrow()).isLessThan(1_500_000);
     assertThat(read(String.join("\n", lines)).equals(elements)).isTrue();
     assertThatThrownBy(() -> read(String.join("\n", lines.subList(0, 3))))
-        .hasMessageContaining("ends within a value");
+        .isInstanceOf(AbandonedValueException.class);
+    assertThat(report.total(CopyOutcome.LEFT_OUT)).isOne();
   }
 }
