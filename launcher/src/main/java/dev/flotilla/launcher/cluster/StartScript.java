@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /** Starts processes through the {@code flotilla} shell script, which sets their JVM options. */
 public final class StartScript {
@@ -54,25 +53,6 @@ public final class StartScript {
         .redirectInput(new File("/dev/null"))
         .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()))
         .start();
-  }
-
-  /** Makes a missing AOT cache in the background, for as long as this process runs. */
-  public static void buildAotCache() {
-    String script = path();
-    String cacheName = System.getProperty("flotilla.rehearse");
-    if (script == null || cacheName == null) {
-      return;
-    }
-    String ownPid = Long.toString(ProcessHandle.current().pid());
-    try {
-      processBuilder(List.of(script, "rehearse", cacheName, ownPid))
-          .redirectInput(new File("/dev/null"))
-          .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-          .start();
-    } catch (IOException e) {
-      LoggerFactory.getLogger(StartScript.class)
-          .warn("event=no-start-cache cause=\"{}\"", e.toString());
-    }
   }
 
   static List<String> detachedCommand(List<String> command, Predicate<String> isInstalled) {

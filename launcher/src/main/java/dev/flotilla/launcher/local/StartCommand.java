@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.local;
 
 import dev.flotilla.launcher.certs.RootToken;
+import dev.flotilla.launcher.cluster.BackgroundRehearsal;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.FileOwners;
 import dev.flotilla.launcher.cluster.HttpProbe;
@@ -136,6 +137,9 @@ public final class StartCommand implements Callable<Integer> {
       terminal.line(Json.text(document));
     } else {
       screen.print(terminal, headline(running.isPresent(), millis), null);
+      if (running.isEmpty()) {
+        BackgroundRehearsal.requested().notice().ifPresent(terminal::line);
+      }
       terminal.line("Next:");
       for (String next : List.of("status", "logs -f", "stop")) {
         terminal.line("  flotilla " + next + clusterOption.commandSuffix());

@@ -7,6 +7,7 @@ import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.certs.RootToken;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.AotTrainingRun;
+import dev.flotilla.launcher.cluster.BackgroundRehearsal;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.FileOwners;
 import dev.flotilla.launcher.cluster.HttpProbe;
@@ -322,6 +323,7 @@ public final class UpCommand implements Callable<Integer> {
             READY_TIMEOUT,
             () -> signals.isRequested() || supervisor.hasChildExited(),
             terminal::progress);
+    BackgroundRehearsal rehearsal = BackgroundRehearsal.requested();
     if (readiness.isReady()) {
       finalizeUpgrade(config, directory, readiness);
       // From here on, a node with an empty directory counts as having lost its data, not as new.
@@ -335,6 +337,7 @@ public final class UpCommand implements Callable<Integer> {
       } else {
         screen.print(
             terminal, terminal.green("Ready") + " in " + formatSeconds(millis), readiness.view());
+        rehearsal.notice().ifPresent(terminal::line);
         printExamples(screen, config);
       }
       if (AotTrainingRun.isRequested()) {
@@ -343,7 +346,7 @@ public final class UpCommand implements Callable<Integer> {
             .run();
         signals.stop("the rehearsal is over");
       } else {
-        StartScript.buildAotCache();
+        rehearsal.start();
       }
     } else if (!signals.isRequested()) {
       throw CommandFailure.noQuorum(
@@ -359,6 +362,7 @@ public final class UpCommand implements Callable<Integer> {
               + ".");
     }
     String reason = signals.await();
+    rehearsal.stop();
     LOG.info("event=stopping why=\"{}\"", reason);
     if (signals.hasFailed()) {
       terminal.printErr(
