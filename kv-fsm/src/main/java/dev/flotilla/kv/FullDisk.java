@@ -24,7 +24,7 @@ final class FullDisk {
     return command != null
         && (command.hasDelete()
             || command.hasTick()
-            || command.hasPin() // It stores nothing, and an export must work on a full disk.
+            || command.hasPin() // A pin stores nothing, and exports must work on a full disk.
             || command.hasResolve()
             || command.hasForget()
             || command.hasAbort()

@@ -105,7 +105,7 @@ public final class WatchCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  /** A watch that has fallen behind goes on without a gap when the cluster is back. */
+  /** A watch that has fallen behind continues without a gap when the cluster is back. */
   private List<Change> nextOrWarn(Function<Duration, List<Change>> next) {
     try {
       return next.apply(POLL_TIMEOUT);

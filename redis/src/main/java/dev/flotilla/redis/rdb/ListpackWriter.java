@@ -64,7 +64,7 @@ final class ListpackWriter {
 
   private ListpackWriter endElement(int size) {
     int bytes = Math.ceilDiv(Integer.SIZE - Integer.numberOfLeadingZeros(size), 7);
-    // For the largest size that fits into two or more bytes, Redis 7.0 expects one more.
+    // Redis 7.0 expects one more byte for the largest size that fits into two or more.
     if (bytes > 1 && size == (1L << 7 * bytes) - 1) {
       dependsOnDialect = true;
       bytes += dialect == RdbDialect.REDIS_7 ? 1 : 0;

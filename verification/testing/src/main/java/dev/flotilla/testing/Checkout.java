@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 
 /** The checkout in one of whose modules the tests run. */
 public final class Checkout {
-  /** Its top folder, as an absolute path. */
+  /** The checkout's top folder, as an absolute path. */
   public static final Path ROOT =
       Stream.iterate(Path.of("").toAbsolutePath(), Objects::nonNull, Path::getParent)
           .filter(folder -> Files.isDirectory(folder.resolve(".mvn")))

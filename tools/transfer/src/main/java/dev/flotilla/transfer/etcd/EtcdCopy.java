@@ -59,7 +59,7 @@ public final class EtcdCopy {
   public enum Existing {
     KEEP,
     OVERWRITE,
-    /** They are overwritten, or deleted if the source lacks them. */
+    /** The keys are overwritten, or deleted if the source lacks them. */
     PRUNE
   }
 

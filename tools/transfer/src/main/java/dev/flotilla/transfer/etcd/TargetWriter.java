@@ -126,7 +126,7 @@ final class TargetWriter {
   boolean add(Event change) throws CopyException, InterruptedException {
     int revisionStart = startOfRevision(change);
     if (revisionStart == batch.size()) {
-      renewLeases(); // It flushes, which it must not do within a revision.
+      renewLeases(); // A renewal flushes, so it must not happen within a revision.
     }
     if (!isLive(change.getKv().getLease())) {
       return false;

@@ -27,7 +27,7 @@ public final class MigrationReport {
   private final Map<String, Object> jsonResult = new LinkedHashMap<>();
   private final List<String> obstacles = new ArrayList<>();
 
-  /** Its lines say why the sides are not equal, other than by single keys and active writers. */
+  /** The reasons why the sides are not equal, other than single keys and active writers. */
   final CopyReport account;
 
   MigrationReport(MigrationHost host) {
