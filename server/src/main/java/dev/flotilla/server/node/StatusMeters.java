@@ -111,10 +111,12 @@ final class StatusMeters {
         "raft_snapshot_installed", "Snapshots installed.", replica.getSnapshotsInstalled());
     page.counter("raft_compactions", "Compactions of the log.", replica.getCompactions());
     page.gauge(
-        "kv_keys", "Keys stored; expired ones count until they are swept.", replica.getKeys());
+        "kv_keys",
+        "Keys, without flushed ones; expired ones count until they are swept.",
+        replica.getKeys());
     page.gauge(
         "kv_bytes",
-        "Bytes of all keys and values stored, without history and overhead.",
+        "Bytes of keys and values, with flushed ones until they are swept; without history and overhead.",
         replica.getStateBytes());
     page.gauge("txn_locks", "Keys that transactions have locked.", replica.getLocks());
     page.gauge(

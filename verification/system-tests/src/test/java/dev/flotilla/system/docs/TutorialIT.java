@@ -25,12 +25,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the tutorial in one shell, from the archive, outside the checkout and not as root. Only the
- * ports and the name of the architecture are replaced.
+ * ports are replaced.
  */
 @EnabledOnOs(OS.LINUX)
 final class TutorialIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
-  private static final Pattern PORT = Pattern.compile("\\b(8080|6379|9080)\\b");
+  private static final Pattern PORT = Pattern.compile("\\b(8080|6379)\\b");
   private static final int NOBODY = 65534;
 
   @TempDir private Path home;
@@ -68,16 +68,15 @@ final class TutorialIT {
   /** Builds a script that exits at the first step whose exit code differs from the page's. */
   private static String script(List<ManualCommand> steps) {
     int base = FreePorts.base();
-    Map<String, Integer> ports =
-        Map.of("8080", base, "6379", base - 8080 + 6379, "9080", FreePorts.base());
-    StringBuilder script = new StringBuilder("id -u >user\n");
+    Map<String, Integer> ports = Map.of("8080", base, "6379", base - 8080 + 6379);
+    StringBuilder script =
+        new StringBuilder("id -u >user\ntar -xf flotilla-*.tar.gz && cd flotilla-*/ || exit\n");
     for (int i = 0; i < steps.size(); i++) {
       String text =
           PORT.matcher(steps.get(i).text())
-              .replaceAll(port -> String.valueOf(ports.get(port.group())))
-              .replace("x86_64", "$(uname -m)");
+              .replaceAll(port -> String.valueOf(ports.get(port.group())));
       script.append(
-          "{ %s\n} </dev/null >%2$d.out 2>&1\ncode=$?; echo $code >%2$d.code; ((code == %3$d)) || exit\n"
+          "{ %s\n} </dev/null >~/%2$d.out 2>&1\ncode=$?; echo $code >~/%2$d.code; ((code == %3$d)) || exit\n"
               .formatted(text, i, steps.get(i).exitCode()));
     }
     return script.toString();
@@ -121,14 +120,12 @@ final class TutorialIT {
   @AfterEach
   void stopWhatAFailureHasLeft() {
     List<ProcessHandle> left = new ArrayList<>();
-    for (String cluster : List.of("flotilla-data", "restored")) {
-      ProcessFile.read(home.resolve(cluster))
-          .flatMap(file -> ProcessHandle.of(file.launcherPid()))
-          .ifPresent(launcher -> {
-            left.add(launcher);
-            launcher.descendants().forEach(left::add);
-          });
-    }
+    ProcessFile.read(home.resolve("flotilla-tutorial/flotilla-data"))
+        .flatMap(file -> ProcessHandle.of(file.launcherPid()))
+        .ifPresent(launcher -> {
+          left.add(launcher);
+          launcher.descendants().forEach(left::add);
+        });
     left.forEach(ProcessHandle::destroyForcibly);
     left.forEach(process -> process.onExit().join());
   }

@@ -11,10 +11,10 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 
-/** The README's first steps: {@code flotilla up}, three calls, and a stop. */
+/** The README's first steps: {@code flotilla up}, the calls of curl, and a stop. */
 final class QuickStart {
-  /** A call of the README, and its response on the next line. */
-  private static final Pattern CALL = Pattern.compile("(?m)^(curl .*/request)\n(\\{.*)$");
+  /** A call of the README, and its response if the next line shows one. */
+  private static final Pattern CALL = Pattern.compile("(?m)^(?:\\$ )?(curl .*)(?:\n([^$`].*))?$");
 
   private QuickStart() {}
 
@@ -32,7 +32,10 @@ final class QuickStart {
       assertThat(up.printed()).contains("Ready in").doesNotContain("WARNING");
       for (MatchResult call : calls) {
         String curl = call.group(1).replace(":8080", ":" + port);
-        assertThat(user.run("sh", "-c", curl).out().strip()).isEqualTo(call.group(2));
+        String response = user.run("sh", "-c", curl).out().strip();
+        if (call.group(2) != null) {
+          assertThat(response).isEqualTo(call.group(2));
+        }
       }
       up.process().destroy();
       assertThat(up.await().exitCode()).as(up.printed()).isZero();
