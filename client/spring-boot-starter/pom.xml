@@ -45,6 +45,12 @@
       <artifactId>spring-boot-health</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- Micrometer counts the hits of caches in applications that have it. -->
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-core</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- OpenTelemetry traces requests in applications that have it. -->
     <dependency>
       <groupId>io.opentelemetry</groupId>

@@ -45,6 +45,7 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
   private final FlotillaClient client;
   private final Duration timeToLive;
   private final SerializationDelegate serializer;
+  private final CacheMeters meters;
 
   /** A monitor for each key whose value is being loaded, so that other threads wait for it. */
   private final Map<String, Object> loading = new ConcurrentHashMap<>();
@@ -66,6 +67,7 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
     this.client = client;
     this.timeToLive = timeToLive;
     this.serializer = serializer;
+    this.meters = CacheMeters.of(name);
   }
 
   @Override
@@ -80,6 +82,12 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
 
   @Override
   protected @Nullable Object lookup(Object key) {
+    Object found = read(key);
+    (found == null ? meters.onMiss() : meters.onHit()).run();
+    return found;
+  }
+
+  private @Nullable Object read(Object key) {
     return keyOf(key).flatMap(client::get).flatMap(this::deserialize).orElse(null);
   }
 
@@ -113,7 +121,7 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
     Object monitor = loading.computeIfAbsent(stored.get(), ignored -> new Object());
     synchronized (monitor) {
       try {
-        cached = get(key);
+        cached = toValueWrapper(read(key));
         return cached == null ? load(key, loader) : (T) cached.get();
       } finally {
         loading.remove(stored.get(), monitor);
@@ -199,7 +207,7 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
         }
       } catch (NotAppliedException e) {
         rethrowUnlessTooLarge(e);
-        return get(key);
+        return toValueWrapper(read(key));
       }
       Optional<StoredValue> present = client.get(stored);
       Optional<Object> readable = present.flatMap(this::deserialize);

@@ -7,6 +7,9 @@ import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.spring.FlotillaAutoConfiguration;
 import dev.flotilla.spring.FlotillaCacheManager;
 import dev.flotilla.system.cluster.SmallCluster;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Metrics;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Path;
@@ -267,6 +270,22 @@ final class SpringStarterTest {
     Tenant used = new Tenant("a");
     used.calls++;
     assertThat(cache.evictIfPresent(used)).as("after %d calls", used.calls).isTrue();
+  }
+
+  @Test
+  void eachLookupCountsAsOneHitOrMiss() {
+    MeterRegistry registry = new SimpleMeterRegistry();
+    Metrics.addRegistry(registry);
+    try {
+      for (int i = 0; i < 3; i++) {
+        cache("counted").get("k", () -> null);
+      }
+      assertThat(registry.get("flotilla.cache.gets").tag("cache", "counted").counters())
+          .map(counter -> counter.getId().getTag("result") + " " + counter.count())
+          .containsExactlyInAnyOrder("miss 1.0", "hit 2.0");
+    } finally {
+      Metrics.removeRegistry(registry);
+    }
   }
 
   record Price(int cents) {}
