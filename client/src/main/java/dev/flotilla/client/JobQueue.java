@@ -121,7 +121,7 @@ public final class JobQueue<T> {
 
   /**
    * Returns this queue with another time after which a handler is interrupted; 30 minutes by
-   * default. The attempt then fails, even if the handler goes on.
+   * default. The attempt then fails, even if the handler continues.
    */
   public JobQueue<T> handlerTimeout(Duration timeout) {
     return new JobQueue<>(

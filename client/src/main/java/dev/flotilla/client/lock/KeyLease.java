@@ -44,7 +44,7 @@ public final class KeyLease {
   }
 
   /** Returns the request that takes the lock if it is free. */
-  public static KvRequest acquisition(ByteString key, ByteString holder, long ttlNanos) {
+  public static KvRequest.Write acquisition(ByteString key, ByteString holder, long ttlNanos) {
     return Writes.put(
         key.toByteArray(),
         holder.toByteArray(),
@@ -82,10 +82,9 @@ public final class KeyLease {
       return;
     }
     long sentNanos = environment.ticker().nanoTime();
-    long ttlMillis = TimeUnit.NANOSECONDS.toMillis(ttlNanos);
     var unused =
         cluster
-            .apply(Writes.touch(key.toByteArray(), isMine(), ttlMillis, /* returnValue= */ false))
+            .apply(renewal(ttlNanos))
             .thenAccept(answer -> {
               if (answer instanceof KvAnswer.Failed) {
                 environment.timer().after(RETRY_NANOS, this::renew);
@@ -96,6 +95,15 @@ public final class KeyLease {
                 markLost();
               }
             });
+  }
+
+  /** Returns the request that gives the lock this time to live, unless it has been lost. */
+  public KvRequest renewal(long nanos) {
+    return Writes.touch(
+        key.toByteArray(),
+        isMine(),
+        TimeUnit.NANOSECONDS.toMillis(nanos),
+        /* returnValue= */ false);
   }
 
   /** Returns the condition on the key that holds until the lock is lost. */

@@ -3,8 +3,10 @@ package dev.flotilla.client.queue;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.proto.kv.v1.Command;
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the jobs that a worker has claimed, and stores their results. */
@@ -14,7 +16,7 @@ final class Attempts {
   private final WorkerMembership membership;
   private final QueueEvents events;
   private final Runnable onChange;
-  private final List<Attempt> all = new ArrayList<>();
+  private final Set<Attempt> all = new LinkedHashSet<>();
   private int busyThreads;
   private boolean runsOneAlone;
 
@@ -44,8 +46,8 @@ final class Attempts {
     return all.isEmpty();
   }
 
-  boolean has(JobKey running) {
-    return all.stream().anyMatch(attempt -> attempt.job.key().equals(running));
+  Set<JobKey> runningKeys() {
+    return all.stream().map(attempt -> attempt.job.key()).collect(Collectors.toSet());
   }
 
   /** Takes a thread for a job that is about to be claimed. */
@@ -107,12 +109,28 @@ final class Attempts {
 
   /** Interrupts all handlers, and returns their jobs without counting the attempts. */
   void revokeAll() {
-    for (Attempt attempt : List.copyOf(all)) {
-      if (attempt.handlerRuns) {
-        attempt.revoke();
-        giveBack(attempt);
-      }
+    for (Attempt attempt : withHandlers()) {
+      attempt.revoke();
+      giveBack(attempt);
     }
+  }
+
+  /**
+   * Interrupts all handlers after the lock was lost. One of their jobs may have stalled the
+   * process, so they are rescued as another worker would do it.
+   */
+  void abandonAll() {
+    for (Attempt attempt : withHandlers()) {
+      attempt.revoke();
+      end(
+          attempt,
+          QueueEvents.Result.RETURNED,
+          access.transitions.rescue(attempt.job, settings, membership.nowMillis(), access.random));
+    }
+  }
+
+  private List<Attempt> withHandlers() {
+    return all.stream().filter(attempt -> attempt.handlerRuns).toList();
   }
 
   private void giveBack(Attempt attempt) {

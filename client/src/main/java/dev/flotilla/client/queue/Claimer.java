@@ -121,6 +121,11 @@ final class Claimer {
         wakeUp = access.after(nextNanos, this::dispatch);
         return;
       }
+      access.markActive();
+      if (membership.isIdle()) {
+        membership.setIdle(false, this::dispatch);
+        return;
+      }
       list(next, wanted);
     }
   }
@@ -165,7 +170,7 @@ final class Claimer {
       partition.busy = false;
       return;
     }
-    if (worker == null || jobs.isEmpty()) {
+    if (worker == null || membership.isIdle() || jobs.isEmpty()) {
       revisit(partition, attempts.freeThreads() == 0 ? 0 : PREFERENCE_NANOS);
       return;
     }

@@ -6,9 +6,13 @@ import dev.flotilla.proto.kv.v1.Command;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Makes the delayed jobs of one partition ready when they are due by the cluster's clock. */
+/**
+ * Makes the delayed jobs of one partition ready when they are due by the cluster's clock. The other
+ * workers follow the preferred one after a delay, because the lock of a dead worker may last long.
+ */
 final class Promoter {
   private static final long NONE = Long.MAX_VALUE;
+  private static final long PREFERENCE_MILLIS = TimeUnit.SECONDS.toMillis(5);
   private static final long MAX_WAIT_MILLIS = TimeUnit.HOURS.toMillis(1);
 
   private final QueueAccess access;
@@ -39,7 +43,8 @@ final class Promoter {
     if (busy || dueMillis == NONE) {
       return;
     }
-    long waitMillis = Math.min(dueMillis - membership.nowMillis(), MAX_WAIT_MILLIS);
+    long startMillis = dueMillis + (membership.prefers(partition) ? 0 : PREFERENCE_MILLIS);
+    long waitMillis = Math.min(startMillis - membership.nowMillis(), MAX_WAIT_MILLIS);
     if (waitMillis > 0) {
       timer = access.after(TimeUnit.MILLISECONDS.toNanos(waitMillis), this::schedule);
       return;

@@ -37,6 +37,7 @@ final class QueueAccess {
   final TaskLoop loop;
   final RandomGenerator random;
   private @Nullable Long warnedNanos;
+  private long activeNanos;
   private boolean closed;
 
   /** The first keys below a prefix. There are none only if the prefix has none. */
@@ -48,6 +49,16 @@ final class QueueAccess {
     this.host = host;
     this.loop = loop;
     this.random = loop.environment().random();
+    markActive();
+  }
+
+  /** Notes that the worker has something to do. A failed request does so too. */
+  void markActive() {
+    activeNanos = loop.nanoTime();
+  }
+
+  long nanosSinceActive() {
+    return loop.nanoTime() - activeNanos;
   }
 
   void execute(Runnable task) {
@@ -82,6 +93,7 @@ final class QueueAccess {
                 execute(() -> {
                   KvAnswer cause = answer instanceof KvAnswer.OpFailed op ? op.cause() : answer;
                   if (cause instanceof KvAnswer.Failed failed) {
+                    markActive();
                     warn(failed.message());
                   }
                   then.accept(answer);
@@ -117,8 +129,7 @@ final class QueueAccess {
     list(KeyInterval.ofPrefix(ByteString.copyFromUtf8(prefix)), limit, withValues, then);
   }
 
-  private void list(
-      KeyInterval range, int limit, boolean withValues, Consumer<Optional<Page>> then) {
+  void list(KeyInterval range, int limit, boolean withValues, Consumer<Optional<Page>> then) {
     send(
         new KvRequest.Scan(range, limit, withValues),
         answer -> {

@@ -18,7 +18,7 @@ public record QueueEvents(ObjLongConsumer<Result> onAttempt, LongConsumer onOlde
     /** The job will be retried. */
     FAILED,
     DEAD,
-    /** The worker has stopped or lost its lock, and the attempt does not count. */
+    /** The worker has stopped or lost its lock. */
     RETURNED,
     /** The job had already left this worker, perhaps by a request whose answer was lost. */
     UNKNOWN

@@ -2,6 +2,7 @@ package dev.flotilla.client.queue;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.common.slot.Slots;
 import java.util.HexFormat;
 import java.util.Locale;
@@ -66,6 +67,13 @@ public final class QueueKeys {
 
   String prefix(JobState state, int partition) {
     return prefix(state) + "{" + name + "." + partition + "}/";
+  }
+
+  /** Returns the range of the delayed and the ready jobs, whose states are adjacent in order. */
+  KeyInterval waitingJobs() {
+    return KeyInterval.of(
+        ByteString.copyFromUtf8(prefix(JobState.DELAYED)),
+        ByteString.copyFromUtf8(prefix(JobState.RUNNING)));
   }
 
   String workers() {

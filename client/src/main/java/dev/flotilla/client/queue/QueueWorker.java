@@ -35,6 +35,8 @@ public final class QueueWorker {
   private final long[] oldestMillis = new long[QueueKeys.PARTITIONS];
 
   private Cancellable watch = () -> {};
+  private boolean isWatching;
+  private int skippedSweeps;
   private boolean hasJoined;
   private boolean stopping;
 
@@ -69,7 +71,7 @@ public final class QueueWorker {
 
   private void onJoined() {
     if (hasJoined) {
-      sweep();
+      sweepAll();
     } else {
       hasJoined = true;
       openWatch();
@@ -78,7 +80,7 @@ public final class QueueWorker {
   }
 
   private void onLockLost() {
-    attempts.revokeAll();
+    attempts.abandonAll();
   }
 
   private void onChange() {
@@ -96,7 +98,7 @@ public final class QueueWorker {
   /** Listens to one watch. After any gap, a new watch starts and a sweep finds what was missed. */
   private final class Listener implements KeyWatch.Listener {
     // Confined to the event loop.
-    private boolean begun;
+    private boolean started;
     private boolean ended;
 
     @Override
@@ -115,9 +117,10 @@ public final class QueueWorker {
     @Override
     public void onProgress(WatchPosition position) {
       access.execute(() -> {
-        if (!begun) {
-          begun = true;
-          sweep();
+        if (!started && !ended) {
+          started = true;
+          isWatching = true;
+          sweepAll();
         }
       });
     }
@@ -138,6 +141,7 @@ public final class QueueWorker {
       access.execute(() -> {
         if (!ended) {
           ended = true;
+          isWatching = false;
           watch.cancel();
           access.after(QueueAccess.RETRY_NANOS, QueueWorker.this::openWatch);
         }
@@ -154,7 +158,7 @@ public final class QueueWorker {
     } else if (added) {
       membership.add(key.toStringUtf8().substring(workers.length()));
     } else {
-      sweep();
+      sweepAll();
     }
   }
 
@@ -163,24 +167,40 @@ public final class QueueWorker {
       claimer.onAdded(job);
     } else if (job.state() == JobState.READY) {
       claimer.onRemoved(job);
-    } else if (job.state() == JobState.DELAYED && added && membership.prefers(job.partition())) {
+    } else if (job.state() == JobState.DELAYED && added) {
       promoters.get(job.partition()).onDelayed(job.timeMillis());
     }
   }
 
   private void sweepRegularly() {
-    sweep();
+    if (!isWatching || !attempts.isEmpty()) {
+      access.markActive();
+    }
+    boolean idle = access.nanosSinceActive() > 2 * sweepNanos;
+    if (idle) {
+      membership.setIdle(true, claimer::dispatch);
+    }
+    skippedSweeps = idle ? (skippedSweeps + 1) % WorkerMembership.IDLE_FACTOR : 0;
+    if (skippedSweeps == 0) {
+      sweep(membership::prefers);
+    }
     access.after(sweepNanos, this::sweepRegularly);
   }
 
-  /** Finds all work without the watch. An idle queue needs four listings for that. */
-  private void sweep() {
+  /** Makes up for events that were missed, or that were left to a worker which has gone. */
+  private void sweepAll() {
+    access.markActive();
+    sweep(partition -> true);
+  }
+
+  /** Finds work without the watch. An empty queue needs four listings for that. */
+  private void sweep(IntPredicate promoted) {
     findFirstJobs(JobState.READY, partition -> true, this::onFirstReady);
     membership.refresh(() -> {
       rescuer.sweep();
       findFirstJobs(
           JobState.DELAYED,
-          membership::prefers,
+          promoted,
           (partition, first) ->
               first.ifPresent(job -> promoters.get(partition).onDelayed(job.timeMillis())));
     });

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -41,7 +42,8 @@ record Rescuer(
     }
     byWorker.forEach((worker, keys) -> {
       if (worker.equals(membership.name())) {
-        keys.stream().filter(key -> !attempts.has(key)).forEach(this::returnStray);
+        Set<JobKey> known = attempts.runningKeys();
+        keys.stream().filter(key -> !known.contains(key)).forEach(this::returnStray);
       } else if (!membership.contains(worker)) {
         // The list of members may be older than the worker.
         access.read(
@@ -60,7 +62,7 @@ record Rescuer(
     access.change(
         key,
         job ->
-            attempts.has(key)
+            attempts.runningKeys().contains(key)
                 ? List.of()
                 : access.transitions.giveBack(job, membership.nowMillis()));
   }

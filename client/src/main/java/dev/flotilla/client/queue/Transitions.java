@@ -32,6 +32,13 @@ public record Transitions(QueueKeys keys) {
     return makeReady(job, job.record(), job.key().timeMillis());
   }
 
+  /** Gives a waiting job another key, whose time differs by a millisecond. */
+  List<Command> rename(StoredJob job) {
+    JobKey key = job.key();
+    long millis = key.timeMillis() + (key.timeMillis() < QueueKeys.MAX_MILLIS ? 1 : -1);
+    return move(job, keys.waiting(key.state(), key.id(), millis), job.record());
+  }
+
   /** Only the first operation is conditional, and it protects the others. */
   List<Command> complete(StoredJob job) {
     List<Command> ops = new ArrayList<>(List.of(remove(job.key().bytes(), job.revision())));
@@ -74,7 +81,7 @@ public record Transitions(QueueKeys keys) {
       StoredJob job, WorkerSettings settings, long nowMillis, RandomGenerator random) {
     JobRecord record = job.record();
     if (record.mustRunAlone()) {
-      JobRecord crashed = record.failed("the worker ended while it ran only this job");
+      JobRecord crashed = record.failed("the worker ended or stalled while it ran only this job");
       return fail(job, crashed, settings, nowMillis, random);
     }
     return makeReady(job, record.withRescues(record.rescues() + 1), nowMillis);

@@ -3,6 +3,8 @@ package dev.flotilla.client.queue;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.lock.KeyLease;
 import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Optional;
@@ -10,6 +12,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * cluster's time. A name is never used twice, so a worker whose key is absent has gone for good.
  */
 final class WorkerMembership {
+  /** An idle worker renews its lock and lists the queue this many times less often. */
+  static final int IDLE_FACTOR = 6;
+
   private final QueueAccess access;
   private final ByteString description;
   private final Duration ttl;
@@ -29,6 +36,8 @@ final class WorkerMembership {
   private final SortedSet<String> members = new TreeSet<>();
   private @Nullable KeyLease lease;
   private @Nullable String name;
+  private boolean idle;
+  private boolean changesTtl;
   private int rank;
   private int count = 1;
 
@@ -47,33 +56,78 @@ final class WorkerMembership {
 
   void join() {
     String candidate = HexFormat.of().toHexDigits(access.random.nextLong());
-    ByteString key = keyOf(candidate);
     long sentNanos = access.loop.nanoTime();
-    access.send(
-        KeyLease.acquisition(key, description, ttl.toNanos()),
+    acquire(
+        KeyLease.acquisition(keyOf(candidate), description, ttl.toNanos()),
         answer -> {
           if (answer instanceof KvAnswer.Written written) {
-            hold(
-                candidate,
-                new KeyLease(
-                    access.host::send,
-                    access.loop.environment(),
-                    key,
-                    written.revision(),
-                    ttl.toNanos()),
-                sentNanos);
+            hold(candidate, written.revision(), sentNanos, /* asIdle= */ false);
           } else {
             access.after(QueueAccess.RETRY_NANOS, this::join);
           }
           firstAttempt.complete(
-              answer instanceof KvAnswer.Failed failed && !failed.code().retryable()
+              answer instanceof KvAnswer.Failed failed
+                      && !failed.code().retryable()
+                      && !isQuotaFull(failed)
                   ? Optional.of(failed)
                   : Optional.empty());
         });
   }
 
-  private void hold(String candidate, KeyLease acquired, long sentNanos) {
+  private void acquire(KvRequest.Write put, Consumer<KvAnswer> then) {
+    access.send(
+        put,
+        answer -> {
+          if (isQuotaFull(answer)) {
+            access.list(
+                access.keys.waitingJobs(),
+                1,
+                /* withValues= */ true,
+                page ->
+                    page.flatMap(listed -> access.jobsOf(listed).stream().findFirst())
+                        .ifPresentOrElse(
+                            job -> acquireBeside(job, put.message(), then),
+                            () -> then.accept(answer)));
+          } else {
+            then.accept(answer);
+          }
+        });
+  }
+
+  /**
+   * Takes the lock while renaming a job, because a full quota accepts a transaction that removes a
+   * key. Otherwise no worker could start to drain the queue that has filled it.
+   */
+  private void acquireBeside(StoredJob job, Command put, Consumer<KvAnswer> then) {
+    access.commit(
+        Stream.concat(Stream.of(put), access.transitions.rename(job).stream()).toList(),
+        answer ->
+            then.accept(
+                answer instanceof KvAnswer.Committed done && !done.results().isEmpty()
+                    ? done.answer(0, put)
+                    : answer));
+  }
+
+  private static boolean isQuotaFull(KvAnswer answer) {
+    return answer instanceof KvAnswer.Failed failed
+        && failed.code() == KvAnswer.FailureCode.QUOTA_EXCEEDED;
+  }
+
+  private long ttlNanos(boolean asIdle) {
+    return ttl.toNanos() * (asIdle ? IDLE_FACTOR : 1);
+  }
+
+  private void hold(String candidate, long revision, long sentNanos, boolean asIdle) {
+    KeyLease acquired =
+        new KeyLease(
+            access.host::send,
+            access.loop.environment(),
+            keyOf(candidate),
+            revision,
+            ttlNanos(asIdle));
     lease = acquired;
+    idle = asIdle;
+    changesTtl = false;
     acquired.start(sentNanos, () -> access.execute(() -> readClock(candidate, acquired)));
     readClock(candidate, acquired);
     var unused =
@@ -81,20 +135,54 @@ final class WorkerMembership {
             .ended()
             .thenRun(() ->
                 access.execute(() -> {
-                  access.warn("the worker has lost its lock, and returns its jobs");
-                  name = null;
-                  onLost.run();
-                  join();
+                  if (acquired.equals(lease) && !changesTtl) {
+                    rejoin();
+                  }
                 }));
   }
 
-  /** The key's expiry tells when the group applied the last renewal, by the group's own clock. */
+  private void rejoin() {
+    access.warn("the worker has lost its lock, and returns its jobs");
+    name = null;
+    onLost.run();
+    join();
+  }
+
+  /** Changes the lock's time to live. The worker has no name until that has been confirmed. */
+  void setIdle(boolean wanted, Runnable then) {
+    KeyLease old = lease;
+    String current = name();
+    if (wanted == idle || old == null || current == null) {
+      return;
+    }
+    changesTtl = true;
+    old.markLost();
+    long sentNanos = access.loop.nanoTime();
+    access.send(
+        old.renewal(ttlNanos(wanted)),
+        answer -> {
+          if (answer instanceof KvAnswer.Written) {
+            hold(current, old.revision(), sentNanos, wanted);
+            then.run();
+          } else {
+            var unused = old.release();
+            rejoin();
+          }
+        });
+  }
+
+  /** Returns whether the lock lasts so long that the worker must not claim a job. */
+  boolean isIdle() {
+    return idle;
+  }
+
+  /** The answer to a read has the group's time. */
   private void readClock(String candidate, KeyLease renewed) {
     access.read(
         renewed.key(),
         answer -> {
           if (answer instanceof KvAnswer.Found found && renewed.nanosLeft() > 0) {
-            clusterMillis = found.expiresAtMillis() - ttl.toMillis();
+            clusterMillis = found.clockMillis();
             clockNanos = access.loop.nanoTime();
             if (name == null) {
               name = candidate;
@@ -109,7 +197,7 @@ final class WorkerMembership {
     return ByteString.copyFromUtf8(access.keys.workers() + worker);
   }
 
-  /** Returns the name under which the worker may claim jobs, or null while it has no lock. */
+  /** Returns the worker's name, or null while it has no lock. */
   @Nullable String name() {
     return lease != null && lease.nanosLeft() > 0 ? name : null;
   }

@@ -24,6 +24,10 @@
  * ready, and its {@code Rescuer} returns the jobs that nobody runs. {@code Attempts} follows each
  * claimed job until its result is stored. All of them run on one event loop.
  *
+ * <p>Each renewal of a lock is a write that wakes the watches of all workers. So a worker that has
+ * had no job and no failure for the time of a lease becomes idle: its lock lasts six times as long,
+ * and it lists the keys six times less often. Before it claims a job, it shortens the lock again.
+ *
  * <p>A crash does not show which job has caused it. So a job that has been rescued twice runs alone
  * in its worker, and only then does a crash count as an attempt.
  */

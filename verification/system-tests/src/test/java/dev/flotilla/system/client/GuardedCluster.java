@@ -1,5 +1,7 @@
 package dev.flotilla.system.client;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.BalancerOptions;
 import dev.flotilla.balancer.BalancerServer;
@@ -14,6 +16,7 @@ import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.cluster.HttpProbe;
+import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
 import dev.flotilla.proto.access.v1.Role;
@@ -121,6 +124,14 @@ final class GuardedCluster implements AutoCloseable {
 
   void enforce(AccessTable.Builder table) {
     rules = new AccessRules(table.build());
+  }
+
+  /** Runs a command that must succeed, through the cluster's own balancer. */
+  void run(String... words) {
+    List<String> all = new ArrayList<>(List.of(words));
+    all.addAll(List.of("-c", cluster.balancer));
+    CommandRun run = new CommandRun();
+    assertThat(run.run(all.toArray(String[]::new))).as(run::err).isZero();
   }
 
   /** Stops the node, and leaves the balancers running. */

@@ -8,10 +8,13 @@ import dev.flotilla.client.JobQueue;
 import dev.flotilla.client.NewJob;
 import dev.flotilla.client.Worker;
 import dev.flotilla.system.cluster.SmallCluster;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
@@ -19,60 +22,58 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Compares the cost of a job in a small queue with that beside a backlog, and after it. The cost is
- * the CPU time of this JVM, which also runs the node. {@code -Dflotilla.jobs=N} sets the backlog.
+ * Compares the storage reads for a job in a small queue with those beside a backlog, and after it.
+ * {@code -Dflotilla.jobs=N} sets the backlog, and {@code bench/run jobs} measures the time.
  */
-@Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Timeout(600)
 final class JobBacklogIT {
-  private static final int BACKLOG = Integer.getInteger("flotilla.jobs", 300_000);
+  private static final int BACKLOG = Integer.getInteger("flotilla.jobs", 50_000);
   private static final int ROUND = 1_000;
-  private static final int ROUNDS = 7;
 
+  private SmallCluster cluster;
   private FlotillaClient client;
-  private TestReporter figures;
 
   @Test
   void aJobCostsTheSameBesideABacklogAndAfterIt(@TempDir Path temp, TestReporter reporter)
       throws Exception {
-    figures = reporter;
-    try (SmallCluster cluster = new SmallCluster(temp);
-        FlotillaClient connected = GuardedCluster.patient(cluster.node).connect()) {
+    try (SmallCluster started = new SmallCluster(temp);
+        FlotillaClient connected = GuardedCluster.patient(started.node).connect()) {
+      cluster = started;
       client = connected;
-      JobQueue<String> large = client.queue("large", Codec.text());
-      enqueue(large.job("").delay(Duration.ofDays(1)), BACKLOG);
-      compare("delayed", large);
-      enqueue(large.job(""), BACKLOG);
-      compare("ready", large);
+      JobQueue<String> queue = client.queue("large", Codec.text());
+      double small = readsPerJob(queue);
+      enqueue(queue.job("").delay(Duration.ofDays(1)), BACKLOG);
+      double delayed = readsPerJob(queue);
+      enqueue(queue.job(""), BACKLOG);
+      double ready = readsPerJob(queue);
       // A claim leaves the same tombstone as this does.
       client.deletePrefix("jobs/large/ready/");
-      compare("passed", large);
+      double passed = readsPerJob(queue);
+
+      String figures =
+          "%.1f in a small queue, %.1f beside delayed jobs, %.1f beside ready ones, %.1f after them"
+              .formatted(small, delayed, ready, passed);
+      reporter.publishEntry("reads per job", figures);
+      assertThat(small).isPositive();
+      assertThat(Math.max(delayed, Math.max(ready, passed))).as(figures).isLessThan(1.5 * small);
     }
   }
 
-  /** The least cost counts, because compactions and the compiler add to some rounds. */
-  private void compare(String backlog, JobQueue<String> large) throws InterruptedException {
-    JobQueue<String> small = client.queue("small-" + backlog, Codec.text());
-    long smallNanos = Long.MAX_VALUE;
-    long largeNanos = Long.MAX_VALUE;
-    for (int i = 0; i < ROUNDS; i++) {
-      smallNanos = Math.min(smallNanos, runRound(small));
-      largeNanos = Math.min(largeNanos, runRound(large));
-    }
-    figures.publishEntry(
-        BACKLOG + " " + backlog,
-        "%d us of CPU per job, against %d"
-            .formatted(largeNanos / ROUND / 1_000, smallNanos / ROUND / 1_000));
-    assertThat(largeNanos).as(backlog).isLessThan(smallNanos * 3 / 2);
+  /** The first round after a mass deletion skips its tombstones once, and does not count. */
+  private double readsPerJob(JobQueue<String> queue) throws IOException, InterruptedException {
+    runRound(queue);
+    return runRound(queue) / ROUND;
   }
 
-  private long runRound(JobQueue<String> queue) throws InterruptedException {
+  /** A single thread claims one job at a time, so the count does not depend on the timing. */
+  private double runRound(JobQueue<String> queue) throws IOException, InterruptedException {
     enqueue(queue.job(""), ROUND);
     CountDownLatch done = new CountDownLatch(ROUND);
-    long before = cpuNanos();
-    try (Worker _ = queue.work(16, _ -> done.countDown())) {
+    double before = readSteps();
+    try (Worker _ = queue.work(1, _ -> done.countDown())) {
       done.await();
-      return cpuNanos() - before;
     }
+    return readSteps() - before;
   }
 
   private void enqueue(NewJob job, int count) {
@@ -84,7 +85,14 @@ final class JobBacklogIT {
     }
   }
 
-  private static long cpuNanos() {
-    return ProcessHandle.current().info().totalCpuDuration().orElseThrow().toNanos();
+  private double readSteps() throws IOException {
+    URI metrics = URI.create("http://" + cluster.config.node(1).http().advertise() + "/metrics");
+    try (InputStream page = metrics.toURL().openStream()) {
+      return new String(page.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> line.matches("flotilla_state_read_steps_total.*group=\"g1\".*"))
+          .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+          .sum();
+    }
   }
 }

@@ -183,7 +183,7 @@ final class JobQueueTest extends ClientPaths {
   }
 
   @Test
-  void aHungHandlerLosesItsJobEvenIfItGoesOn() {
+  void aHungHandlerLosesItsJobEvenIfItContinues() {
     JobQueue<String> queue = newQueue(ann).handlerTimeout(Duration.ofSeconds(1));
     CompletableFuture<Void> released = new CompletableFuture<>();
     CompletableFuture<Throwable> late = new CompletableFuture<>();
@@ -271,6 +271,24 @@ final class JobQueueTest extends ClientPaths {
 
     worker.stop(Duration.ZERO).join();
     assertThat(queue.counts()).isEqualTo(new JobCounts(2, 0, 0, 0));
+  }
+
+  @Test
+  void aNewWorkerDrainsAQueueThatHasFilledItsQuota() {
+    JobQueue<String> queue = newQueue(ann);
+    cluster.run("quota", "set", prefix(), "--bytes", "1MiB");
+    String payload = "x".repeat(20_000);
+    await()
+        .atMost(TIMEOUT)
+        .until(() ->
+            catchThrowable(() -> queue.enqueue(payload)) instanceof NotAppliedException refusal
+                && refusal.code() == Outcome.Code.QUOTA_EXCEEDED);
+    long jobs = queue.counts().ready();
+
+    try (Worker _ = queue.work(4, job -> job.complete(tx -> tx.add(effects(), 1)))) {
+      awaitOnlyDead(0);
+    }
+    assertThat(ann.counter(effects()).get()).isEqualTo(jobs);
   }
 
   @Test
