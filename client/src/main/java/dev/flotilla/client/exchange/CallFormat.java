@@ -72,7 +72,7 @@ public final class CallFormat {
                   .setWithValues(scan.maxValueBytes() > 0)
                   .setNamesOnly(scan.namesOnly())
                   .setKnowsTypes(true));
-      case KvRequest.Txn txn -> call.setTxn(TxnOperations.newBuilder().addAllOps(txn.ops()));
+      case KvRequest.Txn txn -> call.setTxn(encodeOps(txn.ops()));
       case KvRequest.Pinning pinning ->
           call.setPin(PinCall.newBuilder().setGroup(pinning.group()).setPin(pinning.pin()));
       case KvRequest.PinnedRead read ->
@@ -88,6 +88,33 @@ public final class CallFormat {
       case KvRequest.Count unused -> throw unsupported(request);
       case KvRequest.Sizes unused -> throw unsupported(request);
     };
+  }
+
+  private static TxnOperations.Builder encodeOps(List<Command> ops) {
+    TxnOperations.Builder txn = TxnOperations.newBuilder();
+    for (Command op : ops) {
+      if (op.getPut().getUnixTime()) {
+        txn.addUnixTimePuts(txn.getOpsCount()).addOps(withUnixTime(op, false));
+      } else {
+        txn.addOps(op);
+      }
+    }
+    return txn;
+  }
+
+  private static List<Command> decodeOps(TxnOperations txn) {
+    List<Command> ops = new ArrayList<>(txn.getOpsList());
+    for (int index : txn.getUnixTimePutsList()) {
+      if (index < 0 || index >= ops.size() || !ops.get(index).hasPut()) {
+        throw new IllegalArgumentException("operation " + index + " is not a put");
+      }
+      ops.set(index, withUnixTime(ops.get(index), true));
+    }
+    return ops;
+  }
+
+  private static Command withUnixTime(Command op, boolean unixTime) {
+    return op.toBuilder().setPut(op.getPut().toBuilder().setUnixTime(unixTime)).build();
   }
 
   private static IllegalArgumentException unsupported(KvRequest request) {
@@ -128,7 +155,7 @@ public final class CallFormat {
       case ADD -> new KvRequest.Write(Command.newBuilder().setAdd(sanitize(call.getAdd())));
       case TOUCH -> new KvRequest.Write(Command.newBuilder().setTouch(sanitize(call.getTouch())));
       case WRITE -> new KvRequest.Write(sanitize(call.getWrite()));
-      case TXN -> transaction(call.getTxn().getOpsList());
+      case TXN -> transaction(decodeOps(call.getTxn()));
       case GET ->
           KvRequest.Read.ofValue(
               call.getGet().toByteArray(), KvRequest.SMALL_RESPONSE_BYTES, consistency(call));

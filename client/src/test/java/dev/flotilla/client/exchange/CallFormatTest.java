@@ -241,4 +241,19 @@ final class CallFormatTest {
         .isThrownBy(() -> CallFormat.decode(call))
         .withMessage("a time to live or a revision is out of range");
   }
+
+  /** A balancer of 0.7 rejects a transaction if an operation has a field that it does not know. */
+  @Test
+  void theOperationsOfATransactionTravelWithoutUnixTime() {
+    Command.Builder plain = Command.newBuilder();
+    plain.getPutBuilder().setKey(ByteString.copyFromUtf8("k")).setExpiresAtMillis(7);
+    Command.Builder onWallClock = plain.clone();
+    onWallClock.getPutBuilder().setUnixTime(true);
+    List<Command> ops = List.of(plain.build(), onWallClock.build());
+
+    Call call = CallFormat.encode(new KvRequest.Txn(ops)).build();
+
+    assertThat(call.getTxn().getOpsList()).containsOnly(plain.build());
+    assertThat(((KvRequest.Txn) CallFormat.decode(call)).ops()).isEqualTo(ops);
+  }
 }
