@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.JournalPage;
@@ -161,11 +162,21 @@ class UnknownFormsTest {
   @Test
   void consumerGroupsExtendTheOldStreamFormatAndRemovingThemRestoresIt() {
     String older = "01 28HEADER 00 010000 00 16 10ID 04 01660176";
-    redis.pipeline("XADD k 1 f v", "XGROUP CREATE k g 1");
+    redis.level = Levels.MINIMUM;
+    RedisFixture.Client client = redis.addBalancer().connect();
+    client.pipeline("XADD k 1 f v", "XGROUP CREATE k g 1");
     assertThat(root()).isEqualTo(hex(older + "GROUPS"));
 
-    redis.pipeline("XCLAIM k g c 0 1 FORCE", "XGROUP DESTROY k g");
+    client.pipeline("XCLAIM k g c 0 1 FORCE", "XGROUP DESTROY k g");
     assertThat(root()).isEqualTo(hex(older));
+  }
+
+  @Test
+  void aStreamHasItsSeedWhereTheOldFormatAllowsOne() {
+    redis.run("XADD k 1 f v");
+    String seed = HexFormat.of().formatHex(root().substring(43, 51).toByteArray());
+
+    assertThat(root()).isEqualTo(hex("01 28HEADER 08" + seed + "010000 00 16 10ID 04 01660176"));
   }
 
   @Test

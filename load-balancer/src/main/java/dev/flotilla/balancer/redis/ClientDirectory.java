@@ -12,6 +12,7 @@ import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.MultiRule;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
@@ -76,19 +77,19 @@ final class ClientDirectory {
     api.define(
             "CLIENT|LIST [TYPE (NORMAL | MASTER | REPLICA | PUBSUB)] [ID client-id [client-id ...]]",
             "Describes the connections of all balancers.")
-        .traits(ADMIN, NOSCRIPT, LOADING, STALE, LARGE_LOCAL_REPLY)
+        .traits(ADMIN, NOSCRIPT, LOADING, STALE, LARGE_LOCAL_REPLY, MultiRule.WITHOUT_WRITES)
         .runsAsync(this::list);
     api.define(
             "CLIENT|KILL [ip:port] [ID client-id] [TYPE (NORMAL | MASTER | REPLICA | PUBSUB)]"
                 + " [USER username] [ADDR ip:port] [LADDR ip:port] [SKIPME (YES | NO)] [MAXAGE seconds]",
             "Closes connections of all balancers.")
         .arity(-3)
-        .traits(ADMIN, NOSCRIPT, LOADING, STALE)
+        .traits(ADMIN, NOSCRIPT, LOADING, STALE, MultiRule.WITHOUT_WRITES)
         .runsAsync(this::kill);
     api.define(
             "CLIENT|UNBLOCK client-id [TIMEOUT | ERROR]",
             "Unblocks a blocked connection of any balancer.")
-        .traits(ADMIN, NOSCRIPT, LOADING, STALE)
+        .traits(ADMIN, NOSCRIPT, LOADING, STALE, MultiRule.WITHOUT_WRITES)
         .runsAsync(this::unblock);
   }
 
@@ -104,7 +105,7 @@ final class ClientDirectory {
     long now = clients.host().nanoTime();
     ClientConnection connection = client.connection;
     Subscriber.Counts subscriptions = client.subscriptions();
-    int queued = client.session.queuedInMulti();
+    int queued = client.session.commandsInMulti();
     // endMonitor is set only while the client is in MONITOR mode.
     String flags =
         (client.endMonitor != null ? "O" : "")

@@ -16,6 +16,7 @@ import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.MultiRule;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.RedisRelease;
@@ -81,11 +82,13 @@ final class ConnectionCommands {
             "AUTH [username] password",
             "Authenticates the connection, with a token as the password.")
         .traits(HANDSHAKE_FLAGS)
+        .traits(MultiRule.AFTER_KEYS)
         .runsAsync(ConnectionCommands::auth);
     api.define(
             "HELLO [protover [AUTH username password] [SETNAME clientname]]",
             "Chooses RESP2 or RESP3, and describes the server.")
         .traits(HANDSHAKE_FLAGS)
+        .traits(new MultiRule(MultiRule.Kind.ALONE, args -> args.size() > 1))
         .runsAsync(ConnectionCommands::hello);
     api.define("QUIT", "Closes the connection.")
         .arity(-1)

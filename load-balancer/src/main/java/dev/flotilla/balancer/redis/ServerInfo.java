@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.redis;
 
 import static dev.flotilla.redis.command.CommandFlag.ADMIN;
+import static dev.flotilla.redis.command.CommandFlag.COUNTS_KEYS;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
@@ -55,6 +56,7 @@ final class ServerInfo {
    */
   private record ClientSnapshot(
       int database,
+      List<DatabaseCount> laterKeys,
       boolean readsStale,
       Predicate<KeyInterval> visibleSizes,
       Predicate<KeyInterval> visibleQuotas,
@@ -133,7 +135,7 @@ final class ServerInfo {
   void register(LocalCommands api) {
     api.table().group(CommandGroup.SERVER);
     api.define("INFO [section [section ...]]", "Describes this balancer.")
-        .traits(LOADING, STALE)
+        .traits(LOADING, STALE, COUNTS_KEYS)
         .runsAsync(this::info);
     api.define(
             "CONFIG|RESETSTAT",
@@ -199,6 +201,7 @@ final class ServerInfo {
     ClientSnapshot snapshot =
         new ClientSnapshot(
             client.session.database(),
+            client.session.position().laterKeys(),
             client.port == PortKind.STALE_READS,
             client.identity.sizeVisibilityFilter(),
             client.identity.quotaVisibilityFilter(),
@@ -346,7 +349,7 @@ final class ServerInfo {
   }
 
   private void keyspace(ClientSnapshot client, Lines out) {
-    for (DatabaseCount count : keyspace.databases()) {
+    for (DatabaseCount count : keyspace.databasesBefore(client.laterKeys)) {
       if (client.visibleSizes.test(KeyInterval.ofPrefix(RedisKeys.prefix(count.getDatabase())))) {
         long averageMillis = count.getTtlSeconds() / Math.max(1, count.getKeysWithTtl()) * 1_000;
         out.add(

@@ -17,6 +17,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.MultiRule;
 import dev.flotilla.redis.command.Pops;
 import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.redis.pubsub.EventFlags;
@@ -89,6 +90,7 @@ final class ServerSettings {
             "CONFIG|SET parameter value [parameter value ...]",
             "Changes notify-keyspace-events, tracking-table-max-keys or the settings of the slow log. Other settings accept only their current value.")
         .traits(ADMIN, NOSCRIPT, LOADING, STALE)
+        .traits(new MultiRule(MultiRule.Kind.AFTER_KEYS, ServerSettings::namesEvents))
         .runsAsync((client, args) -> set(client, args.subList(2, args.size())));
     api.define("ROLE", "Reports a master without replicas, because every balancer accepts writes.")
         .traits(NOSCRIPT, LOADING, STALE, FAST)
@@ -113,6 +115,10 @@ final class ServerSettings {
             "Immediately returns the minimum number of followers that have each acknowledged write.")
         .traits(RUNS_LOCALLY)
         .runs((_, args) -> waitReply(args));
+  }
+
+  private static boolean namesEvents(List<ByteString> args) {
+    return args.stream().anyMatch(arg -> Arguments.is(arg, NotificationConfig.NAME));
   }
 
   /** Returns the settings that CONFIG SET cannot change. */

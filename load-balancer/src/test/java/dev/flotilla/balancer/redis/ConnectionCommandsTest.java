@@ -276,4 +276,38 @@ final class ConnectionCommandsTest {
     assertThat(client.call("EXEC")).startsWith("-EXECABORT");
     assertThat(port.requests).isEmpty();
   }
+
+  @Test
+  void aCommandThatWouldNotTakeEffectInItsPlaceAbortsTheMulti() throws IOException {
+    for (String commands :
+        List.of(
+            "AUTH ann secret;GET a",
+            "PING;HELLO 3",
+            "HELLO 3;PING",
+            "CONFIG SET Notify-Keyspace-Events KEA;SET a b",
+            "CLIENT KILL ID 7;LPUSH q a",
+            "LPUSH q a;CLIENT UNBLOCK 7",
+            "LPUSH q a;CLIENT LIST")) {
+      client.call("MULTI");
+      assertThat(client.call(commands.split(";")[0])).isEqualTo("+QUEUED");
+      assertThat(client.call(commands.split(";")[1])).as(commands).startsWith("-ERR in a MULTI, ");
+      assertThat(client.call("EXEC")).startsWith("-EXECABORT");
+    }
+    assertThat(port.requests).isEmpty();
+  }
+
+  @Test
+  void whatLibrariesPutIntoPipelinesIsQueued() throws IOException {
+    for (String commands :
+        List.of(
+            "INFO;CLIENT SETNAME a;CONFIG SET maxmemory 0;HELLO;SET a b;CLIENT INFO;INFO",
+            "GET a;CLIENT LIST;DBSIZE",
+            "SET a b;CONFIG SET notify-keyspace-events KEA;AUTH ann secret;PING")) {
+      client.call("MULTI");
+      for (String command : commands.split(";")) {
+        assertThat(client.call(command)).as(command).isEqualTo("+QUEUED");
+      }
+      client.call("DISCARD");
+    }
+  }
 }

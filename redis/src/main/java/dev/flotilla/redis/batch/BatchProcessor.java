@@ -511,7 +511,6 @@ public final class BatchProcessor {
       boolean isDown = EngineErrors.isGroupDown(failed);
       retry(isDown ? RetryCause.GROUP_DOWN : RetryCause.REFUSED, failed.group(), failed.message());
     } else if (size() == 1) {
-      batch.jobs().getFirst().foundDiskFull = failed.isDiskFull();
       if (!failed.isDiskFull() || !attemptWithoutStoringScripts()) {
         replyToAll(error, CommandOutcome.REJECTED);
       }

@@ -7,6 +7,7 @@ import dev.flotilla.redis.command.PlainSet;
 import dev.flotilla.redis.job.ExecutionTier;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.tree.PageCache;
+import dev.flotilla.redis.tree.StreamFingerprint;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.ItemSummary;
@@ -125,22 +126,27 @@ class DatabaseView implements KeyView {
   @Override
   public @Nullable Item get(ByteString key) {
     BatchKey source = open(key, /* write= */ false);
-    // The key is not loaded yet, or was loaded without its large value.
-    if (source.lacksValue()) {
-      workspace.reads.requestValue(source);
-      workspace.recordKeyMiss();
-    }
+    boolean hasValue = requireValue(source);
     Item item = readItem(source);
     if (access != null) {
       access.recordLookup(item != null);
       access.countBytes(item == null ? 0 : item.value().size());
     }
-    if (item == null || source.lacksValue()) {
+    if (item == null || !hasValue) {
       return null;
     }
     return source.aheadMillis == 0
         ? item
         : new Item(item.type(), item.value(), expiryOf(source, item));
+  }
+
+  /** Returns whether the key is loaded with its value, however large, or else discards the run. */
+  final boolean requireValue(BatchKey key) {
+    if (key.lacksValue()) {
+      workspace.reads.requestValue(key);
+      workspace.recordKeyMiss();
+    }
+    return !key.lacksValue();
   }
 
   /** Like {@link #get}, but does not need the value. Both count a keyspace hit or miss. */
@@ -166,8 +172,22 @@ class DatabaseView implements KeyView {
         isPast(expiresAtMillis)
             ? null
             : new Item(
-                type, value, toStoredTime(target, type, expiresAtMillis, /* isReplaced= */ true));
+                type,
+                reseeded(type, value),
+                toStoredTime(target, type, expiresAtMillis, /* isReplaced= */ true));
     workspace.writes.replace(target, item, 0);
+  }
+
+  /** Gives a stream a new {@link StreamFingerprint}, and returns any other value as it is. */
+  private ByteString reseeded(KeyType type, ByteString value) {
+    return type.hasFingerprint() && seedsStreams()
+        ? StreamFingerprint.reseed(type, value, newStamp())
+        : value;
+  }
+
+  @Override
+  public final boolean seedsStreams() {
+    return workspace.context.hasMarks();
   }
 
   /** Buffers a SET that reads neither the key nor the clock: its TTL counts from the commit. */
@@ -201,10 +221,12 @@ class DatabaseView implements KeyView {
     if (isPast(expiresAtMillis)) {
       workspace.writes.replace(target, null, 0);
     } else {
+      boolean reseeds = old.type().hasFingerprint() && seedsStreams() && requireValue(target);
+      ByteString value = reseeds ? reseeded(old.type(), old.value()) : old.value();
       workspace.writes.change(
           target,
-          new Item(old.type(), old.value(), toStoredTime(target, old.type(), expiresAtMillis)),
-          /* valueChanged= */ false);
+          new Item(old.type(), value, toStoredTime(target, old.type(), expiresAtMillis)),
+          /* valueChanged= */ reseeds);
     }
   }
 
@@ -345,7 +367,7 @@ class DatabaseView implements KeyView {
     workspace.writes.copy(
         open(key, /* write= */ false),
         view.open(targetKey, /* write= */ true),
-        new Item(item.type(), item.value(), 0));
+        new Item(item.type(), reseeded(item.type(), item.value()), 0));
     return true;
   }
 

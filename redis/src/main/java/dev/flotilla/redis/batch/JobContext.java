@@ -15,11 +15,13 @@ import dev.flotilla.redis.pubsub.MessageLog;
 import dev.flotilla.redis.pubsub.PubSubCommands;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.tree.StreamFingerprint;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.CommandHandler;
 import dev.flotilla.redis.view.DatabaseKeys;
+import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
@@ -91,6 +93,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     }
     List<Reply> replies = new ArrayList<>(job.commands.size());
     MultiReplies replySize = new MultiReplies();
+    MultiPositions positions = null;
 
     for (Invocation command : job.commands) {
       if (checkTime() > TimeUnit.SECONDS.toNanos(MAX_MULTI_SECONDS)
@@ -99,6 +102,10 @@ final class JobContext extends DatabaseView implements CommandContext {
             RedisLimit.TIME,
             "ERR a MULTI may compute for at most " + MAX_MULTI_SECONDS + " seconds");
       }
+      if (command.local()) {
+        positions = positions == null ? new MultiPositions(workspace) : positions;
+        positions.add(database(), job.mayWrite() && command.spec().has(CommandFlag.COUNTS_KEYS));
+      }
       // The connection runs a local command after the commit. NULL is a placeholder for its reply.
       replies.add(command.local() ? Reply.NULL : run(command));
       boolean fits = replySize.add(replies.getLast());
@@ -106,6 +113,9 @@ final class JobContext extends DatabaseView implements CommandContext {
         throw LimitExceeded.needsLargeJob();
       }
       limits().setReplyBytes(replySize.bytes());
+    }
+    if (positions != null) {
+      result.localPositions = positions.finish();
     }
     return Reply.array(replies);
   }
@@ -129,8 +139,11 @@ final class JobContext extends DatabaseView implements CommandContext {
     for (Map.Entry<ByteString, Long> entry : watched.entrySet()) {
       BatchKey key = workspace.use(entry.getKey());
       workspace.requireLoaded(key);
-      // A key that the batch has overwritten need not have been read from its group.
-      if (key.version != null
+      if (WatchedVersion.isOfStream(entry.getValue())) {
+        if (streamVersion(key, key.current()) != entry.getValue() && !workspace.isDiscarded()) {
+          return true;
+        }
+      } else if (key.version != null // An overwritten key need not have been read from its group.
           || (key.isRead()
               && key.changeRevision != WatchedVersion.changeRevision(entry.getValue()))) {
         return true;
@@ -150,6 +163,14 @@ final class JobContext extends DatabaseView implements CommandContext {
               && WatchedVersion.absentSince(Objects.requireNonNull(watched.get(key.name))) != 0;
     }
     return false;
+  }
+
+  /** Returns the {@link WatchedVersion} of the key's item if that is a stream, and otherwise 0. */
+  private long streamVersion(BatchKey key, @Nullable Item item) {
+    if (item == null || !item.type().hasFingerprint() || !requireValue(key)) {
+      return 0;
+    }
+    return StreamFingerprint.of(item).stream().map(WatchedVersion::ofStream).findAny().orElse(0);
   }
 
   private Reply run(Invocation command) {
@@ -352,11 +373,6 @@ final class JobContext extends DatabaseView implements CommandContext {
   }
 
   @Override
-  public boolean isDiskFull() {
-    return job.foundDiskFull;
-  }
-
-  @Override
   public void allowOnFullDisk() {
     workspace.diskPolicy.allowRunningScriptToAddData();
   }
@@ -384,7 +400,8 @@ final class JobContext extends DatabaseView implements CommandContext {
     for (ByteString name : keys) {
       BatchKey key = workspace.use(RedisKeys.of(database(), name));
       workspace.requireLoaded(key);
-      long version = key.changeRevision;
+      long version = seedsStreams() ? streamVersion(key, key.stored) : 0;
+      version = version == 0 ? key.changeRevision : version;
       if (version == 0
           && key.isRead()
           && workspace.context.hasMarks()

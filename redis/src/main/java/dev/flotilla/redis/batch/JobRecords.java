@@ -15,10 +15,7 @@ import dev.flotilla.redis.view.NotReadYet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/**
- * A job's reads of the internal keys that count subscribers. A large job neither locks them, which
- * would stop every PUBLISH, nor validates them, which a busy channel would never let it finish.
- */
+/** A job's reads of the internal keys that count subscribers. */
 record JobRecords(BatchWorkspace workspace, JobAccess access, DatabaseView view)
     implements StoredChannels.Source {
   private static final int PAGE_KEYS = 1_000;
@@ -26,12 +23,9 @@ record JobRecords(BatchWorkspace workspace, JobAccess access, DatabaseView view)
   @Override
   public ByteString read(ByteString name) {
     BatchKey key = workspace.useInternal(name);
-    if (key.lacksValue()) {
-      workspace.reads.requestValue(key);
-      workspace.recordKeyMiss();
-    }
+    boolean hasValue = view.requireValue(key);
     workspace.recordRead(key);
-    Item item = key.lacksValue() ? null : key.current();
+    Item item = hasValue ? key.current() : null;
     ByteString value = item == null ? ByteString.EMPTY : item.value();
     access.countBytes(value.size());
     return value;

@@ -10,6 +10,7 @@ import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.StoredPart;
 import dev.flotilla.redis.large.LargeAttempt;
 import dev.flotilla.redis.pubsub.MessageLog;
+import dev.flotilla.redis.pubsub.StoredChannels;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.view.Item;
@@ -23,6 +24,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +50,9 @@ final class LargeCommit {
    */
   private final List<Command> messages = new ArrayList<>();
 
+  /** The Commit request's checks of the subscriber counts that the job has read without a lock. */
+  private final List<Command> countChecks = new ArrayList<>();
+
   /**
    * Collects the writes of a run. The time this takes is proportional to the size of the job, so
    * call it on the job's worker thread.
@@ -60,6 +65,8 @@ final class LargeCommit {
     for (BatchKey key : run.workspace.reads.keys()) {
       if (key.version != null) {
         add(key, key.version, eventsByKey.get(key));
+      } else if (key.needsValidation && !key.isLocked && StoredChannels.isCount(key.name)) {
+        countChecks.add(CommitPlan.operationWithoutEdits(key, null));
       }
     }
     run.pubSubWrites().forEach(this::addMessages);
@@ -156,16 +163,32 @@ final class LargeCommit {
   }
 
   /**
-   * Returns whether the Commit request publishes messages, in which case the message log's slot
-   * must be the primary slot of the two-phase commit.
+   * Returns whether the Commit request publishes messages or checks counts, in which case the
+   * message log's slot must be the primary slot of the two-phase commit.
    */
   boolean publishes() {
-    return !messages.isEmpty();
+    return !messages.isEmpty() || checksCounts();
+  }
+
+  boolean checksCounts() {
+    return !countChecks.isEmpty();
+  }
+
+  /** Returns whether the checks do not fit the Commit request, so that the job needs locks. */
+  boolean hasTooManyChecks() {
+    List<Command> ops = commitOps();
+    return checksCounts()
+        && (ops.size() > TxnLimits.MAX_OPS
+            || CommandOperation.bytesOfAll(ops) > TxnLimits.MAX_BYTES);
+  }
+
+  private List<Command> commitOps() {
+    return Stream.concat(messages.stream(), countChecks.stream()).toList();
   }
 
   /** Sends all steps. The {@code reader} also locks the keys that the job only writes. */
   CompletableFuture<?> send(LockingReader reader) {
-    if (writes.isEmpty() && messages.isEmpty()) {
+    if (writes.isEmpty() && !publishes()) {
       // Locks are lost if their lease expires, so even a read-only job must confirm them.
       return attempt.confirm();
     }
@@ -174,7 +197,7 @@ final class LargeCommit {
         .thenCompose(_ -> attempt.stage(pages))
         .thenCompose(_ -> LoopFutures.repeat(context.environment.loop(), this::copyNext))
         .thenCompose(_ -> attempt.prepare(writes))
-        .thenCompose(_ -> attempt.commit(messages, context.timedOutWrites));
+        .thenCompose(_ -> attempt.commit(commitOps(), context.timedOutWrites));
   }
 
   /**

@@ -78,9 +78,13 @@ public final class LargeJob {
   /**
    * Whether the job publishes Pub/Sub messages. They must be written in one Raft log entry, whereas
    * a large job's writes are spread over many. They are therefore sent with the commit decision, so
-   * the primary slot ("anchor") must be that of {@code MessageLog.HEAD}.
+   * the primary slot ("anchor") must be that of {@code MessageLog.HEAD}. The same holds for a job
+   * that counts subscribers.
    */
   private boolean publishes;
+
+  /** The attempts whose subscriber counts could not be validated. */
+  private int countConflicts;
 
   private int aborts;
   private int restarts;
@@ -157,7 +161,7 @@ public final class LargeJob {
      */
     CompletableFuture<Boolean> start() {
       return CompletableFuture.completedFuture(true)
-          .thenCompose(_ -> execute(new LockingReader(context, attempt, job)))
+          .thenCompose(_ -> execute(new LockingReader(context, attempt, job, countConflicts)))
           .handle((_, failure) -> Optional.ofNullable(failure).map(Throwable::getCause))
           .thenCompose(
               failure -> release(failure.orElse(null)).thenApply(_ -> end(failure.orElse(null))))
@@ -212,11 +216,12 @@ public final class LargeJob {
             try {
               return LoopFutures.toLoop(
                       LoopFutures.run(
-                          () -> compute(reader, run), context.environment.workers().longTasks()),
+                          () -> compute(reader, run), context.environment.workers().lockingTasks()),
                       context.environment.loop())
                   .thenApply(_ -> commit == null);
             } catch (RejectedExecutionException e) {
-              return backOff();
+              throw new AttemptFailure(
+                  AttemptFailure.Kind.YIELDED, "too many large commands are running");
             }
           });
     }
@@ -253,7 +258,11 @@ public final class LargeJob {
       if (writes.publishes() && attempt.primarySlot() != Slots.of(MessageLog.HEAD)) {
         publishes = true;
         throw new AttemptFailure(
-            AttemptFailure.Kind.ABORTED, "it publishes, and needs another anchor");
+            AttemptFailure.Kind.RESTARTED, "it publishes, and needs another anchor");
+      }
+      if (writes.hasTooManyChecks()) {
+        countConflicts++;
+        throw new AttemptFailure(AttemptFailure.Kind.RESTARTED, "it counts many channels");
       }
       // Writes the job's audit log entries. A failure to do so cancels the job.
       job.audit();
@@ -273,6 +282,11 @@ public final class LargeJob {
       } else if (attempt.mayHaveCommitted()) {
         job.setReply(EngineErrors.timeout("its commit got no answer"), CommandOutcome.UNKNOWN);
       } else if (failure instanceof AttemptFailure attemptFailure) {
+        if (attemptFailure.kind() == AttemptFailure.Kind.ABORTED
+            && commit != null
+            && commit.checksCounts()) {
+          countConflicts++;
+        }
         return onAttemptFailure(attemptFailure);
       } else if (failure instanceof LimitExceeded limit) {
         job.failWithLimit(limit);
@@ -294,7 +308,6 @@ public final class LargeJob {
     job.setReply(error, isDown ? CommandOutcome.GROUP_DOWN : CommandOutcome.ofUnexecuted(error));
     if (attemptFailure.failed().isDiskFull() && job.runsScript && !job.skipsScriptStorage) {
       job.skipsScriptStorage = true;
-      job.foundDiskFull = true;
       return true;
     }
     ByteString quota = FullQuotas.rejectingQuota(attemptFailure.failed());
@@ -303,7 +316,6 @@ public final class LargeJob {
       return true;
     }
     return switch (attemptFailure.kind()) {
-      // An older transaction holds a lock (wait-die).
       case YIELDED -> ageNanos() < LargeAttempt.MAX_LOCK_WAIT_NANOS;
       case RESTARTED -> true;
       case ABORTED -> aborts++ < MAX_ABORTS;

@@ -1,6 +1,8 @@
 package dev.flotilla.redis.batch;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.redis.job.Job;
@@ -8,6 +10,8 @@ import dev.flotilla.redis.large.AttemptFailure;
 import dev.flotilla.redis.large.LargeAttempt;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.memory.JobMemory;
+import dev.flotilla.redis.pubsub.MessageLog;
+import dev.flotilla.redis.pubsub.StoredChannels;
 import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.view.NotReadYet;
 import dev.flotilla.redis.view.RedisKeys;
@@ -46,8 +50,10 @@ final class LockingReader {
 
   private final long argumentBytes;
   private final int keyBytes;
+  private final int countConflicts;
 
-  LockingReader(BatchContext context, LargeAttempt attempt, Job job) {
+  LockingReader(BatchContext context, LargeAttempt attempt, Job job, int countConflicts) {
+    this.countConflicts = countConflicts;
     this.context = context;
     this.attempt = attempt;
     this.reads = new ReadSet(context.pageCache);
@@ -77,13 +83,24 @@ final class LockingReader {
   }
 
   /**
-   * Locks and reads the requested keys that have not been received yet. Internal keys are not
+   * Locks and reads the requested keys that have not been received yet. Most internal keys are not
    * locked, because a lock on a stored script would block every other client that calls it.
    */
   CompletableFuture<?> read() {
     return lock(reads.pendingKeys().stream()
-            .filter(key -> RedisKeys.ALL_DATABASES.contains(key.name)))
+            .filter(key -> RedisKeys.ALL_DATABASES.contains(key.name) || isLockedCount(key.name)))
         .thenCompose(_ -> LoopFutures.repeat(context.environment.loop(), this::readNext));
+  }
+
+  /**
+   * A lock on a subscriber count stops the channel's publishers and subscribers, so the Commit
+   * request checks the counts in its slot instead. The job locks them once that has failed, and the
+   * key that every PUBLISH reads only after a second failure.
+   */
+  private boolean isLockedCount(ByteString key) {
+    return StoredChannels.isCount(key)
+        && (Slots.of(key) != Slots.of(MessageLog.HEAD)
+            || countConflicts > (StoredChannels.isReadByEveryPublish(key) ? 1 : 0));
   }
 
   private CompletableFuture<Boolean> readNext() {

@@ -24,6 +24,7 @@ public final class CommandDefinition {
   private @Nullable KeyType awaitedType;
   private PlainSet.@Nullable Form plainSet;
   private CommandTrait.@Nullable Notifies notifies;
+  private @Nullable MultiRule multiRule;
 
   CommandDefinition(CommandTable.Builder table, CommandGroup group, String usage, String summary) {
     this.table = table;
@@ -39,6 +40,7 @@ public final class CommandDefinition {
         case CommandFlag flag -> flags.add(flag);
         case SessionAction sessionAction -> action = sessionAction;
         case CommandTrait.Notifies event -> notifies = event;
+        case MultiRule rule -> multiRule = rule;
         case PlainSet.Form form -> plainSet = form;
         case CommandTrait.WaitsFor awaited -> {
           awaitedType = awaited.type();
@@ -96,7 +98,8 @@ public final class CommandDefinition {
             action,
             awaitedType,
             plainSet,
-            notifies);
+            notifies,
+            multiRule);
     table.add(command);
     return command;
   }

@@ -58,6 +58,8 @@ public enum CommandFlag implements CommandTrait {
   /** The reply is followed by unsolicited messages, so the command is not allowed in MULTI. */
   FEEDS_CONNECTION,
 
+  /** The local command reports the number of keys, which later writes of its MULTI may change. */
+  COUNTS_KEYS,
   /** The balancer builds a reply that may be very large, without reserving its memory first. */
   LARGE_LOCAL_REPLY,
   /** The command is allowed on a subscribed RESP2 connection. */

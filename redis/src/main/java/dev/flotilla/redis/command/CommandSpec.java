@@ -31,7 +31,8 @@ public record CommandSpec(
     SessionAction sessionHandling,
     @Nullable KeyType awaitedType,
     PlainSet.@Nullable Form plainSet,
-    CommandTrait.@Nullable Notifies notifies) {
+    CommandTrait.@Nullable Notifies notifies,
+    @Nullable MultiRule multiRule) {
 
   public boolean needsCluster() {
     return !has(CommandFlag.RUNS_LOCALLY);

@@ -7,6 +7,7 @@ import dev.flotilla.redis.view.KeyType;
 public sealed interface CommandTrait
     permits CommandFlag,
         SessionAction,
+        MultiRule,
         PlainSet.Form,
         CommandTrait.WaitsFor,
         CommandTrait.Notifies {

@@ -185,11 +185,14 @@ public final class CollectionReader {
 
   /**
    * Returns whether the key still holds the original collection. A hash, set, sorted set or large
-   * string has its own random hash seed, so a different seed reveals a recreated key.
+   * string has its own random hash seed, so a different seed reveals a recreated key. A stream's
+   * seed also changes with its expiry.
    */
   private boolean isSameCollection() {
     Item current = view.get(key);
-    return current != null && StoredCollection.haveSameHashOrder(initialItem, current);
+    return current != null
+        && (current.type().hasFingerprint()
+            || StoredCollection.haveSameHashOrder(initialItem, current));
   }
 
   private boolean isOrderedByPosition() {

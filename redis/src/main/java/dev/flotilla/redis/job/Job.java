@@ -93,9 +93,6 @@ public final class Job implements Waiter.Run {
    */
   public boolean skipsScriptStorage;
 
-  /** Whether a full disk has rejected the job's commit. */
-  public boolean foundDiskFull;
-
   /** Whether the job would fit an ordinary commit, and is a large job only for others' sake. */
   public boolean yieldsToOthers;
 

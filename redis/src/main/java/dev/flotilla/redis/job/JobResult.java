@@ -39,6 +39,9 @@ public final class JobResult {
   /** An exceeded limit that made one command fail without aborting the job, or null. */
   public @Nullable LimitExceeded exceededByCommand;
 
+  /** The position of each local command of a MULTI. */
+  public List<MultiPosition> localPositions = List.of();
+
   public boolean needsRegularRun;
   public Map<ByteString, Long> watchedRevisions = Map.of();
 

@@ -12,11 +12,13 @@ public final class AttemptFailure extends RuntimeException {
 
   /** The kind of failure, which determines whether the caller should retry. */
   public enum Kind {
-    /** An older transaction has locked a key (wait-die). Retry until that transaction has ended. */
+    /**
+     * An older transaction has locked a key (wait-die), or no thread is free. Retry for a while.
+     */
     YIELDED,
     /** The lease expired, or a key changed before it was locked. Retry a few times. */
     ABORTED,
-    /** The job needs a range lock on more keys. Retry, which happens only a few times. */
+    /** The job needs more locks or another anchor. Retry, which happens only a few times. */
     RESTARTED,
     /** A Raft group has accepted no step for too long. Do not retry. */
     TIMED_OUT,

@@ -135,7 +135,7 @@ public final class ListCommands {
     IndexRange kept = IndexRange.of(start, stop, list.size());
     list.removeRange(kept.to(), list.size());
     list.removeRange(0, kept.from());
-    list.save();
+    list.saveEvenIfUnchanged(); // In Redis, every LTRIM of a list is a change for WATCH.
     return Reply.OK;
   }
 }

@@ -100,6 +100,25 @@ public final class KeyspaceStatistics {
     return databases;
   }
 
+  /** Like {@link #databases}, but as they were before these keys were added. */
+  public List<DatabaseCount> databasesBefore(List<DatabaseCount> added) {
+    Map<Integer, DatabaseCount> counts = new TreeMap<>();
+    databases().forEach(count -> counts.put(count.getDatabase(), count));
+    for (DatabaseCount change : added) {
+      DatabaseCount now =
+          counts.getOrDefault(change.getDatabase(), DatabaseCount.getDefaultInstance());
+      long keysWithTtl = Math.max(0, now.getKeysWithTtl() - change.getKeysWithTtl());
+      counts.put(
+          change.getDatabase(),
+          change.toBuilder()
+              .setKeys(now.getKeys() - change.getKeys())
+              .setKeysWithTtl(keysWithTtl)
+              .setTtlSeconds(now.getTtlSeconds() / Math.max(1, now.getKeysWithTtl()) * keysWithTtl)
+              .build());
+    }
+    return counts.values().stream().filter(count -> count.getKeys() > 0).toList();
+  }
+
   /** Returns the total number of expired keys, or empty before the first successful round. */
   public synchronized OptionalLong expiredKeys() {
     return expiredByGroup.values().stream().mapToLong(Long::longValue).reduce(Long::sum);

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lua;
 
+import static dev.flotilla.redis.command.CommandFlag.ALLOWED_ON_FULL_DISK;
 import static dev.flotilla.redis.command.CommandFlag.BARRIER;
 import static dev.flotilla.redis.command.CommandFlag.MAY_WRITE;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
@@ -69,7 +70,8 @@ public final class ScriptCommands {
     api.define(
             "SCRIPT|LOAD script",
             "Stores a script for all balancers until SCRIPT FLUSH, and returns its hash.")
-        .traits(NOSCRIPT, STALE, RUNS_SCRIPT, MAY_WRITE)
+        // Workers must be able to load the scripts with which they free a full disk.
+        .traits(NOSCRIPT, STALE, RUNS_SCRIPT, MAY_WRITE, ALLOWED_ON_FULL_DISK)
         .runs((context, arguments) -> Reply.bulk(scripts.store.load(context, arguments.get(2))));
     api.define("SCRIPT|EXISTS sha1 [sha1 ...]", "Checks which scripts are stored.")
         .traits(NOSCRIPT)

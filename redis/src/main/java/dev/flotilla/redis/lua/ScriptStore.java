@@ -68,10 +68,7 @@ final class ScriptStore {
               + " bytes (limits.value-bytes)");
     }
     ScriptCache.Entry entry = getOrCompile(ScriptText.sha1(source), source);
-    // Workers must be able to load the scripts with which they free a full disk.
-    if (!context.isDiskFull()) {
-      new LoadedScripts(context, generation(context)).add(entry.sha, entry.source);
-    }
+    new LoadedScripts(context, generation(context)).add(entry.sha, entry.source);
     ensureStored(context, entry, LOAD_RETENTION_MILLIS);
     return entry.sha;
   }

@@ -22,6 +22,15 @@ public record StoredChannels(Source source, Roster roster) implements Channels {
     void scan(KeyInterval keys, Consumer<ByteString> action);
   }
 
+  /** Returns whether a stored key holds subscriber counts. */
+  public static boolean isCount(ByteString key) {
+    return CountRecords.ALL.contains(key);
+  }
+
+  public static boolean isReadByEveryPublish(ByteString key) {
+    return key.equals(CountRecords.PREFIX_LENGTHS);
+  }
+
   @Override
   public long receivers(ByteString channel) {
     BitSet lengths = new BitSet();

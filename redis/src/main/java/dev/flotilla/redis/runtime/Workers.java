@@ -14,6 +14,14 @@ public interface Workers {
   /** Returns the executor for longer tasks, which must not delay the short ones. */
   Executor longTasks();
 
-  /** Blocks a task of {@link #longTasks} until the event loop has completed the future. */
+  /**
+   * Returns the executor for long tasks that hold locks. Writers wait for such a task, so the
+   * executor starts it immediately or rejects it.
+   */
+  default Executor lockingTasks() {
+    return longTasks();
+  }
+
+  /** Blocks a long task until the event loop has completed the future. */
   void await(CompletableFuture<?> future);
 }

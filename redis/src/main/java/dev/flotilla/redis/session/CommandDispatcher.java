@@ -10,6 +10,7 @@ import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobResult;
 import dev.flotilla.redis.job.JobSource;
+import dev.flotilla.redis.job.MultiPosition;
 import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
@@ -19,6 +20,7 @@ import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -64,6 +66,11 @@ final class CommandDispatcher {
 
   private int database;
 
+  /** The length of the MULTI whose local commands are running, or -1. */
+  private int executingCommands = -1;
+
+  private @Nullable MultiPosition position;
+
   CommandDispatcher(
       SessionContext context,
       SessionConnection connection,
@@ -84,6 +91,14 @@ final class CommandDispatcher {
 
   int database() {
     return multi.database(database);
+  }
+
+  int commandsInMulti() {
+    return Math.max(executingCommands, multi.queued());
+  }
+
+  MultiPosition position() {
+    return position != null ? position : new MultiPosition(database(), List.of());
   }
 
   void reset() {
@@ -346,8 +361,7 @@ final class CommandDispatcher {
         result -> {
           if (command.isBarrier && result.reply() instanceof Reply.Array replies) {
             recordResult(command, result);
-            database = result.database();
-            completeAsync(command, LocalReplies.fill(calls, replies, this::runLocal));
+            completeAsync(command, runLocalCommands(calls, replies, result));
           } else {
             complete(command, result, result.reply(), /* sentAlone= */ true);
           }
@@ -369,8 +383,22 @@ final class CommandDispatcher {
     }
   }
 
-  /** Runs a local command after the MULTI has committed. */
-  private CompletableFuture<Reply> runLocal(Invocation call) {
+  /** Runs the local commands of a committed MULTI, and shows each the state at its position. */
+  private CompletableFuture<Reply> runLocalCommands(
+      List<Invocation> calls, Reply.Array replies, JobResult result) {
+    Iterator<MultiPosition> positions = result.localPositions.iterator();
+    executingCommands = calls.size();
+    return LocalReplies.fill(calls, replies, call -> runLocal(call, positions.next()))
+        .whenComplete((_, _) -> {
+          executingCommands = -1;
+          position = null;
+          database = result.database();
+        });
+  }
+
+  private CompletableFuture<Reply> runLocal(Invocation call, MultiPosition position) {
+    database = position.database();
+    this.position = position;
     return source.isClosed()
         ? new CompletableFuture<>()
         : LoopFutures.toLoop(

@@ -1,13 +1,18 @@
 package dev.flotilla.redis.session;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.MultiRule;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The commands queued between MULTI and EXEC, with an estimate of their memory. */
@@ -24,6 +29,10 @@ final class MultiQueue {
   private static final int COPIED_KEY_BYTES = 128;
 
   private List<Invocation> commands = new ArrayList<>();
+
+  /** The first queued command with each kind of {@link MultiRule}. */
+  private Map<MultiRule.Kind, CommandSpec> restricted = Map.of();
+
   private int database;
   private long bytes;
   private @Nullable Reply abortError;
@@ -43,11 +52,15 @@ final class MultiQueue {
     return bytes;
   }
 
-  /** Queues a command, or returns false if it would exceed the MULTI's size limit. */
+  /**
+   * Queues a command, or returns false if it would exceed the MULTI's size limit. Throws {@link
+   * CommandError} if the command breaks a {@link MultiRule}.
+   */
   boolean add(Invocation command, long maxBytes) {
     if (abortError != null) {
       return true;
     }
+    checkRules(command);
     bytes += COMMAND_BYTES + command.bytes() + (long) ARGUMENT_BYTES * command.arguments().size();
     for (ByteString key : command.keys()) {
       bytes += KEY_BYTES + Math.min(key.size(), COPIED_KEY_BYTES);
@@ -64,6 +77,27 @@ final class MultiQueue {
       database = number >= 0 && number < CommandContext.DATABASES ? (int) number : database;
     }
     return true;
+  }
+
+  private void checkRules(Invocation command) {
+    CommandSpec spec = command.spec();
+    if (!restricted.isEmpty()) {
+      restricted.forEach((kind, earlier) -> {
+        if (kind.excludesLater(spec)) {
+          throw new CommandError(kind.error(earlier));
+        }
+      });
+    }
+    MultiRule rule = spec.multiRule();
+    if (rule != null
+        && !restricted.containsKey(rule.kind())
+        && rule.appliesTo().test(command.arguments())) {
+      if (commands.stream().map(Invocation::spec).anyMatch(rule.kind()::excludesEarlier)) {
+        throw new CommandError(rule.kind().error(spec));
+      }
+      restricted = new LinkedHashMap<>(restricted);
+      restricted.put(rule.kind(), spec);
+    }
   }
 
   /** Makes EXEC fail, because a command was rejected. The first error is kept. */

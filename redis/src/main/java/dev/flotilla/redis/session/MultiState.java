@@ -81,7 +81,7 @@ final class MultiState {
     return Reply.OK;
   }
 
-  /** Queues the command, or throws {@link CommandError} if the MULTI is full. */
+  /** Queues the command, or throws {@link CommandError} if the MULTI cannot take it. */
   Reply add(Invocation command) {
     MultiQueue open = Objects.requireNonNull(queue);
     if (!open.add(command, limits.maxBytes() - watched.heapBytes())) {

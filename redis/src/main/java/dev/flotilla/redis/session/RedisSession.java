@@ -5,6 +5,7 @@ import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.job.JobSource;
+import dev.flotilla.redis.job.MultiPosition;
 import dev.flotilla.redis.pubsub.PubSubCommands;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
@@ -168,6 +169,16 @@ public final class RedisSession {
   /** Returns the number of commands in the open MULTI, or -1 if there is none. */
   public int queuedInMulti() {
     return multi.queued();
+  }
+
+  /** Like {@link #queuedInMulti}, but a MULTI also counts while its local commands run. */
+  public int commandsInMulti() {
+    return dispatcher.commandsInMulti();
+  }
+
+  /** Returns the running local command's position, which nothing follows outside a MULTI. */
+  public MultiPosition position() {
+    return dispatcher.position();
   }
 
   /** Returns the estimated memory of the open MULTI and the watched keys. */

@@ -170,7 +170,8 @@ public final class StreamCommands {
     }
     long added = given.entriesAdded() < 0 ? old.entriesAdded() : given.entriesAdded();
     Id deleted = given.maxDeletedId().equals(Id.MIN) ? old.maxDeletedId() : given.maxDeletedId();
-    stream.header(new StreamHeader(given.lastId(), added, deleted).encode());
+    // In Redis, XSETID is no change for WATCH.
+    stream.setHeaderUnnoticed(new StreamHeader(given.lastId(), added, deleted).encode());
     stream.save();
     return Reply.OK;
   }

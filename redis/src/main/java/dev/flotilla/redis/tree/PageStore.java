@@ -102,6 +102,14 @@ final class PageStore {
     return item != null;
   }
 
+  boolean seedsStreams() {
+    return view.seedsStreams();
+  }
+
+  void drawSeed() {
+    root.seed = view.newStamp();
+  }
+
   boolean hasChanged() {
     return changed;
   }

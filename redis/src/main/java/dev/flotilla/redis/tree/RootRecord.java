@@ -36,7 +36,8 @@ final class RootRecord {
 
   /**
    * The seed of the hash function that orders fields and members, or 0 until one is needed. The
-   * seed never changes afterwards, because scan cursors are hash values.
+   * seed never changes afterwards, because scan cursors are hash values. A stream has no hash
+   * order, and uses the seed for its {@link StreamFingerprint}.
    */
   long seed;
 

@@ -211,6 +211,14 @@ public abstract sealed class StoredCollection<T>
     store.save();
   }
 
+  /** Like {@link #save}, but writes an existing key in any case. */
+  public final void saveEvenIfUnchanged() {
+    if (exists()) {
+      store.markRootChanged();
+    }
+    save();
+  }
+
   /** Removes a range from a collection whose elements are all in one tree. */
   final void removeRanks(long from, long to) {
     long end = Math.min(to, size());

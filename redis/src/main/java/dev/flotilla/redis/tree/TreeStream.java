@@ -75,8 +75,19 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
   }
 
   public void header(ByteString header) {
+    if (!exists() && store.seedsStreams()) {
+      store.drawSeed();
+    }
     store.root.header = header;
     store.markRootChanged();
+  }
+
+  /** Sets the header of an existing stream, and keeps its {@link StreamFingerprint}. */
+  public void setHeaderUnnoticed(ByteString header) {
+    if (store.seedsStreams()) {
+      store.root.seed ^= StreamFingerprint.ofHeader(header()) ^ StreamFingerprint.ofHeader(header);
+    }
+    header(header);
   }
 
   /** Appends an entry, whose ID must be greater than all existing ones. */

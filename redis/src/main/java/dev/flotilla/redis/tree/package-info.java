@@ -26,7 +26,8 @@
  *
  * All part numbers from {@code next} upwards are free, and {@code last} is the most recently
  * allocated one. {@link dev.flotilla.redis.view.KeyType} defines each type's trees and the length
- * of its header. The hash seed has 8 bytes, and is empty until a hash is first computed.
+ * of its header. The hash seed has 8 bytes, and is empty until a hash is first computed. From level
+ * 9 on, a stream has one for its {@link dev.flotilla.redis.tree.StreamFingerprint}.
  *
  * <p>An entry of an inner page points to a child. Its value is {@code number(6) elements(5)
  * bytes(6) stamp(8)}, where {@code bytes} is the total size of the subtree's leaves. The

@@ -123,9 +123,6 @@ public interface CommandContext extends KeyView {
   /** Returns whether scripts must run without being stored for EVALSHA, as on a full disk. */
   boolean storesNoScripts();
 
-  /** Returns whether a full disk has rejected an earlier run of this job. */
-  boolean isDiskFull();
-
   /** Lets the running script add data although a disk is nearly full. */
   void allowOnFullDisk();
 

@@ -168,6 +168,11 @@ public enum KeyType {
     return this == HASH;
   }
 
+  /** Returns whether WATCH ignores some writes of such a key, and so compares a fingerprint. */
+  public boolean hasFingerprint() {
+    return this == STREAM;
+  }
+
   public WaiterKind waiterKind() {
     return waiterKind;
   }

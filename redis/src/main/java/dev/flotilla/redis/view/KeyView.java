@@ -148,6 +148,11 @@ public interface KeyView {
     return ValueSizes.INLINE;
   }
 
+  /** Returns whether the cluster's level lets a stream have a seed, which WATCH needs. */
+  default boolean seedsStreams() {
+    return false;
+  }
+
   /** Returns whether a script has called the running command. */
   default boolean inScript() {
     return false;

@@ -20,6 +20,7 @@ import dev.flotilla.redis.runtime.EngineErrors;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -365,5 +366,24 @@ class AtomicListingTest {
                 "RANDOMKEY", TAKE_SEAT.formatted("redis.call('DBSIZE') == 0", 1), "DBSIZE"))
         .containsExactly(Reply.NULL, ONE, ONE);
     assertThat(groups.commands).noneMatch(Command::hasRangeStep);
+  }
+
+  @Test
+  void aListingHoldsNoLockWhileItWaitsForAThread() {
+    redis.balancer().lengthy = paused::add;
+    redis.balancer().locking =
+        _ -> {
+          throw new RejectedExecutionException();
+        };
+    Client lister = redis.connect();
+    lister.send(TAKE_SEAT.formatted("#redis.call('KEYS', 'seat:*') < 3", 1));
+    redis.advance(Duration.ofSeconds(1));
+
+    other.send("SET seat:2 1");
+    redis.advance(Duration.ofMillis(200));
+    assertThat(other.take()).containsExactly(Reply.OK);
+
+    redis.balancer().locking = redis.loop;
+    assertThat(lister.await()).containsExactly(ONE);
   }
 }

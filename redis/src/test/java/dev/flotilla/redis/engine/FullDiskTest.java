@@ -5,6 +5,7 @@ import static dev.flotilla.redis.resp.Reply.bulk;
 import static dev.flotilla.redis.resp.Reply.integer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
@@ -81,8 +82,7 @@ final class FullDiskTest {
         "EVAL 'return 1' 0",
         "EVAL \"return redis.call('lpop', 'list')\" 0",
         "EVAL \"redis.call('hset', 'job', 'id', redis.call('rpoplpush', 'list', 'active'))\" 0",
-        "EVAL \"#!lua flags=allow-oom\\nreturn redis.call('incr', 'text')\" 0",
-        "SCRIPT LOAD 'return 1';EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0"
+        "EVAL \"#!lua flags=allow-oom\\nreturn redis.call('incr', 'text')\" 0"
       })
   void commandsThatNeedNoSpaceSucceedOnAFullDisk(String lines) {
     String[] commands = (lines + ";KEYS *;LLEN list;LLEN long;TTL list;HLEN hash").split(";");
@@ -127,8 +127,18 @@ final class FullDiskTest {
   }
 
   @Test
-  void aScriptIsStoredOnceThereIsRoom() {
+  void aLoadedScriptReachesEveryBalancer() {
     String sha = ((Reply.Bulk) redis.run("SCRIPT LOAD 'return 1'")).value().toStringUtf8();
+    RedisFixture.Client other = redis.addBalancer(RedisCommands.builder().build()).connect();
+
+    assertThat(other.pipeline("SCRIPT EXISTS " + sha, "EVALSHA " + sha + " 0"))
+        .containsExactly(Reply.array(Reply.ONE), Reply.ONE);
+  }
+
+  @Test
+  void aScriptIsStoredOnceThereIsRoom() {
+    String sha = "e0e1f9fabfc9d4800c877a703b823ac0578ff8db";
+    redis.run("EVAL 'return 1' 0");
     for (int group = 1; group <= MemoryGroups.COUNT; group++) {
       redis.groups.set(group, Trouble.NONE);
     }

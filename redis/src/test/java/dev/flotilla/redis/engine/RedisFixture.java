@@ -215,6 +215,9 @@ public final class RedisFixture {
     /** The executor for long-running commands and scripts. */
     public Executor lengthy = loop;
 
+    /** The executor for large jobs. */
+    public Executor locking = task -> lengthy.execute(task);
+
     private Balancer(CommandTable table) {
       RouterEnvironment environment = new RouterEnvironment(loop, loop, random);
       router =
@@ -279,6 +282,11 @@ public final class RedisFixture {
       @Override
       public Executor longTasks() {
         return lengthy;
+      }
+
+      @Override
+      public Executor lockingTasks() {
+        return locking;
       }
 
       @Override

@@ -11,9 +11,13 @@ import dev.flotilla.redis.engine.RedisFixture.Balancer;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.engine.ReplyText;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -86,6 +90,62 @@ class SubscriberCountsTest {
       total += receivers;
     }
     assertThat(total).isGreaterThan(100);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', '', c", "P, '', c*", "S, S, c"})
+  void aLargeCommandCountsThoseWhoGetItsMessageWhileSubscribersComeAndGo(
+      String kind, String publish, String topic) {
+    redis.largeJobs = new LargeJobOptions(2, 2);
+    Balancer large = redis.addBalancer();
+    Queue<Runnable> runs = new ArrayDeque<>();
+    large.lengthy = runs::add;
+    Client publisher = large.connect();
+    Client subscriber = other.connect();
+    for (int round = 0; round < 12; round++) {
+      publisher.send("MULTI", "MSET a 1 b 1 d 1", publish + "PUBLISH c m", "EXEC");
+      for (int run = 0; run <= round / 2 || publisher.session.pendingCount() > 0; run++) {
+        redis.advance(Duration.ofMillis(20));
+        if (run == round / 2) {
+          subscriber.send(kind + (round % 2 == 0 ? "" : "UN") + "SUBSCRIBE " + topic);
+          redis.advance(Duration.ofMillis(20));
+        }
+        Optional.ofNullable(runs.poll()).ifPresent(redis.loop::execute);
+      }
+      redis.advance(Duration.ofMillis(20));
+
+      long receivers =
+          ReplyText.of(subscriber.await()).stream()
+              .filter(text -> text.contains("message"))
+              .count();
+      assertThat(ReplyText.of(publisher.take().getLast()))
+          .as("round %d", round)
+          .isEqualTo("[+OK, :" + receivers + "]");
+    }
+  }
+
+  @Test
+  void aLargeCommandEndsAlthoughSubscribersKeepComingAndDelaysNoOtherChannel() {
+    redis.largeJobs = new LargeJobOptions(2, 2);
+    Balancer large = redis.addBalancer();
+    List<Client> subscribers = new ArrayList<>();
+    List<Runnable> runs = new ArrayList<>();
+    large.lengthy = runs::add;
+    Client publisher = large.connect();
+    publisher.send("MULTI", "MSET a 1 b 1 d 1", "PUBLISH c m", "EXEC");
+    while (publisher.session.pendingCount() > 0) {
+      assertThat(subscribers).hasSizeLessThan(100);
+      subscribers.add(other.connect());
+      subscribers.getLast().send("SUBSCRIBE c");
+      redis.advance(Duration.ofMillis(20));
+      assertThat(run("PUBLISH d m")).containsExactly(":0");
+      runs.forEach(redis.loop::execute);
+      runs.clear();
+    }
+
+    long receivers =
+        subscribers.stream().filter(each -> ReplyText.of(each.await()).size() == 2).count();
+    assertThat(ReplyText.of(publisher.take()).getLast()).isEqualTo("[+OK, :" + receivers + "]");
   }
 
   @Test

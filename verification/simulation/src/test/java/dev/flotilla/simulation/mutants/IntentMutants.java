@@ -106,8 +106,8 @@ final class IntentMutants {
                 "begun = CompletableFuture.allOf(); } return begun; } public CompletableFuture<?> beginLate() { { begun = sendLeaseStep(LargeStep.Kind.KIND_BEGIN);")
             .edit(
                 "LargeCommit",
-                "attempt.commit(messages, context.timedOutWrites)",
-                "attempt.beginLate().thenCompose(_ -> attempt.commit(messages, context.timedOutWrites))"),
+                "attempt.commit(commitOps(), context.timedOutWrites)",
+                "attempt.beginLate().thenCompose(_ -> attempt.commit(commitOps(), context.timedOutWrites))"),
         busy("large-commit-before-acknowledgements", "the Commit overtakes a Prepare")
             .edit(
                 "LargeCommit",

@@ -88,6 +88,27 @@ final class InfoTest {
   }
 
   @Test
+  void aMultiIsDescribedAsOfEachCommand() throws Exception {
+    start();
+    awaitReply("INFO keyspace", "db0:keys=1,", "db10:keys=10,");
+    for (String command :
+        ("MULTI;SET new 1;SET 0 again;INFO keyspace;CLIENT INFO;FLUSHDB;SELECT 3;SET a 1 EX 100;"
+                + "INFO keyspace;SET b 1")
+            .split(";")) {
+      redis.call(command);
+    }
+
+    assertThat(redis.call("EXEC"))
+        .containsSubsequence(
+            "db0:keys=1,expires=0,avg_ttl=0\r\ndb10:keys=11,expires=9,",
+            " flags=x db=10 ",
+            " multi=9 ",
+            "db0:keys=1,expires=0,avg_ttl=0\r\ndb3:keys=1,expires=1,")
+        .containsOnlyOnce("db10:");
+    assertThat(redis.call("CLIENT INFO")).contains(" flags=N db=3 ", " multi=-1 ");
+  }
+
+  @Test
   void memoryIsThatOfAQuotaOverTheWholeDatabase() throws Exception {
     start();
     setQuota("redis/0/part: --bytes 1000");
