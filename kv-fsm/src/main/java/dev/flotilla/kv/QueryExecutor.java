@@ -90,12 +90,7 @@ final class QueryExecutor {
       case STATE ->
           queryHistory(
               query.getState().getFollowsMoves(),
-              () ->
-                  state
-                      .watchHistory()
-                      .resultWithBounds()
-                      .setState(
-                          StoreState.newBuilder().setReclaiming(engine.usage().reclaiming())));
+              () -> state.watchHistory().resultWithBounds().setState(storeState(nowMillis)));
       case SNAPSHOT ->
           transactions.snapshot(
               query.getSnapshot(), time, result(state, Status.STATUS_OK, nowMillis));
@@ -117,6 +112,13 @@ final class QueryExecutor {
         yield quotaResult == null ? invalid(nowMillis, "no query this version knows") : quotaResult;
       }
     };
+  }
+
+  private StoreState.Builder storeState(long nowMillis) {
+    return StoreState.newBuilder()
+        .setReclaiming(engine.usage().reclaiming())
+        .setClockMillis(nowMillis)
+        .setOldestLockMillis(state.locks().oldestOrdinaryMillis(state::serves));
   }
 
   private QueryResult dueKeys(ListDueKeys query, long nowMillis) {

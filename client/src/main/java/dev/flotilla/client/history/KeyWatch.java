@@ -534,6 +534,16 @@ public final class KeyWatch {
     });
   }
 
+  /**
+   * Reports as soon as all writes that were acknowledged before this call have been delivered, or
+   * reports false after the timeout. May be called by any thread.
+   */
+  public void catchUp(long timeoutNanos, Consumer<Boolean> callback) {
+    loop.execute(() ->
+        new WatchBarrier(watches, found -> !closed && hasReached(found), callback)
+            .start(timeoutNanos));
+  }
+
   private boolean hasReached(EpochRound.Result<MvccAnswer> found) {
     return found.layout().kvGroups().stream()
         .allMatch(group ->

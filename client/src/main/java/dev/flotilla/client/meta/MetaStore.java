@@ -13,6 +13,7 @@ import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.common.range.RangePages;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
+import dev.flotilla.proto.mvcc.v1.Compact;
 import dev.flotilla.proto.mvcc.v1.GetLease;
 import dev.flotilla.proto.mvcc.v1.GrantLease;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
@@ -135,6 +136,11 @@ public final class MetaStore {
             result.getTxn().getSucceeded()
                 ? OptionalLong.of(result.getRevision())
                 : OptionalLong.empty());
+  }
+
+  /** Discards the history before a revision. A follower that is behind it reads all keys again. */
+  public CompletableFuture<?> compact(long revision) {
+    return execute(Command.newBuilder().setCompact(Compact.newBuilder().setRevision(revision)));
   }
 
   /** Creates a lease, and returns its id. */

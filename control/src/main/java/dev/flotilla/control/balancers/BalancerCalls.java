@@ -40,9 +40,13 @@ public final class BalancerCalls {
   private static final int TIMEOUT_SECONDS = BalancerMembership.LEASE_SECONDS + 5;
 
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-  private static final int MAX_CALLS = 32;
+  private static final int MAX_CALLS_PER_CALLER = 32;
+  private static final int MAX_CALLS = 1_024;
   private static final int PART_BYTES = 256 << 10;
   private static final int MAX_ATTEMPTS = 3;
+
+  /** The history keeps between this and twice as much of what one balancer's calls have written. */
+  private static final long HISTORY_BYTES = 8 << 20;
 
   private final MetaStore meta;
   private final BalancerRecord self;
@@ -60,6 +64,12 @@ public final class BalancerCalls {
   /** The requests in the inbox that have been passed to the handler. */
   private final Set<String> handled = new HashSet<>();
 
+  /** The revision to which the next compaction goes, or 0, and the bytes written since. */
+  private long compactableRevision;
+
+  private long writtenBytes;
+
+  /** The {@code roster} is empty until this balancer has seen its own registration. */
   BalancerCalls(
       MetaStore meta,
       BalancerRecord self,
@@ -94,16 +104,42 @@ public final class BalancerCalls {
   /**
    * Returns the answers of all other live balancers. It waits for a silent one until its lease has
    * ended, and otherwise fails with a {@link MetaException} rather than leave one out.
+   *
+   * @param caller the user, or whatever else shares one limit on waiting calls
    */
-  public CompletableFuture<List<ByteString>> callOthers(ByteString request) {
-    List<BalancerRecord> others =
-        roster.get().alive().stream().filter(it -> !it.getName().equals(self.getName())).toList();
-    if (others.isEmpty()) {
+  public CompletableFuture<List<ByteString>> callOthers(String caller, ByteString request) {
+    List<BalancerRecord> others = others();
+    if (others != null && others.isEmpty()) {
       return CompletableFuture.completedFuture(List.of());
     }
-    Call call = new Call(others);
-    timerExecutor.execute(() -> call.start(request));
+    Call call = new Call(caller, request);
+    timerExecutor.execute(call::start);
     return call.result;
+  }
+
+  /** Returns the other live balancers, or null if they are not known yet. */
+  private @Nullable List<BalancerRecord> others() {
+    BalancerRoster known = roster.get();
+    return known.revision() == 0
+        ? null
+        : known.alive().stream().filter(it -> !it.getName().equals(self.getName())).toList();
+  }
+
+  /** The group compacts its history by the number of revisions, however large they are. */
+  private CompletableFuture<?> commit(MetaTransaction transaction) {
+    return meta.commit(transaction)
+        .thenAcceptAsync(
+            revision -> {
+              writtenBytes += transaction.toProto().getSerializedSize();
+              if (writtenBytes >= HISTORY_BYTES) {
+                if (compactableRevision != 0) {
+                  var _ = meta.compact(compactableRevision); // the next one makes up for a failure
+                }
+                compactableRevision = revision.orElseThrow();
+                writtenBytes = 0;
+              }
+            },
+            timerExecutor);
   }
 
   private static String inboxOf(String runId) {
@@ -143,7 +179,7 @@ public final class BalancerCalls {
       String request, String prefix, long lease, ByteString answer, int from, int attempt) {
     int to = Math.min(answer.size(), from + PART_BYTES);
     String part = to == answer.size() ? END : "%010d".formatted(from);
-    return meta.commit(new MetaTransaction().put(prefix + part, answer.substring(from, to), lease))
+    return commit(new MetaTransaction().put(prefix + part, answer.substring(from, to), lease))
         .handleAsync(
             (_, failure) -> {
               if (failure == null && to < answer.size()) {
@@ -159,25 +195,36 @@ public final class BalancerCalls {
 
   private final class Call {
     final CompletableFuture<List<ByteString>> result = new CompletableFuture<>();
-    private final List<BalancerRecord> callees;
+    private final String caller;
+    private final ByteString request;
     private final long startNanos = environment.ticker().nanoTime();
 
     /** The lease, or 0 until it is granted. */
     private long lease;
 
-    Call(List<BalancerRecord> callees) {
-      this.callees = callees;
+    /** The balancers that must answer, or null until the roster is known. */
+    private @Nullable List<BalancerRecord> callees;
+
+    Call(String caller, ByteString request) {
+      this.caller = caller;
+      this.request = request;
     }
 
-    void start(ByteString request) {
-      if (calls.size() == MAX_CALLS) {
+    void start() {
+      if (calls.size() == MAX_CALLS
+          || calls.stream().filter(it -> it.caller.equals(caller)).count()
+              == MAX_CALLS_PER_CALLER) {
         fail("too many calls between balancers are waiting");
         return;
       }
       calls.add(this);
+      poll();
+    }
+
+    private void begin(List<BalancerRecord> others) {
       var _ =
           meta.grantLease(TIMEOUT_SECONDS)
-              .thenComposeAsync(granted -> sendRequests(granted, request), timerExecutor)
+              .thenComposeAsync(granted -> sendRequests(granted, others), timerExecutor)
               .whenCompleteAsync(
                   (_, failure) -> {
                     if (failure != null) {
@@ -185,18 +232,17 @@ public final class BalancerCalls {
                     }
                   },
                   timerExecutor);
-      poll();
     }
 
-    private CompletableFuture<?> sendRequests(long granted, ByteString request) {
+    private CompletableFuture<?> sendRequests(long granted, List<BalancerRecord> others) {
       lease = granted;
       if (result.isDone()) {
         return meta.revokeLease(lease);
       }
       MetaTransaction requests = new MetaTransaction();
       String name = REQUESTS + self.getRunId() + "/" + lease;
-      callees.forEach(callee -> requests.put(inboxOf(callee.getRunId()) + name, request, lease));
-      return meta.commit(requests);
+      others.forEach(callee -> requests.put(inboxOf(callee.getRunId()) + name, request, lease));
+      return commit(requests);
     }
 
     /** The end of a callee's lease does not change the inbox. */
@@ -208,6 +254,15 @@ public final class BalancerCalls {
     }
 
     void check() {
+      if (callees == null) {
+        callees = others();
+        if (callees == null) {
+          failIfOverdue("the balancer does not know the others yet");
+          return;
+        } else if (!callees.isEmpty()) {
+          begin(callees);
+        }
+      }
       List<ByteString> answers = new ArrayList<>();
       for (BalancerRecord callee : callees) {
         SortedMap<String, MetaCopy.Entry> parts = received(answerOf(lease, callee));
@@ -215,15 +270,19 @@ public final class BalancerCalls {
           answers.add(
               ByteString.copyFrom(parts.values().stream().map(MetaCopy.Entry::value).toList()));
         } else if (roster.get().registrationOf(callee) != 0) {
-          long waitedNanos = environment.ticker().nanoTime() - startNanos;
-          if (waitedNanos > TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS)) {
-            fail("the balancer " + callee.getName() + " did not answer");
-          }
+          failIfOverdue("the balancer " + callee.getName() + " did not answer");
           return;
         }
       }
       end();
       result.complete(answers);
+    }
+
+    private void failIfOverdue(String reason) {
+      if (environment.ticker().nanoTime() - startNanos
+          > TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS)) {
+        fail(reason);
+      }
     }
 
     private void fail(String reason) {

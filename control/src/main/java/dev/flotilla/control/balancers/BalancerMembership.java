@@ -95,7 +95,7 @@ public final class BalancerMembership implements AutoCloseable {
   /** The lease id of the latest registration attempt, or 0 before the first. */
   private long lease;
 
-  private boolean hasRegistered;
+  private volatile boolean hasRegistered;
   private long rebalanceUntilNanos;
   private CompletableFuture<?> pendingWrite = CompletableFuture.allOf();
 
@@ -128,7 +128,10 @@ public final class BalancerMembership implements AutoCloseable {
     this.task = environment.task("registration");
     this.renewedNanos = now();
     this.rebalanceUntilNanos = renewedNanos;
-    this.calls = new BalancerCalls(meta, self, this::roster, environment);
+    // The first roster may come from a replica that lags, and lack balancers.
+    this.calls =
+        new BalancerCalls(
+            meta, self, () -> hasRegistered ? roster() : BalancerRoster.EMPTY, environment);
   }
 
   /** The balancer's ports must already be open, because clients may be sent there at once. */

@@ -157,21 +157,8 @@ final class ClientDirectory {
       case UNBLOCK ->
           unblock(rightsIn(fields), fields.subList(2, fields.size()))
               .thenApply(ClientDirectory::encode);
-      case COUNT -> counts().thenApply(all -> all.stream().map(Integers::format).toList());
+      default -> throw new IllegalArgumentException(request + " is not about connections");
     };
-  }
-
-  /** Returns this balancer's part of {@link OtherBalancers#clientCounts}. */
-  private CompletableFuture<List<Long>> counts() {
-    RedisMetrics metrics = clients.metrics();
-    return clients
-        .<Boolean>collect(client -> client.session.tracking().mode() == null ? null : true)
-        .thenApply(tracking ->
-            List.of(
-                (long) metrics.connections.get(),
-                (long) clients.maxConnections(),
-                (long) metrics.blocked.get(),
-                (long) tracking.size()));
   }
 
   private static Rights rightsIn(List<ByteString> fields) {
@@ -193,7 +180,7 @@ final class ClientDirectory {
     fields.addAll(args);
     return clients
         .others
-        .call(request, fields)
+        .call(rights.login, request, fields)
         .thenApply(counts -> counts.stream().mapToLong(count -> Arguments.integer(count)).sum());
   }
 

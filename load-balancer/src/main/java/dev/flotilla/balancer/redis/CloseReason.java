@@ -36,6 +36,9 @@ enum CloseReason {
   ACCESS_RULES_NOT_LOADED(
       DropReason.UNAUTHENTICATED, "the balancer has not loaded the access rules yet"),
   MISSED_MESSAGES(DropReason.MISSED_MESSAGES, "it may have missed a message"),
+  MONITOR_INCOMPLETE(
+      DropReason.MISSED_MESSAGES,
+      "its MONITOR would miss the commands of another balancer, or over 1 MiB of a script's"),
   /** A subscription could not start in time, because of an unavailable group or a rate limit. */
   NOT_SUBSCRIBED(
       DropReason.MISSED_MESSAGES,

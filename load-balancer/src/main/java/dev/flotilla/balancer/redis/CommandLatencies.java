@@ -8,9 +8,11 @@ import java.util.stream.Stream;
 
 /** The latency histogram of one Redis command, with power-of-two buckets. Thread-safe. */
 final class CommandLatencies {
+  private static final int BUCKETS = 32;
+
   /** Bucket n counts the calls of up to 2^n microseconds, and the last also all longer ones. */
   private final LongAdder[] buckets =
-      Stream.generate(LongAdder::new).limit(32).toArray(LongAdder[]::new);
+      Stream.generate(LongAdder::new).limit(BUCKETS).toArray(LongAdder[]::new);
 
   void record(long nanos) {
     long micros = Math.max(1, Math.ceilDiv(nanos, 1_000));
@@ -22,16 +24,22 @@ final class CommandLatencies {
     Stream.of(buckets).forEach(LongAdder::reset);
   }
 
-  boolean isEmpty() {
-    return Stream.of(buckets).allMatch(bucket -> bucket.sum() == 0);
+  /** Adds the buckets that are not empty, as counters whose names begin with the prefix. */
+  void addTo(Statistics statistics, String prefix) {
+    for (int i = 0; i < BUCKETS; i++) {
+      long count = buckets[i].sum();
+      if (count > 0) {
+        statistics.counters().put(prefix + i, count);
+      }
+    }
   }
 
   /** Formats for LATENCY HISTOGRAM: the counts are cumulative, and empty buckets are left out. */
-  Reply reply() {
+  static Reply reply(Statistics statistics, String prefix) {
     List<Reply> counts = new ArrayList<>();
     long sum = 0;
-    for (int i = 0; i < buckets.length; i++) {
-      long count = buckets[i].sum();
+    for (int i = 0; i < BUCKETS; i++) {
+      long count = statistics.counter(prefix + i);
       if (count > 0) {
         sum += count;
         counts.add(Reply.integer(1L << i));

@@ -11,9 +11,13 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.control.balancers.BalancerMembership;
+import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.ScriptOutput;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.RedisKeys;
 import java.time.Instant;
@@ -22,10 +26,13 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Implements Redis's MONITOR, which shows this balancer's commands as they start. It reveals
- * values, and a script may use any key, so it requires reading all Redis keys. Thread-safe.
+ * Implements Redis's MONITOR, which shows commands as they start, and a script's commands when it
+ * has ended. It reveals values, and a script may use any key, so it requires reading all Redis
+ * keys. Other balancers' commands cannot be shown, so beside them a client must ask for this
+ * balancer's by name. Thread-safe.
  */
 final class CommandMonitors {
   private static final int MAX_MONITORS = 16;
@@ -41,22 +48,32 @@ final class CommandMonitors {
   private static final KeyInterval ALL_KEYS = KeyInterval.ofPrefix(RedisKeys.ROOT);
 
   /** A monitoring client, and the size of the lines that are queued for its event loop. */
-  private record Monitor(RedisClient client, AtomicLong queuedBytes) {}
+  private record Monitor(RedisClient client, boolean isLocal, AtomicLong queuedBytes) {}
 
   private final InstantSource clock;
+
+  /** Without a metadata group, a balancer cannot learn of others, and acts as the only one. */
+  private final boolean hasRoster;
+
   private final List<Monitor> monitors = new CopyOnWriteArrayList<>();
 
-  CommandMonitors(InstantSource clock) {
+  CommandMonitors(InstantSource clock, @Nullable BalancerMembership membership) {
     this.clock = clock;
+    this.hasRoster = membership != null;
+    if (membership != null) {
+      membership.onJoin(_ -> onBalancerJoined());
+    }
   }
 
   /** Registers MONITOR among the commands that the connection itself executes. */
   void register(LocalCommands api) {
     api.table().group(CommandGroup.SERVER);
     // The reply is followed by unsolicited messages, so MONITOR is not allowed inside MULTI.
-    api.define("MONITOR", "Shows each command that this balancer starts.")
+    api.define(
+            "MONITOR [LOCAL]",
+            "Shows each command. With several balancers it needs LOCAL, and shows the commands of this one.")
         .traits(ADMIN, NOSCRIPT, LOADING, STALE, FEEDS_CONNECTION)
-        .runs((client, _) -> begin(client));
+        .runs(this::begin);
   }
 
   private static boolean mayMonitor(RedisClient client) {
@@ -64,13 +81,21 @@ final class CommandMonitors {
         && client.identity.permit().permissions().mayRead(ALL_KEYS);
   }
 
-  private synchronized Reply begin(RedisClient client) {
+  private synchronized Reply begin(RedisClient client, List<ByteString> args) {
+    boolean isLocal = args.size() == 2 && Arguments.is(args.get(1), "LOCAL");
+    if (args.size() > 1 && !isLocal) {
+      throw Errors.arity("monitor");
+    }
     Permit permit = client.identity.permit();
     if (!mayMonitor(client)) {
       permit.audit().logDenial(permit.caller(), "redis monitor", List.of());
       throw new CommandError(
           "NOPERM this user has no permissions to run the 'monitor' command; it needs the level"
               + " observe and the right to read redis/");
+    }
+    if (!isLocal && hasRoster && client.connection.mayHaveOtherBalancers()) {
+      throw new CommandError(
+          "ERR MONITOR cannot show the commands of other balancers; MONITOR LOCAL shows this one's");
     }
     if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
@@ -81,28 +106,55 @@ final class CommandMonitors {
         throw new CommandError("ERR this balancer has " + MAX_MONITORS + " monitors already");
       }
       permit.audit().logAdminAction(permit.caller(), "redis monitor", "began");
-      Monitor monitor = new Monitor(client, new AtomicLong());
+      Monitor monitor = new Monitor(client, isLocal, new AtomicLong());
       monitors.add(monitor);
       client.endMonitor = () -> monitors.remove(monitor);
     }
     return Reply.OK;
   }
 
+  private synchronized void onBalancerJoined() {
+    monitors.stream()
+        .filter(monitor -> !monitor.isLocal)
+        .forEach(monitor -> close(monitor, CloseReason.MONITOR_INCOMPLETE));
+  }
+
   /** Sends a command to all monitoring clients, unless it is administrative, as in Redis. */
   void onCommandStart(RedisClient sender, CommandSpec command, List<ByteString> args) {
-    if (monitors.isEmpty() || command.has(ADMIN)) {
-      return;
+    if (!monitors.isEmpty() && !command.has(ADMIN)) {
+      // The commands that need no login may carry a password.
+      send(formatLine(sender.session.database(), sender.address(), args, command.has(NO_AUTH)));
     }
-    String line = formatLine(sender, command, args);
+  }
+
+  /** Returns the line for a command of a script, or null if no client monitors. */
+  @Nullable String scriptLine(int database, List<ByteString> args) {
+    return monitors.isEmpty() ? null : formatLine(database, "lua", args, /* redacts= */ false);
+  }
+
+  void onScriptsEnded(ScriptOutput output) {
+    if (output.lacksMonitorLines()) {
+      monitors.forEach(monitor -> close(monitor, CloseReason.MONITOR_INCOMPLETE));
+    } else {
+      output.monitorLines.forEach(this::send);
+    }
+  }
+
+  private void send(String line) {
     Reply reply = Reply.status(line);
     long bytes = line.length() + LINE_OVERHEAD_BYTES;
     for (Monitor monitor : monitors) {
       if (monitor.queuedBytes.addAndGet(bytes) <= MAX_UNREAD_BYTES) {
         monitor.client.loop.execute(() -> deliver(monitor, reply, bytes));
-      } else if (monitors.remove(monitor)) {
-        monitor.client.loop.execute(
-            () -> monitor.client.connection.close(CloseReason.MONITOR_UNREAD));
+      } else {
+        close(monitor, CloseReason.MONITOR_UNREAD);
       }
+    }
+  }
+
+  private void close(Monitor monitor, CloseReason reason) {
+    if (monitors.remove(monitor)) {
+      monitor.client.loop.execute(() -> monitor.client.connection.close(reason));
     }
   }
 
@@ -124,19 +176,18 @@ final class CommandMonitors {
   }
 
   /** Formats a line such as {@code 1767225600.000001 [0 127.0.0.1:50312] "get" "a"}. */
-  private String formatLine(RedisClient sender, CommandSpec command, List<ByteString> args) {
+  private String formatLine(int database, String sender, List<ByteString> args, boolean redacts) {
     Instant now = clock.instant();
     String micros = Integer.toString(1_000_000 + now.getNano() / 1_000).substring(1);
     StringBuilder line = new StringBuilder();
     line.append(now.getEpochSecond()).append('.').append(micros);
-    line.append(" [").append(sender.session.database()).append(' ');
-    line.append(sender.address()).append(']');
+    line.append(" [").append(database).append(' ').append(sender).append(']');
     for (int i = 0; i < args.size(); i++) {
       if (line.length() > MAX_LINE_CHARS) {
         return line + " \"... (" + (args.size() - i) + " more arguments)\"";
       }
       line.append(" \"");
-      if (i > 0 && command.has(NO_AUTH)) { // these commands may carry a password
+      if (i > 0 && redacts) {
         line.append("(redacted)");
       } else {
         escape(args.get(i), line);

@@ -15,7 +15,6 @@ import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.view.ValueSizes;
-import java.time.InstantSource;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +36,8 @@ final class CommandService {
   private final CommandTable table;
   private final RedisEngine engine;
 
-  private final CommandMonitors monitors = new CommandMonitors(InstantSource.system());
+  private final CommandMonitors monitors;
+  final ServerInfo info;
 
   private final Map<ConnectionLoop, SessionContext> sessionContexts = new IdentityHashMap<>();
   private final Map<CommandSpec, PortCommand> commands = new IdentityHashMap<>();
@@ -51,11 +51,13 @@ final class CommandService {
     new TrackingCommands(clients).register(local);
     SlowLogCommands slowLog = new SlowLogCommands(host.load());
     slowLog.register(local);
+    monitors = clients.metrics().monitors;
     monitors.register(local);
     // INFO reports a storage quota's usage as memory.
     MemoryInfo memory = new MemoryInfo(host.quotas()::statuses);
     new ServerSettings(host, clients, slowLog, this::engine, memory, port).register(local);
-    new ServerInfo(host, clients, commands.values(), this::engine, memory, port).register(local);
+    info = new ServerInfo(host, clients, commands.values(), this::engine, memory, port);
+    info.register(local);
     table = build(local);
     engine =
         new RedisEngine(
@@ -89,6 +91,8 @@ final class CommandService {
   CommandService(CommandService main, LocalCommands local) {
     host = main.host;
     engine = main.engine;
+    monitors = main.monitors;
+    info = main.info;
     table = build(local);
     main.sessionContexts.forEach(
         (loop, context) -> sessionContexts.put(loop, context.withTable(table)));
@@ -139,7 +143,7 @@ final class CommandService {
     PortCommand command = Objects.requireNonNull(received.command);
     Reply refusal = rejectionReason(client, command, received.arguments);
     received.recordAdmission(command.spec, refusal != null);
-    if (refusal == null) {
+    if (refusal == null && client.port != PortKind.SENTINEL) {
       monitors.onCommandStart(client, command.spec, received.arguments);
     }
     return refusal;

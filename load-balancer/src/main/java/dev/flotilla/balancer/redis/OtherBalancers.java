@@ -2,7 +2,6 @@ package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.RouterEnvironment;
-import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.syntax.PackedStrings;
 import dev.flotilla.redis.view.CommandError;
 import java.io.IOException;
@@ -21,9 +20,9 @@ import java.util.zip.InflaterInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the other balancers about their Redis connections. A request and an answer are compressed
- * lists of strings. Each call costs commits in the metadata group, so those who poll share calls.
- * Thread-safe.
+ * Asks the other balancers about their Redis connections and statistics. A request and an answer
+ * are compressed lists of strings. Each call costs commits in the metadata group, so those who poll
+ * share calls. Thread-safe.
  */
 final class OtherBalancers {
   /** What a balancer may ask. The names are the wire format. */
@@ -31,15 +30,15 @@ final class OtherBalancers {
     LIST,
     KILL,
     UNBLOCK,
-    COUNT
+    STATISTICS,
+    RESET_STATISTICS
   }
 
-  /** The sums that INFO reports. */
-  record ClientCounts(long connected, long max, long blocked, long tracking) {
-    static final ClientCounts NONE = new ClientCounts(0, 0, 0, 0);
+  /** Sends a request to all other balancers, and returns their answers. */
+  interface Transport {
+    CompletableFuture<List<ByteString>> callOthers(String caller, ByteString request);
   }
 
-  private static final int COUNT_FIELDS = 4;
   private static final int MAX_REQUEST_BYTES = 16 << 10;
   private static final long LIST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long COUNTS_MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -48,8 +47,7 @@ final class OtherBalancers {
   private static final long COUNTS_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final RouterEnvironment environment;
-  private volatile Function<ByteString, CompletableFuture<List<ByteString>>> transport =
-      _ -> CompletableFuture.completedFuture(List.of());
+  private volatile Transport transport = (_, _) -> CompletableFuture.completedFuture(List.of());
 
   /** Completes when the next call of {@link #list} may start. */
   private CompletableFuture<?> listTurn = CompletableFuture.allOf();
@@ -57,7 +55,7 @@ final class OtherBalancers {
   /** The call of {@link #list} that waits for its turn, or null. */
   private @Nullable CompletableFuture<List<ByteString>> nextList;
 
-  private volatile ClientCounts counts = ClientCounts.NONE;
+  private Statistics.Sums sums = new Statistics.Sums();
   private CompletableFuture<Boolean> countsAwaited = CompletableFuture.completedFuture(true);
   private CompletableFuture<?> countsCall = CompletableFuture.allOf();
   private long countsNanos;
@@ -67,8 +65,7 @@ final class OtherBalancers {
     this.countsNanos = environment.ticker().nanoTime() - COUNTS_MAX_AGE_NANOS;
   }
 
-  /** Sets what sends a request to all other balancers, and returns their answers. */
-  void connect(Function<ByteString, CompletableFuture<List<ByteString>>> callOthers) {
+  void connect(Transport callOthers) {
     transport = callOthers;
   }
 
@@ -82,8 +79,12 @@ final class OtherBalancers {
         .thenApplyAsync(OtherBalancers::encode); // off the event loops, as a list may be long
   }
 
-  /** Returns the fields of all answers, or fails with a {@link CommandError}. */
-  CompletableFuture<List<ByteString>> call(Request request, List<ByteString> fields) {
+  /**
+   * Returns the fields of all answers, or fails with a {@link CommandError}. The user is null for a
+   * call that users share, which no user's calls can then keep out.
+   */
+  CompletableFuture<List<ByteString>> call(
+      @Nullable String user, Request request, List<ByteString> fields) {
     if (fields.stream().mapToLong(field -> field.size() + 1).sum() > MAX_REQUEST_BYTES) {
       throw new CommandError("ERR the arguments exceed the limit of 16 KiB");
     }
@@ -91,7 +92,7 @@ final class OtherBalancers {
     all.addFirst(ByteString.copyFromUtf8(request.name()));
     CompletableFuture<List<ByteString>> answers =
         transport
-            .apply(encode(all))
+            .callOthers(user == null ? "shared" : "user " + user, encode(all))
             .exceptionally(failure -> {
               // A balancer that has not answered may still close or unblock connections.
               String code = request == Request.LIST ? "TRYAGAIN " : "TIMEOUT ";
@@ -119,34 +120,34 @@ final class OtherBalancers {
 
   private synchronized CompletableFuture<List<ByteString>> startList() {
     nextList = null;
-    CompletableFuture<List<ByteString>> answers = call(Request.LIST, List.of());
+    CompletableFuture<List<ByteString>> answers = call(null, Request.LIST, List.of());
     if (!answers.isDone()) {
       listTurn = CompletableFuture.allOf(answers.handle((_, _) -> true), after(LIST_PAUSE_NANOS));
     }
     return answers;
   }
 
-  /** Returns counts that are at most a second old, or after a short wait the last known ones. */
-  synchronized CompletableFuture<ClientCounts> clientCounts() {
+  /** Returns sums that are at most a second old, or after a short wait the last known ones. */
+  synchronized CompletableFuture<Statistics> statistics() {
+    Statistics.Sums current = sums;
     long now = environment.ticker().nanoTime();
     if (countsCall.isDone() && now - countsNanos >= COUNTS_MAX_AGE_NANOS) {
       countsNanos = now;
-      countsCall = call(Request.COUNT, List.of()).thenAccept(fields -> counts = sum(fields));
+      countsCall = call(null, Request.STATISTICS, List.of()).thenAccept(current::update);
       if (!countsCall.isDone()) {
         CompletableFuture<Boolean> awaited = after(COUNTS_WAIT_NANOS);
         var _ = countsCall.whenComplete((_, _) -> awaited.complete(true));
         countsAwaited = awaited;
       }
     }
-    return countsAwaited.thenApply(_ -> counts);
+    return countsAwaited.thenApply(_ -> current.latest());
   }
 
-  private static ClientCounts sum(List<ByteString> fields) {
-    long[] sums = new long[COUNT_FIELDS];
-    for (int i = 0; i < fields.size(); i++) {
-      sums[i % COUNT_FIELDS] += Arguments.integer(fields.get(i));
-    }
-    return new ClientCounts(sums[0], sums[1], sums[2], sums[3]);
+  /** Forgets the statistics, including those of a call that is in flight. */
+  synchronized void forgetStatistics() {
+    sums = new Statistics.Sums();
+    countsCall = CompletableFuture.allOf();
+    countsNanos = environment.ticker().nanoTime() - COUNTS_MAX_AGE_NANOS;
   }
 
   private CompletableFuture<Boolean> after(long nanos) {

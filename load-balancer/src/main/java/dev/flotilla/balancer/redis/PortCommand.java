@@ -46,6 +46,21 @@ final class PortCommand {
     this.auditName = ClientIdentity.auditName(spec.name());
   }
 
+  /** Returns the name of one of the counters of {@link #addTo}. */
+  String counter(String field) {
+    return spec.name() + " " + field;
+  }
+
+  void addTo(Statistics statistics) {
+    if (calls.sum() + rejectedCalls.sum() > 0) {
+      statistics.counters().put(counter("calls"), calls.sum());
+      statistics.counters().put(counter("nanos"), totalNanos.sum());
+      statistics.counters().put(counter("rejected"), rejectedCalls.sum());
+      statistics.counters().put(counter("failed"), failedCalls.sum());
+      latencies.addTo(statistics, counter("bucket "));
+    }
+  }
+
   void resetStatistics() {
     latencies.clear();
     calls.reset();

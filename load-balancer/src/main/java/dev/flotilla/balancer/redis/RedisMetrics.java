@@ -7,13 +7,16 @@ import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.runtime.ScriptOutput;
 import dev.flotilla.redis.view.RedisLimit;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -27,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The metrics of the Redis port. Commands are counted by family (Redis's command group), because
- * there are about two hundred of them.
+ * there are about two hundred of them. As the engine's listener, this class also passes on the
+ * output of scripts.
  */
 final class RedisMetrics implements EngineEvents {
   private static final Duration[] BUCKETS =
@@ -94,9 +98,14 @@ final class RedisMetrics implements EngineEvents {
 
   private final ClusterLoad load;
 
-  RedisMetrics(MeterRegistry registry, QuotaWatch quotas, ClusterLoad load) {
-    this.load = load;
-    this.quotas = quotas;
+  final CommandMonitors monitors;
+  private final ScriptLog scriptLog;
+
+  RedisMetrics(MeterRegistry registry, RedisHost host) {
+    this.load = host.load();
+    this.quotas = host.quotas();
+    this.monitors = new CommandMonitors(InstantSource.system(), host.membership());
+    this.scriptLog = new ScriptLog(host::nanoTime);
     this.registry = registry;
     for (CommandGroup group : CommandGroup.values()) {
       families.put(group, outcomes(group.redisName()));
@@ -257,5 +266,21 @@ final class RedisMetrics implements EngineEvents {
   public void recordLookups(int found, int missed) {
     hits.increment(found);
     misses.increment(missed);
+  }
+
+  @Override
+  public @Nullable String monitorLine(int database, List<ByteString> arguments) {
+    return monitors.scriptLine(database, arguments);
+  }
+
+  @Override
+  public boolean logsScriptsAt(int level) {
+    return ScriptLog.isEnabled(level);
+  }
+
+  @Override
+  public void scriptsEnded(ScriptOutput output) {
+    output.logLines.forEach(scriptLog::write);
+    monitors.onScriptsEnded(output);
   }
 }

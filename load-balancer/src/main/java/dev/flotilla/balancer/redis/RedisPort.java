@@ -98,9 +98,7 @@ public final class RedisPort implements AutoCloseable {
     this.host = host;
     this.membership = options.sentinel() == null ? null : Objects.requireNonNull(host.membership());
     this.loop = loops.getFirst().loop();
-    this.clients =
-        new RedisClients(
-            options, host, loops, new RedisMetrics(registry, host.quotas(), host.load()));
+    this.clients = new RedisClients(options, host, loops, new RedisMetrics(registry, host));
     if (host.membership() != null) {
       clients.ids.startAtRandom(host.environment().random());
       joinOtherBalancers(host.membership().calls());
@@ -325,18 +323,33 @@ public final class RedisPort implements AutoCloseable {
     return isolated ? clients.closeAll() : clients.checkTimeouts();
   }
 
-  /** Makes the CLIENT commands cover the other balancers too, which they do from level 9 on. */
+  /** Makes INFO and CLIENT cover the other balancers too, which they do from level 9 on. */
   private void joinOtherBalancers(BalancerCalls calls) {
     calls.serve(this::answer);
-    clients.others.connect(request ->
-        host.hasLevel9()
-            ? calls.callOthers(request)
-            : CompletableFuture.completedFuture(List.of()));
+    clients.others.connect((caller, request) -> {
+      if (!host.hasReachedCluster()) {
+        return CompletableFuture.failedFuture(
+            new IllegalStateException("the balancer has not reached the cluster yet"));
+      }
+      return host.hasLevel9()
+          ? calls.callOthers(caller, request)
+          : CompletableFuture.completedFuture(List.of());
+    });
   }
 
   /** Answers another balancer's request. */
-  CompletableFuture<ByteString> answer(ByteString request) {
-    return OtherBalancers.serve(request, new ClientDirectory(clients)::answer);
+  CompletableFuture<ByteString> answer(ByteString message) {
+    return OtherBalancers.serve(
+        message,
+        (request, fields) ->
+            switch (request) {
+              case LIST, KILL, UNBLOCK -> new ClientDirectory(clients).answer(request, fields);
+              case STATISTICS -> ServerInfo.answer(clients, service == null ? null : service.info);
+              case RESET_STATISTICS ->
+                  loadCommandService()
+                      .thenCompose(loaded -> loaded.info.resetOwn())
+                      .thenApply(_ -> List.of());
+            });
   }
 
   /** Stops accepting commands, answers the accepted ones, and closes the connections. */

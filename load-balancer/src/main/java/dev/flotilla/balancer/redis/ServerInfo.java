@@ -20,7 +20,6 @@ import dev.flotilla.redis.listing.KeyspaceStatistics;
 import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tracking.TrackedKeys;
-import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.RedisKeys;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,14 +36,18 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Implements Redis's INFO, LATENCY and CONFIG RESETSTAT. The statistics describe this balancer,
- * except the counts of clients and those about keys and quotas, which are cluster-wide.
+ * Implements Redis's INFO, LATENCY and CONFIG RESETSTAT. The sections Server, Memory and CPU
+ * describe this balancer's process, and the others the cluster.
  */
 final class ServerInfo {
 
-  private static final String CLIENTS = "Clients";
+  private static final String ERROR_PREFIX = "errorstat_";
+  private static final Set<String> SECTIONS_WITH_SUMS =
+      Set.of("Clients", "Stats", "Commandstats", "Errorstats");
   private static final Set<String> SECTIONS_WITH_KEY_COUNTS = Set.of("Stats", "Keyspace");
 
   /**
@@ -53,6 +56,7 @@ final class ServerInfo {
    *
    * @param readsStale whether the client is connected to the port that allows stale reads
    * @param visibleSizes tests whether the client's user may see the size of a key range
+   * @param sums the statistics of all balancers, which are added just before the rendering
    */
   private record ClientSnapshot(
       int database,
@@ -60,7 +64,7 @@ final class ServerInfo {
       boolean readsStale,
       Predicate<KeyInterval> visibleSizes,
       Predicate<KeyInterval> visibleQuotas,
-      CompletableFuture<OtherBalancers.ClientCounts> otherClients) {}
+      Statistics sums) {}
 
   private record Section(
       String title, boolean isDefault, BiConsumer<ClientSnapshot, Lines> fields) {}
@@ -90,15 +94,15 @@ final class ServerInfo {
   private final List<Section> sections =
       List.of(
           new Section("Server", /* isDefault= */ true, this::server),
-          new Section(CLIENTS, /* isDefault= */ true, this::clients),
+          new Section("Clients", /* isDefault= */ true, this::clients),
           new Section("Memory", /* isDefault= */ true, this::memory),
           new Section("Persistence", /* isDefault= */ true, (_, out) -> persistence(out)),
-          new Section("Stats", /* isDefault= */ true, (_, out) -> stats(out)),
+          new Section("Stats", /* isDefault= */ true, this::stats),
           new Section("Replication", /* isDefault= */ true, (_, out) -> replication(out)),
           new Section("CPU", /* isDefault= */ true, (_, out) -> process.addCpuTimes(out::add)),
           new Section("Modules", /* isDefault= */ true, (_, _) -> {}),
-          new Section("Commandstats", /* isDefault= */ false, (_, out) -> commandStats(out)),
-          new Section("Errorstats", /* isDefault= */ true, (_, out) -> errorStats(out)),
+          new Section("Commandstats", /* isDefault= */ false, this::commandStats),
+          new Section("Errorstats", /* isDefault= */ true, this::errorStats),
           new Section("Cluster", /* isDefault= */ true, (_, out) -> out.add("cluster_enabled", 0)),
           new Section("Keyspace", /* isDefault= */ true, this::keyspace));
 
@@ -106,7 +110,7 @@ final class ServerInfo {
    * The counter values at the last CONFIG RESETSTAT, which INFO subtracts. The counters themselves
    * are shared with the metrics, and must never decrease.
    */
-  private Map<String, Long> countsAtReset = Map.of();
+  private final Map<String, Long> countsAtReset = new LinkedHashMap<>();
 
   ServerInfo(
       RedisHost host,
@@ -134,12 +138,12 @@ final class ServerInfo {
 
   void register(LocalCommands api) {
     api.table().group(CommandGroup.SERVER);
-    api.define("INFO [section [section ...]]", "Describes this balancer.")
+    api.define("INFO [section [section ...]]", "Describes the cluster and this balancer.")
         .traits(LOADING, STALE, COUNTS_KEYS)
         .runsAsync(this::info);
     api.define(
             "CONFIG|RESETSTAT",
-            "Resets this balancer's INFO and LATENCY statistics. It needs the privilege `operate`.")
+            "Resets the INFO and LATENCY statistics of all balancers. It needs the privilege `operate`.")
         .traits(ADMIN, NOSCRIPT, LOADING, STALE)
         .runsAsync((client, _) -> reset(client));
     api.table().container("LATENCY", "Tells how long commands take.");
@@ -155,9 +159,10 @@ final class ServerInfo {
         .runs((_, _) -> Reply.ZERO);
     api.define(
             "LATENCY|HISTOGRAM [command [command ...]]",
-            "Returns this balancer's latency histogram for each non-blocking command.")
+            "Returns the latency histogram of each non-blocking command.")
         .traits(ADMIN, NOSCRIPT, LOADING, STALE)
-        .runs((_, args) -> histograms(args.subList(2, args.size())));
+        .runsAsync(
+            (_, args) -> sums().thenApply(all -> histograms(all, args.subList(2, args.size()))));
   }
 
   private CompletableFuture<Reply> reset(RedisClient client) {
@@ -165,33 +170,94 @@ final class ServerInfo {
       return CompletableFuture.completedFuture(
           Reply.error("NOPERM this user has no permissions to run the 'config|resetstat' command"));
     }
-    return keyspace.refresh().thenApply(_ -> resetCounts());
+    return clients
+        .others
+        .call(client.identity.user(), OtherBalancers.Request.RESET_STATISTICS, List.of())
+        .thenCompose(_ -> resetOwn());
+  }
+
+  /** Resets this balancer's part of the statistics. */
+  CompletableFuture<Reply> resetOwn() {
+    return keyspace
+        .refresh()
+        .thenRun(clients.others::forgetStatistics)
+        .thenApply(_ -> resetCounts());
   }
 
   private synchronized Reply resetCounts() {
-    countsAtReset = counts();
+    countsAtReset.clear();
+    countsAtReset.putAll(ownCounts());
+    countsAtReset.putAll(keyCounts());
     memory.resetPeaks();
     metrics.errors.clear();
     commands.forEach(PortCommand::resetStatistics);
     return Reply.OK;
   }
 
-  private Reply histograms(List<ByteString> names) {
+  /** Answers another balancer. The {@code info} is null if no client has connected yet. */
+  static CompletableFuture<List<ByteString>> answer(
+      RedisClients clients, @Nullable ServerInfo info) {
+    if (info != null) {
+      return CompletableFuture.supplyAsync(
+          () -> info.own().encode(info.runId), clients.engineLoop());
+    }
+    Statistics idle = new Statistics();
+    idle.gauges().put("maxclients", (long) clients.maxConnections());
+    return CompletableFuture.completedFuture(idle.encode(""));
+  }
 
+  /** Returns the statistics of all balancers, without waiting for a silent one. */
+  private CompletableFuture<Statistics> sums() {
+    return clients
+        .others
+        .statistics()
+        .thenApplyAsync(others -> own().add(others), clients.engineLoop());
+  }
+
+  /** Returns this balancer's part of the statistics. Must be called on the engine loop. */
+  private synchronized Statistics own() {
+    Statistics own = new Statistics();
+    ownCounts().forEach((field, count) -> own.counters().put(field, sinceReset(field, count)));
+    metrics.errors.forEach((code, count) -> own.counters().put(ERROR_PREFIX + code, count));
+    commands.forEach(command -> command.addTo(own));
+    TrackedKeys.Counts tracked = engine.get().trackedKeys().counts();
+    Map<String, Long> gauges = own.gauges();
+    gauges.put("connected_clients", (long) metrics.connections.get());
+    gauges.put("maxclients", (long) clients.maxConnections());
+    gauges.put("blocked_clients", (long) metrics.blocked.get());
+    gauges.put("tracking_clients", (long) tracked.clients());
+    gauges.put("instantaneous_ops_per_sec", host.load().perSecond(CallerProtocol.REDIS));
+    gauges.put("tracking_total_keys", (long) tracked.keys());
+    gauges.put("tracking_total_items", tracked.items());
+    gauges.put("tracking_total_prefixes", tracked.prefixes());
+    own.setNames("total_blocking_keys", engine.get().blockingKeys());
+    own.setNames("pubsub_channels", engine.get().channels().names());
+    own.setNames("pubsub_patterns", engine.get().broker().patterns());
+    own.setNames("pubsubshard_channels", engine.get().channels().shardedNames());
+    return own;
+  }
+
+  /** Clamps at 0, in case a cluster-wide count is lower than it was at the reset. */
+  private long sinceReset(String field, long count) {
+    return Math.max(0, count - countsAtReset.getOrDefault(field, 0L));
+  }
+
+  private Reply histograms(Statistics sums, List<ByteString> names) {
     List<Reply> items = new ArrayList<>();
-    for (PortCommand command : calledCommands()) {
-
-      if (!command.latencies.isEmpty() && (names.isEmpty() || command.spec.matchesAnyName(names))) {
+    for (PortCommand command : calledCommands(sums)) {
+      String buckets = command.counter("bucket ");
+      if (!sums.countersUnder(buckets).isEmpty()
+          && (names.isEmpty() || command.spec.matchesAnyName(names))) {
         items.add(Reply.bulk(command.spec.name()));
-        items.add(command.latencies.reply());
+        items.add(CommandLatencies.reply(sums, buckets));
       }
     }
     return Reply.map(items);
   }
 
-  private List<PortCommand> calledCommands() {
+  private List<PortCommand> calledCommands(Statistics sums) {
     return commands.stream()
-        .filter(command -> command.calls.sum() + command.rejectedCalls.sum() > 0)
+        .filter(command -> sums.counters().containsKey(command.counter("calls")))
         .sorted(Comparator.comparing(command -> command.spec.name()))
         .toList();
   }
@@ -205,14 +271,16 @@ final class ServerInfo {
             client.port == PortKind.STALE_READS,
             client.identity.sizeVisibilityFilter(),
             client.identity.quotaVisibilityFilter(),
-            selected.stream().map(Section::title).anyMatch(CLIENTS::equals)
-                ? clients.others.clientCounts()
-                : CompletableFuture.completedFuture(OtherBalancers.ClientCounts.NONE));
+            new Statistics());
+    CompletableFuture<?> sumsReady =
+        selected.stream().map(Section::title).anyMatch(SECTIONS_WITH_SUMS::contains)
+            ? sums().thenAccept(snapshot.sums::add)
+            : CompletableFuture.allOf();
     CompletableFuture<Void> keyCountsReady =
         selected.stream().map(Section::title).anyMatch(SECTIONS_WITH_KEY_COUNTS::contains)
             ? keyspace.refresh()
             : CompletableFuture.allOf();
-    return CompletableFuture.allOf(keyCountsReady, snapshot.otherClients)
+    return CompletableFuture.allOf(keyCountsReady, sumsReady)
         .thenApplyAsync(_ -> render(snapshot, selected), clients.engineLoop());
   }
 
@@ -258,12 +326,9 @@ final class ServerInfo {
   }
 
   private void clients(ClientSnapshot client, Lines out) {
-    OtherBalancers.ClientCounts others = client.otherClients.resultNow();
-    out.add("connected_clients", metrics.connections.get() + others.connected())
-        .add("maxclients", clients.maxConnections() + others.max())
-        .add("blocked_clients", metrics.blocked.get() + others.blocked())
-        .add("tracking_clients", engine.get().trackedKeys().counts().clients() + others.tracking())
-        .add("total_blocking_keys", engine.get().blockingKeyCount());
+    Stream.of("connected_clients", "maxclients", "blocked_clients", "tracking_clients")
+        .forEach(field -> out.add(field, client.sums.gauge(field)));
+    out.add("total_blocking_keys", client.sums.distinct("total_blocking_keys"));
   }
 
   private void memory(ClientSnapshot client, Lines out) {
@@ -285,27 +350,30 @@ final class ServerInfo {
         .add("aof_rewrite_in_progress", 0);
   }
 
-  private void stats(Lines out) {
-    out.add("instantaneous_ops_per_sec", host.load().perSecond(CallerProtocol.REDIS));
-    // Clamps at 0, in case a cluster-wide count is lower than it was at the reset.
-    counts()
-        .forEach((field, count) ->
-            out.add(field, Math.max(0, count - countsAtReset.getOrDefault(field, 0L))));
-    Channels channels = engine.get().channels();
-    TrackedKeys.Counts tracked = engine.get().trackedKeys().counts();
-    out.add("pubsub_channels", channels.names().size())
-        .add("pubsub_patterns", channels.patterns())
-        .add("pubsubshard_channels", channels.shardedNames().size())
-        .add("tracking_total_keys", tracked.keys())
-        .add("tracking_total_items", tracked.items())
-        .add("tracking_total_prefixes", tracked.prefixes())
-        // CLIENT TRACKING relies on a watch of key changes. These fields report how often that
-        // watch has started, and whether it delivers invalidations on time.
-        .add("flotilla_tracking_starts", engine.get().trackedKeys().watchStarts())
+  private void stats(ClientSnapshot client, Lines out) {
+    Statistics sums = client.sums;
+    out.add("instantaneous_ops_per_sec", sums.gauge("instantaneous_ops_per_sec"));
+    ownCounts().keySet().forEach(field -> out.add(field, sums.counter(field)));
+    keyCounts().forEach((field, count) -> out.add(field, sinceReset(field, count)));
+    Stream.of("pubsub_channels", "pubsub_patterns", "pubsubshard_channels")
+        .forEach(field -> out.add(field, sums.distinct(field)));
+    Stream.of("tracking_total_keys", "tracking_total_items", "tracking_total_prefixes")
+        .forEach(field -> out.add(field, sums.gauge(field)));
+    // CLIENT TRACKING relies on this balancer's watch of key changes. These fields report how often
+    // that watch has started, and whether it delivers invalidations on time.
+    out.add("flotilla_tracking_starts", engine.get().trackedKeys().watchStarts())
         .add("flotilla_tracking_current", engine.get().trackedKeys().isCurrent() ? 1 : 0);
   }
 
-  private Map<String, Long> counts() {
+  /** Returns the counts that come from the groups, and so are the cluster's already. */
+  private Map<String, Long> keyCounts() {
+    Map<String, Long> counts = new LinkedHashMap<>();
+    keyspace.expiredKeys().ifPresent(keys -> counts.put("expired_keys", keys));
+    counts.put("evicted_keys", host.quotas().evictedKeysUnder(RedisKeys.ROOT.toStringUtf8()));
+    return counts;
+  }
+
+  private Map<String, Long> ownCounts() {
     Map<String, Long> counts = new LinkedHashMap<>();
     counts.put("total_connections_received", (long) metrics.accepted.count());
     counts.put("total_commands_processed", metrics.answered.sum());
@@ -313,8 +381,6 @@ final class ServerInfo {
     counts.put("total_net_output_bytes", metrics.sentBytes.sum());
     counts.put(
         "rejected_connections", (long) metrics.dropped(RedisMetrics.DropReason.TOO_MANY).count());
-    keyspace.expiredKeys().ifPresent(keys -> counts.put("expired_keys", keys));
-    counts.put("evicted_keys", host.quotas().evictedKeysUnder(RedisKeys.ROOT.toStringUtf8()));
     counts.put("evicted_clients", (long) metrics.dropped(RedisMetrics.DropReason.MEMORY).count());
     counts.put("keyspace_hits", (long) metrics.hits.count());
     counts.put("keyspace_misses", (long) metrics.misses.count());
@@ -329,23 +395,25 @@ final class ServerInfo {
     out.add("role", "master").add("connected_slaves", 0).add("master_repl_offset", 0);
   }
 
-  private void commandStats(Lines out) {
-    calledCommands()
-        .forEach(command ->
-            out.add(
-                "cmdstat_" + command.spec.name(),
-                String.format(
-                    Locale.ROOT,
-                    "calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
-                    command.calls.sum(),
-                    command.totalNanos.sum() / 1_000,
-                    command.totalNanos.sum() / 1e3 / Math.max(1, command.calls.sum()),
-                    command.rejectedCalls.sum(),
-                    command.failedCalls.sum())));
+  private void commandStats(ClientSnapshot client, Lines out) {
+    for (PortCommand command : calledCommands(client.sums)) {
+      long calls = client.sums.counter(command.counter("calls"));
+      long nanos = client.sums.counter(command.counter("nanos"));
+      out.add(
+          "cmdstat_" + command.spec.name(),
+          String.format(
+              Locale.ROOT,
+              "calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
+              calls,
+              nanos / 1_000,
+              nanos / 1e3 / Math.max(1, calls),
+              client.sums.counter(command.counter("rejected")),
+              client.sums.counter(command.counter("failed"))));
+    }
   }
 
-  private void errorStats(Lines out) {
-    metrics.errors.forEach((code, count) -> out.add("errorstat_" + code, "count=" + count));
+  private void errorStats(ClientSnapshot client, Lines out) {
+    client.sums.countersUnder(ERROR_PREFIX).forEach((field, n) -> out.add(field, "count=" + n));
   }
 
   private void keyspace(ClientSnapshot client, Lines out) {

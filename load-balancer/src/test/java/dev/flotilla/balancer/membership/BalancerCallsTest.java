@@ -3,12 +3,19 @@ package dev.flotilla.balancer.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.etcd.LocalKeyspace;
 import dev.flotilla.balancer.etcd.ManualEnvironment;
 import dev.flotilla.balancer.membership.TestBalancers.Instance;
+import dev.flotilla.client.history.HistoryReader;
 import dev.flotilla.client.meta.MetaException;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.client.routing.request.MvccAnswer;
+import dev.flotilla.client.routing.request.MvccRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class BalancerCallsTest {
@@ -32,7 +39,7 @@ final class BalancerCallsTest {
     return caller
         .membership
         .calls()
-        .callOthers(ByteString.copyFromUtf8(request))
+        .callOthers(/* caller= */ request, ByteString.copyFromUtf8(request))
         .thenApply(answers -> answers.stream().map(ByteString::toStringUtf8).toList());
   }
 
@@ -113,5 +120,54 @@ final class BalancerCallsTest {
     var answers = call(b2, "x");
     balancers.pass(3_000);
     assertThat(answers.exceptionNow()).isInstanceOf(MetaException.class);
+  }
+
+  @Test
+  void aCallWaitsForTheFirstRoster() {
+    start("b1", "one");
+    balancers.maxDelayMillis = 200;
+    Instance b2 = balancers.start("b2");
+    assertThat(b2.membership.hasRoster()).isFalse();
+
+    var answers = call(b2, "x");
+    balancers.pass(10_000);
+
+    assertThat(answers.resultNow()).containsExactly("one");
+  }
+
+  @Test
+  void oneUsersCallsLeaveRoomForAnothers() {
+    Instance b1 = start("b1", "one");
+    start("b2", "two");
+
+    var flood = IntStream.range(0, 100).mapToObj(_ -> call(b1, "greedy")).toList();
+    var modest = call(b1, "modest");
+    balancers.pass(1_000);
+
+    assertThat(flood.getLast()).isCompletedExceptionally();
+    assertThat(modest.resultNow()).containsExactly("two");
+  }
+
+  @Test
+  void largeAnswersDoNotPileUpInTheHistory() {
+    Instance b1 = start("b1", "one");
+    start("b2", "x".repeat(1 << 20));
+    long revision = b1.membership.roster().revision();
+
+    for (int i = 0; i < 17; i++) {
+      var answers = call(b1, "x");
+      balancers.pass(200);
+      assertThat(answers).isCompleted();
+    }
+
+    var read =
+        new MvccRequest.Read(
+            LocalKeyspace.GROUP,
+            HistoryReader.REVISION_RANGE_QUERY,
+            Consistency.LINEARIZABLE,
+            0,
+            /* large= */ false);
+    var state = (MvccAnswer.Read) balancers.meta.execute(read, CallOptions.DEFAULT).join();
+    assertThat(state.result().getCompactRevision()).isGreaterThan(revision + 7 * 4);
   }
 }

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.TestAccess;
+import dev.flotilla.balancer.membership.TestBalancers;
 import dev.flotilla.client.meta.MetaException;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
 import java.util.List;
@@ -25,7 +27,10 @@ final class ClientDirectoryTest {
     there.access = here.access;
     RedisPort remote = there.port();
     remote.clients().ids.startAtRandom(new Random(1));
-    here.port().clients().others.connect(request -> remote.answer(request).thenApply(List::of));
+    here.port()
+        .clients()
+        .others
+        .connect((_, request) -> remote.answer(request).thenApply(List::of));
   }
 
   @AfterEach
@@ -102,7 +107,7 @@ final class ClientDirectoryTest {
   @Test
   void aMissingAnswerGivesAnErrorUnlessTheCommandNamesAConnectionHere() throws IOException {
     MetaException silence = new MetaException(/* outcomeUnknown= */ true, "b2 did not answer");
-    here.port().clients().others.connect(_ -> CompletableFuture.failedFuture(silence));
+    here.port().clients().others.connect((_, _) -> CompletableFuture.failedFuture(silence));
     RespSocket operator = as(here, "operator");
     String near = idOf(as(here, "reader"));
 
@@ -113,5 +118,18 @@ final class ClientDirectoryTest {
     assertThat(operator.call("INFO clients")).contains("connected_clients:2");
     assertThat(operator.call("CLIENT KILL ID " + near)).isEqualTo(":1");
     assertThat(operator.call("CLIENT LIST")).startsWith("-TRYAGAIN").contains("b2");
+  }
+
+  @Test
+  void aBalancerThatHasNotReachedTheClusterGivesNoShortList() throws Exception {
+    try (TestRedisPort starting = new TestRedisPort()) {
+      starting.membership = new TestBalancers().start("b1").membership;
+      starting.hasReachedCluster = false;
+      starting.level = Levels.MINIMUM;
+      RespSocket client = starting.connect();
+      starting.pass(5); // until then commands wait for the cluster
+
+      assertThat(client.call("CLIENT LIST")).startsWith("-TRYAGAIN");
+    }
   }
 }

@@ -14,7 +14,9 @@ final class CommandLatenciesTest {
     LongStream.of(0, 1_000, 1_001, 8_000, 8_001, Long.MAX_VALUE).forEach(latencies::record);
     List<Reply> counts =
         LongStream.of(1, 2, 2, 3, 8, 4, 16, 5, 1L << 31, 6).mapToObj(Reply::integer).toList();
-    assertThat(latencies.reply())
+    Statistics statistics = new Statistics();
+    latencies.addTo(statistics, "get ");
+    assertThat(CommandLatencies.reply(statistics, "get "))
         .isEqualTo(
             Reply.map(
                 List.of(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.TestAccess;
+import dev.flotilla.balancer.membership.TestBalancers;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.Level;
 import dev.flotilla.testing.RespSocket;
@@ -102,5 +103,53 @@ final class CommandMonitorsTest {
     client.call("GET a");
 
     assertThat(monitor.read()).isEqualTo(RespSocket.CLOSED);
+  }
+
+  /** The undeclared key makes the script run twice. */
+  @Test
+  void theCommandsOfAScriptFollowItOnce() throws IOException {
+    RespSocket monitor = monitor();
+    RespSocket client = port.connect();
+    String script = "redis.call('select', 2) redis.call('get', 'undeclared')";
+
+    client.write(RespSocket.command("EVAL", script, "0")).read();
+    client.call("ECHO end");
+
+    assertThat(next(monitor)).startsWith("0 \"EVAL\"");
+    assertThat(monitor.read()).endsWith(" [2 lua] \"select\" \"2\"");
+    assertThat(monitor.read()).endsWith(" [2 lua] \"get\" \"undeclared\"");
+    assertThat(next(monitor)).isEqualTo("0 \"ECHO\" \"end\"");
+  }
+
+  @Test
+  void aScriptWithTooManyLinesEndsIt() throws IOException {
+    RespSocket monitor = monitor();
+    String script = "for i = 1, 300 do redis.call('echo', ARGV[1]) end";
+
+    port.connect().write(RespSocket.command("EVAL", script, "0", "x".repeat(4_000))).read();
+
+    assertThat(port.connect().call("PING")).isEqualTo("+PONG");
+    assertThat(next(monitor)).startsWith("0 \"EVAL\"");
+    assertThat(monitor.read()).isEqualTo(RespSocket.CLOSED);
+  }
+
+  @Test
+  void besideAnotherBalancerOnlyALocalMonitorIsAllowed() throws IOException {
+    TestBalancers balancers = new TestBalancers();
+    port.membership = balancers.start("b1").membership;
+    RespSocket monitor = monitor();
+    RespSocket client = port.connect();
+
+    balancers.start("b2");
+    balancers.pass(100);
+
+    assertThat(client.call("MONITOR")).startsWith("-ERR").contains("MONITOR LOCAL");
+    assertThat(monitor.read()).isEqualTo(RespSocket.CLOSED);
+    assertThat(client.call("MONITOR other")).startsWith("-ERR wrong number of arguments");
+    assertThat(client.call("MONITOR LOCAL")).isEqualTo("+OK");
+    balancers.start("b3");
+    balancers.pass(100);
+    port.connect().call("GET a");
+    assertThat(next(client)).isEqualTo("0 \"GET\" \"a\"");
   }
 }

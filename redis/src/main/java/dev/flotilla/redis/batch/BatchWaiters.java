@@ -63,7 +63,7 @@ final class BatchWaiters implements Waiters.Batch {
 
   /** The run's reads have started after the {@linkplain Waiters#newTicket ticket} was taken. */
   static Step check(BatchContext context, JobBatch batch, BatchRun run, long readTicket) {
-    if (context.blockedClients.awaitedKeys() == 0 || batch.jobs().getFirst().isProbe) {
+    if (context.blockedClients.awaitedKeys().isEmpty() || batch.jobs().getFirst().isProbe) {
       return Next.COMMIT;
     }
     List<BatchKey> awaited = new ArrayList<>(0);

@@ -15,6 +15,7 @@ import dev.flotilla.redis.pubsub.MessageLog;
 import dev.flotilla.redis.pubsub.PubSubCommands;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.runtime.ScriptOutput;
 import dev.flotilla.redis.tree.StreamFingerprint;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.CommandContext;
@@ -306,6 +307,10 @@ final class JobContext extends DatabaseView implements CommandContext {
     try {
       long bytesBefore = access.bytesTouched;
       Reply reply = invoke(spec, arguments, null);
+      String line = workspace.context.events.monitorLine(database(), arguments);
+      if (line != null) {
+        scriptOutput().addMonitorLine(line);
+      }
       if (access.scriptReads != null) {
         access.scriptReads.add(prefix, spec, arguments, reply);
       }
@@ -321,6 +326,20 @@ final class JobContext extends DatabaseView implements CommandContext {
       inScript = false;
       access.countsLookups = false;
     }
+  }
+
+  @Override
+  public void log(int level, String text) {
+    if (workspace.context.events.logsScriptsAt(level)) {
+      scriptOutput().addLogLine(level, text);
+    }
+  }
+
+  private ScriptOutput scriptOutput() {
+    if (result.scriptOutput == null) {
+      result.scriptOutput = new ScriptOutput();
+    }
+    return result.scriptOutput;
   }
 
   @Override

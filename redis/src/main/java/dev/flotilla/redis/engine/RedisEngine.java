@@ -23,6 +23,7 @@ import dev.flotilla.redis.pubsub.StoredSetting;
 import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.runtime.IoLoop;
@@ -39,6 +40,7 @@ import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.redis.waiting.Waiters;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
@@ -106,7 +108,12 @@ public final class RedisEngine {
             environment.memory(),
             this::readMessage,
             this::runInternal);
-    trackedKeys = new TrackedKeys(environment.watches(), tasks, environment.memory());
+    trackedKeys =
+        new TrackedKeys(
+            environment.watches(),
+            tasks,
+            environment.memory(),
+            () -> ClusterTimeouts.latencyAllowanceNanos(router));
     trackingLimit =
         new StoredSetting(router, tasks, TrackedKeys.MAX_KEYS_SETTING, trackedKeys::setMaxKeys);
     batchContext =
@@ -190,7 +197,7 @@ public final class RedisEngine {
     return broker.channels();
   }
 
-  public int blockingKeyCount() {
+  public Set<ByteString> blockingKeys() {
     return blockedClients.awaitedKeys();
   }
 

@@ -9,6 +9,7 @@ import dev.flotilla.redis.memory.JobMemory;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.runtime.ScriptOutput;
 import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.waiting.Waiter;
@@ -320,7 +321,10 @@ public final class Job implements Waiter.Run {
 
   /** Replaces the result of the latest run with the given reply. */
   public void setReply(Reply reply, CommandOutcome outcome) {
+    // The run may have taken effect if the outcome is unknown.
+    ScriptOutput output = outcome == CommandOutcome.UNKNOWN ? result.scriptOutput : null;
     result = new JobResult(database);
+    result.scriptOutput = output;
     result.reply = reply;
     result.outcome = outcome;
   }
@@ -331,10 +335,13 @@ public final class Job implements Waiter.Run {
   }
 
   /**
-   * Reports the limit that aborted the whole final run, or else one that failed only a single
-   * command. Rejections by a storage quota are counted separately.
+   * Reports the final run's script output, and the limit that aborted the whole run, or else one
+   * that failed only a single command. Rejections by a storage quota are counted separately.
    */
-  public void reportLimit(EngineEvents events) {
+  public void report(EngineEvents events) {
+    if (result.scriptOutput != null) {
+      events.scriptsEnded(result.scriptOutput);
+    }
     LimitExceeded exceeded =
         result.exceededLimit != null ? result.exceededLimit : result.exceededByCommand;
     if (exceeded != null && !exceeded.isQuota()) {

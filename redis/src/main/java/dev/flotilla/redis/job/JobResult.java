@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.runtime.ScriptOutput;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.waiting.Wait;
 import java.util.List;
@@ -55,6 +56,7 @@ public final class JobResult {
   /** An exceeded limit, such as on memory or time, that aborted the whole job, or null. */
   public @Nullable LimitExceeded exceededLimit;
 
+  public @Nullable ScriptOutput scriptOutput;
   public @Nullable Access deniedAccess;
   public @Nullable Blocked blocked;
   public @Nullable PhaseTimer timer;

@@ -268,7 +268,7 @@ final class LaneBatch extends JobBatch {
     // Briefly delay the next batch, so that these clients' next commands can join it.
     lanes.linger(lane(), lanes.release(finished), deadline.ageNanos(now));
     lanes.scheduleIfReady(lane());
-    finished.forEach(job -> job.reportLimit(context.events));
+    finished.forEach(job -> job.report(context.events));
     finished.forEach(job -> job.complete(deadline.timer));
   }
 

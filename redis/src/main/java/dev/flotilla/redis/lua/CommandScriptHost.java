@@ -33,6 +33,11 @@ final class CommandScriptHost implements ScriptHost {
   }
 
   @Override
+  public void log(int level, String text) {
+    context.log(level, text);
+  }
+
+  @Override
   public JobLimits limits() {
     return context.limits();
   }

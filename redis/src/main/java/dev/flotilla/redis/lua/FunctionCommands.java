@@ -141,7 +141,7 @@ public final class FunctionCommands {
     if (!replaces && catalog.source(source.name()) != null) {
       throw alreadyExistsError("'" + source.name() + "'");
     }
-    libraries.store(catalog, List.of(source), context.isOnShortTaskThread());
+    libraries.store(catalog, List.of(source), context.isOnShortTaskThread(), context::log);
     return Reply.bulk(source.name());
   }
 
@@ -183,7 +183,7 @@ public final class FunctionCommands {
         throw alreadyExistsError(source.name());
       }
     }
-    libraries.store(catalog, sources, context.isOnShortTaskThread());
+    libraries.store(catalog, sources, context.isOnShortTaskThread(), context::log);
     if (policy == RestorePolicy.FLUSH) {
       context.auditMassDeletion("FUNCTION RESTORE with FLUSH");
     }

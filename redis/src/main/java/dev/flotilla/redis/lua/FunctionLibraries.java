@@ -12,6 +12,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,7 +59,11 @@ public final class FunctionLibraries {
    */
   public String replace(KeyView view, ByteString key, ByteString text) {
     LibrarySource source = LibrarySource.of(text);
-    store(FunctionCatalog.open(view, key), List.of(source), /* isOnShortTaskThread= */ false);
+    store(
+        FunctionCatalog.open(view, key),
+        List.of(source),
+        /* isOnShortTaskThread= */ false,
+        (_, _) -> {});
     return source.name();
   }
 
@@ -67,7 +72,10 @@ public final class FunctionLibraries {
    * isOnShortTaskThread}, a long computation throws {@link NeedsMoreTime}.
    */
   void store(
-      FunctionCatalog catalog, Collection<LibrarySource> sources, boolean isOnShortTaskThread) {
+      FunctionCatalog catalog,
+      Collection<LibrarySource> sources,
+      boolean isOnShortTaskThread,
+      BiConsumer<Integer, String> log) {
     Map<String, Library> kept = catalog.libraries();
     for (LibrarySource source : sources) {
       Library old = kept.remove(source.name());
@@ -84,7 +92,7 @@ public final class FunctionLibraries {
           new Library(
               source.name(),
               source.text(),
-              getOrCompile(source.text()).functions(isOnShortTaskThread)));
+              getOrCompile(source.text()).functions(isOnShortTaskThread, log)));
     }
     catalog.save();
   }

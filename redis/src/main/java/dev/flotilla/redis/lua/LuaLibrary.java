@@ -14,6 +14,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.NeedsMoreTime;
 import java.util.List;
+import java.util.function.BiConsumer;
 
 /** A compiled Redis function library, which several threads may run concurrently. */
 record LuaLibrary(ByteString source, LuaCode code) {
@@ -43,10 +44,11 @@ record LuaLibrary(ByteString source, LuaCode code) {
    * @param isOnShortTaskThread whether a long computation must throw {@link NeedsMoreTime}
    * @throws CommandError if the code fails or registers no function
    */
-  List<FunctionRegistry.Declaration> functions(boolean isOnShortTaskThread) {
+  List<FunctionRegistry.Declaration> functions(
+      boolean isOnShortTaskThread, BiConsumer<Integer, String> log) {
     List<FunctionRegistry.Declaration> functions;
     try {
-      functions = ScriptRun.declarations(code, isOnShortTaskThread);
+      functions = ScriptRun.declarations(code, isOnShortTaskThread, log);
     } catch (ScriptLimitException e) {
       if (isOnShortTaskThread) {
         throw NeedsMoreTime.INSTANCE;

@@ -16,6 +16,7 @@ import dev.flotilla.redis.waiting.Watches;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -124,9 +125,10 @@ public final class Broker {
     }
   }
 
-  /** Returns a future for when closed subscriptions no longer count, or storing that has failed. */
-  public CompletableFuture<?> whenCountsAreStored() {
-    return Objects.requireNonNullElseGet(counts.whenStoredIn(_ -> true), CompletableFuture::allOf);
+  /** Returns a future for when these logs' changed counts are stored, or that has failed. */
+  CompletableFuture<?> whenCountsAreStored(Set<ByteString> heads) {
+    return Objects.requireNonNullElseGet(
+        counts.whenStoredIn(heads::contains), CompletableFuture::allOf);
   }
 
   private MessageFeed feedOf(Topic topic) {
@@ -140,6 +142,11 @@ public final class Broker {
   /** Returns the subscriptions of this balancer. */
   public Channels channels() {
     return subscriptions;
+  }
+
+  /** Returns the patterns that have subscribers at this balancer. */
+  public List<ByteString> patterns() {
+    return subscriptions.patternNames();
   }
 
   /** Returns the subscriptions that a command sees. Called on any thread. */

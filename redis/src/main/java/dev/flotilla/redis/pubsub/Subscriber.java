@@ -19,11 +19,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,6 +116,9 @@ public final class Subscriber {
   private int patterns;
   private int sharded;
   private boolean closed;
+
+  /** The heads of the logs in which {@link #close} has ended subscriptions. */
+  private Set<ByteString> closedHeads = Set.of();
 
   /** The sequence number of the running command. */
   private long runningNumber;
@@ -458,9 +463,17 @@ public final class Subscriber {
 
   /** Ends all subscriptions without notifying the client. */
   public void close() {
-    closed = true;
+    if (!closed) {
+      closed = true;
+      closedHeads =
+          topics.stream().map(Topic::head).collect(Collectors.toCollection(LinkedHashSet::new));
+      List.copyOf(topics).forEach(this::remove);
+    }
+  }
 
-    List.copyOf(topics).forEach(this::remove);
+  /** Returns a future for when the subscriptions that {@link #close} has ended no longer count. */
+  public CompletableFuture<?> whenUncounted() {
+    return broker.whenCountsAreStored(closedHeads);
   }
 
   private Reply limitError(long maxBytes, String owner) {

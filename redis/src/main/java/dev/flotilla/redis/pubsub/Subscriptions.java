@@ -145,6 +145,10 @@ final class Subscriptions implements Channels {
     return isSharded ? sharded.isEmpty() : channels.isEmpty() && patterns.isEmpty();
   }
 
+  List<ByteString> patternNames() {
+    return List.copyOf(patterns.keySet());
+  }
+
   boolean wantsKeyEvents() {
     return keyEventSubscriptions > 0;
   }

@@ -2,6 +2,8 @@ package dev.flotilla.redis.runtime;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.view.RedisLimit;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** A metrics listener for Redis commands. Methods are called on any thread, and must be fast. */
 public interface EngineEvents {
@@ -35,4 +37,17 @@ public interface EngineEvents {
 
   /** Called when a large transaction's attempt ends, after holding its locks for {@code nanos}. */
   default void largeTransactionEnded(boolean succeeded, long nanos) {}
+
+  /** Returns the line of MONITOR for a script's command, or null if no client monitors. */
+  default @Nullable String monitorLine(int database, List<ByteString> arguments) {
+    return null;
+  }
+
+  /** Returns whether the lines of {@code redis.log} with this level are written. */
+  default boolean logsScriptsAt(int level) {
+    return false;
+  }
+
+  /** Called when a job ends whose last run has output. */
+  default void scriptsEnded(ScriptOutput output) {}
 }

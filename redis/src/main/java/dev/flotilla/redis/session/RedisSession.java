@@ -144,7 +144,7 @@ public final class RedisSession {
     return queue.isBlocked() && dispatcher.unblock(asError ? BlockingJob.UNBLOCKED : null);
   }
 
-  /** Returns a future for when the subscriptions that have ended so far are no longer counted. */
+  /** Returns a future for when the subscriptions that a reset has ended are no longer counted. */
   public CompletableFuture<?> whenSubscribersAreCounted() {
     return subscriptions.whenCounted();
   }
@@ -274,6 +274,10 @@ public final class RedisSession {
     boolean barrier = !joinsMulti && (local || flushes || spec.has(CommandFlag.BARRIER));
     if ((!cached && dispatcher.hasUnsentReads())
         || (barrier && !queue.mayStartAsBarrier(command))) {
+      return false;
+    }
+    if (spec.sessionHandling() == SessionAction.PING && tracking.mustCatchUpFor(command)) {
+      tracking.catchUp(queue.lastNumber(), pause(command));
       return false;
     }
     Reply refusal =

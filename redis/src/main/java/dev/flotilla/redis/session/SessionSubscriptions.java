@@ -23,6 +23,7 @@ final class SessionSubscriptions {
   private final CommandQueue queue;
   private final Supplier<PushChannel> channelFactory;
   private @Nullable EngineSide engineSide;
+  private @Nullable Subscriber lastClosed;
 
   SessionSubscriptions(
       SessionContext context, CommandQueue queue, Supplier<PushChannel> channelFactory) {
@@ -61,7 +62,10 @@ final class SessionSubscriptions {
   }
 
   CompletableFuture<?> whenCounted() {
-    return context.callOnEngine(() -> context.broker().whenCountsAreStored().thenApply(_ -> true));
+    Subscriber ended = lastClosed;
+    return ended == null
+        ? CompletableFuture.allOf()
+        : context.callOnEngine(() -> ended.whenUncounted().thenApply(_ -> true));
   }
 
   /** Ends all subscriptions without a confirmation. No further message is delivered. */
@@ -69,6 +73,7 @@ final class SessionSubscriptions {
     if (engineSide != null) {
       engineSide.channel.close();
       context.link().toEngine().executeAndFlush(engineSide.subscriber::close);
+      lastClosed = engineSide.subscriber;
       engineSide = null;
       counts = Subscriber.Counts.NONE;
     }

@@ -68,6 +68,12 @@ public final class SessionTracking implements InvalidationInbox {
   /** The sequence number of the last command whose reads were registered. */
   private long lastRegistered;
 
+  /** Whether another connection has ever redirected its invalidations here. Any loop sets it. */
+  private volatile boolean isRedirectTarget;
+
+  /** The sequence number of the last command that had arrived when a PING last had to wait. */
+  private long caughtUpThrough;
+
   private final RunningWrites runningWrites;
 
   SessionTracking(
@@ -107,6 +113,9 @@ public final class SessionTracking implements InvalidationInbox {
     tracker = activeTracker;
     mode = newMode;
     redirect = newRedirect;
+    if (newRedirect != null && newRedirect.inbox() instanceof SessionTracking target) {
+      target.isRedirectTarget = true;
+    }
     return context.callOnEngine(() -> {
       activeTracker.start(newMode, newRedirect);
       source.setTracking(/* enabled= */ true, activeTracker.originTag());
@@ -129,6 +138,24 @@ public final class SessionTracking implements InvalidationInbox {
     mode = null;
     redirect = null;
     cachingOverride = false;
+  }
+
+  /**
+   * Returns whether a PING must wait for {@link #catchUp}. As in Redis, its reply follows the
+   * invalidations of all writes that were answered before it was sent.
+   */
+  boolean mustCatchUpFor(PendingCommand ping) {
+    return ping.number > caughtUpThrough
+        && (isRedirectTarget || (tracker != null && redirect == null));
+  }
+
+  /** Runs the action after the invalidations that are due for all commands up to this number. */
+  void catchUp(long lastReceived, Runnable action) {
+    caughtUpThrough = lastReceived;
+    context
+        .link()
+        .toEngine()
+        .execute(() -> context.trackedKeys().catchUp(this, () -> channel.send(action)));
   }
 
   /** Implements CLIENT CACHING, which overrides OPTIN or OPTOUT for the next command or MULTI. */

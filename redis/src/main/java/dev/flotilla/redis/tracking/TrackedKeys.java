@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +57,9 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
   /** The maximum lag of the watch. A change that takes longer to arrive is treated as lost. */
   private static final long MAX_DELAY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+  /** How long {@link #catchUp} waits for nearby groups, which keeps a PING within a second. */
+  private static final long CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(900);
+
   /** A revision newer than any that a read can have seen, which therefore always invalidates. */
   private static final long MAX_REVISION = Long.MAX_VALUE;
 
@@ -68,6 +72,12 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
 
   /** The pending futures of {@link #awaitWatch}. */
   private List<CompletableFuture<Boolean>> waiting = new ArrayList<>();
+
+  /** The callers of {@link #catchUp} that share the next barrier, and whether one is running. */
+  private List<CompletableFuture<Boolean>> nextCatchUp = new ArrayList<>();
+
+  private boolean isCatchingUp;
+  private final LongSupplier latencyAllowanceNanos;
 
   private long bytes;
   private final Caches.Share memory;
@@ -91,7 +101,9 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
 
   private long watchStarts;
 
-  public TrackedKeys(Watches watches, TaskLoop loop, MemoryPool pool) {
+  public TrackedKeys(
+      Watches watches, TaskLoop loop, MemoryPool pool, LongSupplier latencyAllowanceNanos) {
+    this.latencyAllowanceNanos = latencyAllowanceNanos;
     this.loop = loop;
     this.memory = pool.caches().open(Account.TRACKING_CACHE, loop, this::shrink);
     // NOTES selects all events, without values but with the notes that identify their writers.
@@ -132,6 +144,49 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
           });
     }
     return begun;
+  }
+
+  /**
+   * Runs the action once the inbox has the invalidations of all writes that were acknowledged
+   * before this call. If they are late, the inbox is told to flush its cache instead.
+   */
+  public void catchUp(InvalidationInbox inbox, Runnable action) {
+    if (!isCurrent()) {
+      action.run(); // the caches are flushed already
+      return;
+    }
+    CompletableFuture<Boolean> caughtUp = new CompletableFuture<>();
+    loop.whenDone(
+        caughtUp,
+        (isDone, _) -> {
+          if (!isDone) {
+            trackers.stream().filter(it -> it.sendsTo(inbox)).forEach(Tracker::invalidateAll);
+          }
+          action.run();
+        });
+    loop.after(catchUpNanos(), () -> caughtUp.complete(false));
+    nextCatchUp.add(caughtUp);
+    startCatchUp();
+  }
+
+  private long catchUpNanos() {
+    return CATCH_UP_NANOS + latencyAllowanceNanos.getAsLong();
+  }
+
+  private void startCatchUp() {
+    if (isCatchingUp || nextCatchUp.isEmpty()) {
+      return;
+    }
+    List<CompletableFuture<Boolean>> callers = nextCatchUp;
+    nextCatchUp = new ArrayList<>();
+    isCatchingUp = true;
+    watch.catchUp(
+        catchUpNanos(),
+        isDone -> {
+          isCatchingUp = false;
+          callers.forEach(caller -> caller.complete(isDone));
+          startCatchUp();
+        });
   }
 
   /**

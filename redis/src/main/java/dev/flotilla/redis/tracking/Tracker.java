@@ -72,6 +72,10 @@ public final class Tracker {
     return mode.noLoop() ? origin : 0;
   }
 
+  boolean sendsTo(InvalidationInbox inbox) {
+    return inbox.equals(redirect == null ? ownInbox : redirect.inbox);
+  }
+
   boolean isBroadcast() {
     return mode.scope() == TrackingMode.Scope.BROADCAST;
   }

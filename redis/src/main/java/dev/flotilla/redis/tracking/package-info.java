@@ -8,6 +8,9 @@
  * invalidation immediately follows the reply. The watch lags, so it also reports changes that a
  * read has already seen. Such changes are recognized by their revisions.
  *
+ * <p>A PING waits until the watch has delivered all acknowledged writes. Other replies do not,
+ * because each would then need all groups, and wait for their prepared transactions.
+ *
  * <p>When the watch loses changes or falls behind, every client must flush its cache, and until the
  * watch has recovered, an invalidation follows every read, and is repeated at the next two ticks
  * for clients that cache a reply only after they have processed what follows it.

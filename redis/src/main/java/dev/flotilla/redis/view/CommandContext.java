@@ -96,6 +96,9 @@ public interface CommandContext extends KeyView {
    */
   Reply call(List<ByteString> arguments, boolean readOnly);
 
+  /** Writes a line of {@code redis.log} when the job ends, unless this run is repeated. */
+  void log(int level, String text);
+
   /** Returns whether the client may access a command's keys, or null for an unknown command. */
   @Nullable Boolean permits(List<ByteString> arguments);
 

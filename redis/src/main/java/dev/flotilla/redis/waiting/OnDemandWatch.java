@@ -116,6 +116,15 @@ public final class OnDemandWatch {
     }
   }
 
+  /** Calls back on the engine loop, as {@link KeyWatch#catchUp} describes. */
+  public void catchUp(long timeoutNanos, Consumer<Boolean> callback) {
+    if (reader == null) {
+      callback.accept(false);
+    } else {
+      reader.watch.catchUp(timeoutNanos, done -> loop.execute(() -> callback.accept(done)));
+    }
+  }
+
   private void tick() {
     tickTask.run(this::checkDemand);
     ticking = reader != null;

@@ -10,6 +10,7 @@ import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyType.WaiterKind;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -85,8 +86,8 @@ public final class Waiters {
   }
 
   /** Returns the number of keys for which a command is waiting. */
-  public int awaitedKeys() {
-    return queues.size();
+  public Set<ByteString> awaitedKeys() {
+    return Collections.unmodifiableSet(queues.keySet());
   }
 
   public boolean isAwaited(ByteString key) {

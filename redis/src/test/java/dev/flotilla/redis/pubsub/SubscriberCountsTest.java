@@ -218,6 +218,24 @@ class SubscriberCountsTest {
     assertThat(redis.now() - start).isLessThan(100);
   }
 
+  @Test
+  void aResetWaitsOnlyForTheLogsOfItsOwnSubscriptions() {
+    int dead = groupOf(MessageLog.HEAD) % MemoryGroups.COUNT + 1;
+    Client client = other.connect();
+    client.run("SUBSCRIBE a");
+    Client leaving = other.connect();
+    leaving.run("SSUBSCRIBE " + shardedChannelIn(dead));
+    redis.groups.set(dead, MemoryGroups.Trouble.DOWN);
+    leaving.session.close();
+    long start = redis.now();
+
+    client.session.reset();
+    redis.loop.runUntil(client.session.whenSubscribersAreCounted()::isDone);
+
+    assertThat(redis.now() - start).isLessThan(100);
+    assertThat(redis.groups.storedKeys(PREFIX + "{pubsub}")).isZero();
+  }
+
   private int groupOf(ByteString key) {
     return other.router.slots().groupOf(Slots.of(key));
   }

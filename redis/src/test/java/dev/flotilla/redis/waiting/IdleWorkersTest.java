@@ -90,7 +90,7 @@ class IdleWorkersTest {
     redis.advance(Duration.ofSeconds(2));
     assertThat(crowd).allMatch(worker -> worker.take().equals(List.of(Reply.NULL_ARRAY)));
     assertThat(redis.balancer().batches).isLessThanOrEqualTo(3);
-    assertThat(redis.balancer().engine.blockingKeyCount()).isZero();
+    assertThat(redis.balancer().engine.blockingKeys()).isEmpty();
   }
 
   @ParameterizedTest

@@ -14,6 +14,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.StringJoiner;
 
 /** Implements the Lua library {@code redis}, which Valkey calls {@code server}. */
 final class RedisLibrary {
@@ -130,10 +131,6 @@ final class RedisLibrary {
     return arguments.machine().chargeForString(ScriptText.sha1(bytes));
   }
 
-  /**
-   * Validates the arguments of {@code redis.log} but logs nothing. Scripts execute optimistically
-   * and may be rerun, so they must have no side effects.
-   */
   private static Object log(LuaArguments arguments) {
     if (arguments.count() < 2) {
       throw error(arguments, "redis.log() requires two arguments or more.");
@@ -144,6 +141,18 @@ final class RedisLibrary {
     int level = firstArgumentOrZero(arguments);
     if (level < 0 || level > 3) {
       throw error(arguments, "Invalid debug level.");
+    }
+    ScriptRun run = ScriptRun.of(arguments);
+    // Each call of a function repeats its library's top-level code, which logs only when loaded.
+    if (run.registry == null || run.host instanceof LoadingHost) {
+      StringJoiner line = new StringJoiner(" ");
+      for (int n = 2; n <= arguments.count(); n++) {
+        String text = run.toText(arguments.get(n));
+        if (text != null) {
+          line.add(run.chargeForString(text));
+        }
+      }
+      run.host.log(level, ScriptText.bytes(line.toString()).toStringUtf8());
     }
     return NONE;
   }

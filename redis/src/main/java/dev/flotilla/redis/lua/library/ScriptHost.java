@@ -15,6 +15,9 @@ public interface ScriptHost {
   /** Runs a command. An error is returned, not thrown. */
   Reply call(List<ByteString> command);
 
+  /** Takes a line of {@code redis.log}, with a level from 0 to 3. */
+  void log(int level, String text);
+
   /** Returns whether the script's user may run a command, or null if there is no such command. */
   @Nullable Boolean permits(List<ByteString> command);
 

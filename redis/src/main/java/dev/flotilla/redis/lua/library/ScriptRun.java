@@ -15,6 +15,7 @@ import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.JobLimits;
 import java.util.List;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -147,8 +148,8 @@ public final class ScriptRun extends LuaMachine {
    * @throws ScriptLimitException if the code exceeds a limit
    */
   public static List<FunctionRegistry.Declaration> declarations(
-      LuaCode library, boolean isOnShortTaskThread) {
-    ScriptRun run = beginWithoutKeys(new LoadingHost(isOnShortTaskThread));
+      LuaCode library, boolean isOnShortTaskThread, BiConsumer<Integer, String> log) {
+    ScriptRun run = beginWithoutKeys(new LoadingHost(isOnShortTaskThread, log));
     run.budget().capRemainingSteps(FunctionRegistry.MAX_STEPS);
     try {
       return run.load(library).declarations();

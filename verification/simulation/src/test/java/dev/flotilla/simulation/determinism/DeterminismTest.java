@@ -155,6 +155,7 @@ final class DeterminismTest {
     }
     for (String use :
         List.of(
+            " uses java/util/concurrent/CompletableFuture.thenAcceptAsync(Ljava/util/function/Consumer;",
             " uses java/util/concurrent/CompletableFuture.handleAsync(Ljava/util/function/BiFunction;",
             " uses java/util/concurrent/CompletableFuture.thenComposeAsync(Ljava/util/function/Function;",
             " uses java/util/concurrent/CompletableFuture.whenCompleteAsync(Ljava/util/function/BiConsumer;")) {

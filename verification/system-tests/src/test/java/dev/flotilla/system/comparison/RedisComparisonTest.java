@@ -526,6 +526,7 @@ class RedisComparisonTest {
       for (String name : servers.ours.call("COMMAND", "LIST").texts()) {
         if (!NEWER.contains(name)
             && !WAITS.contains(name)
+            && !name.equals("monitor") // its option LOCAL changes the arity
             && !RandomCommands.laterCommands().contains(name)) {
           compareRows(servers, name);
         }
