@@ -15,6 +15,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Pops {
   private static final String NEGATIVE_TIMEOUT = "ERR timeout is negative";
+  private static final String LONG_TIMEOUT = "ERR timeout is out of range";
+
+  /** Redis refuses a timeout that overflows when it is added to the present time. */
+  private static final long MAX_TIMEOUT_MILLIS = Long.MAX_VALUE - (1L << 42);
 
   private Pops() {}
 
@@ -76,7 +80,7 @@ public final class Pops {
     Arguments.longDouble(argument, error);
     double millis = Math.ceil(Floats.parseBound(argument).orElseThrow() * 1000);
     if (millis >= 0x1p63) {
-      throw new CommandError("ERR timeout is out of range");
+      throw new CommandError(LONG_TIMEOUT);
     }
     if (millis < 0) {
       throw new CommandError(NEGATIVE_TIMEOUT);
@@ -89,6 +93,9 @@ public final class Pops {
     long millis = Arguments.integer(argument, "ERR timeout is not an integer or out of range");
     if (millis < 0) {
       throw new CommandError(NEGATIVE_TIMEOUT);
+    }
+    if (millis > MAX_TIMEOUT_MILLIS) {
+      throw new CommandError(LONG_TIMEOUT);
     }
     return millis;
   }

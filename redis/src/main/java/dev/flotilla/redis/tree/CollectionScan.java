@@ -36,13 +36,11 @@ public final class CollectionScan {
     this.cursor = parseCursor(arguments.get(2));
   }
 
-  /** Parses a cursor as C's {@code strtoul} does, so it may be empty or have a sign. */
+  /** Parses a cursor as C's {@code strtoul} does, but like Redis refuses a negative one. */
   public static long parseCursor(ByteString argument) {
-    String text = argument.toString(StandardCharsets.ISO_8859_1);
+    String text = argument.toString(StandardCharsets.ISO_8859_1).stripLeading();
     try {
-      return text.startsWith("-") && !text.startsWith("-+")
-          ? -Long.parseUnsignedLong(text.substring(1))
-          : text.isEmpty() ? 0 : Long.parseUnsignedLong(text);
+      return text.equals("-0") ? 0 : Long.parseUnsignedLong(text);
     } catch (NumberFormatException notANumber) {
       throw new CommandError("ERR invalid cursor");
     }

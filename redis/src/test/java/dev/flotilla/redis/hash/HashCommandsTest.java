@@ -135,6 +135,7 @@ class HashCommandsTest {
   @Test
   void scanChecksItsArgumentsInRedissOrder() {
     expect("HSCAN h x", error("ERR invalid cursor"));
+    expect("HSCAN h -1", error("ERR invalid cursor"));
     expect("HSCAN h 0 nonsense", array(bulk("0"), Reply.EMPTY_ARRAY));
     redis.run("HSET h a 1 ab 2 b 3");
     expect("HSCAN h 0 MATCH a* COUNT 1", array(bulk("0"), array(bulks("a", "1", "ab", "2"))));

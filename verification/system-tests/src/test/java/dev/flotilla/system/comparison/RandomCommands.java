@@ -235,9 +235,12 @@ final class RandomCommands {
       return (words.size() < 5 || !words.get(4).matches("[1-9][0-9]{0,4}"))
           && !line.contains("\nCOUNT\n4294967296\n");
     }
+    if (name.equals("FUNCTION") && line.contains("\r")) {
+      return false; // Redis copies the line end into its error, which then counts as two replies
+    }
     if (name.equals("SCAN")) {
       // Flotilla rejects a cursor that it has not issued.
-      return words.size() < 2 || !words.get(1).matches("[-+]?0*[1-9][0-9]*");
+      return words.size() < 2 || !words.get(1).matches(" *[-+]?0*[1-9][0-9]*");
     }
     // Redis's overflow check itself overflows when a field is set to a value near Long.MIN_VALUE.
     if (name.equals("BITFIELD")

@@ -41,7 +41,9 @@ final class ServerPair implements AutoCloseable {
 
   void flushAll() throws IOException {
     for (FrameSocket server : List.of(redis, ours)) {
-      assertThat(server.call("FLUSHALL").text()).isEqualTo("OK");
+      assertThat(server.call("FLUSHALL").text())
+          .as(() -> (server == redis ? "Redis" : "our") + " FLUSHALL after " + differences.values())
+          .isEqualTo("OK");
     }
     succeeded.add("flushall");
   }
