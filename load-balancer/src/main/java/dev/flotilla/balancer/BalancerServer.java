@@ -41,7 +41,6 @@ import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.common.admission.AdmissionQueue;
-import dev.flotilla.common.net.LocalHost;
 import dev.flotilla.common.net.Network;
 import dev.flotilla.common.task.Tasks;
 import dev.flotilla.common.tls.Credentials;
@@ -371,8 +370,7 @@ public final class BalancerServer implements AutoCloseable {
           MemberLifecycle.start(membership, clusterWatch, registry.getPrometheusRegistry())::close);
     }
     clusterWatch.start();
-    String machine = LocalHost.name().orElse(options.http().host());
-    loadCollector.start(machine + ":" + web.port(), options.http().host());
+    loadCollector.start(options.self().getName(), options.http().host() + ":" + web.port());
     startSpringWhenReady(application, router, timer, MAX_READY_CHECKS);
     log.info(
         "balancer of cluster {} listens on {}:{}, {} groups, ring epoch {}",

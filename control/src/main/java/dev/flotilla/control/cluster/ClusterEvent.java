@@ -47,6 +47,8 @@ public record ClusterEvent(
     CHAOS,
     /** A group or a node is added or removed, or its placement weight changes. */
     TOPOLOGY,
+    /** A problem of a balancer, a backup or a quota has appeared or ended. */
+    FINDING,
     /** A client began to delete a Redis database, a key prefix or a key range. */
     MASS_DELETION;
 
@@ -65,6 +67,7 @@ public record ClusterEvent(
             STEP_DOWN,
             CHAOS,
             TOPOLOGY,
+            FINDING,
             MASS_DELETION ->
             false;
       };

@@ -316,7 +316,7 @@ public record ClusterView(
     }
 
     /** Returns whether this is the metadata group, on which data requests do not depend. */
-    boolean isMeta() {
+    public boolean isMeta() {
       return GroupView.isMeta(name, kind);
     }
 

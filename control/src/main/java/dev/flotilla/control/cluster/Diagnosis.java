@@ -363,7 +363,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       List<String> commands = new ArrayList<>();
       // A local node starts in the foreground. Elsewhere, any of the machines may be gone.
       unreachable.stream()
-          .filter(node -> restartIfHung(node).isEmpty())
+          .filter(node -> restartIfHung(node).isEmpty() && !isPaused(node))
           .limit(installation.kind() == Installation.Kind.LOCAL ? shortfall : Long.MAX_VALUE)
           .forEach(node -> commands.add(installation.startNode(node.name(), node.address())));
       unreachable.forEach(node -> restartIfHung(node).ifPresent(commands::add));
@@ -389,6 +389,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
           .filter(_ -> reachesCluster() && node.is(Unreachable.Kind.TIMED_OUT));
     }
 
+    private boolean isPaused(Node node) {
+      return installation.resumesByHand() && node.is(Unreachable.Kind.TIMED_OUT);
+    }
+
     /** An observer that reaches no node may itself be cut off, and must advise no restarts. */
     private boolean reachesCluster() {
       return view.nodes().stream().anyMatch(Node::answers);
@@ -412,7 +416,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       String verb = "";
       for (Member member : stopped) {
         boolean runs = member.state() == State.FAILED || restartIfHung(member.node()).isPresent();
-        String next = runs ? "restart " : "start ";
+        String next = isPaused(member.node()) ? Installation.RESUME : runs ? "restart " : "start ";
         names.add((next.equals(verb) ? "" : next) + located(member.node()));
         verb = next;
       }

@@ -12,8 +12,7 @@ import java.util.List;
  * @param cause the cause, worded for one subject, such as {@code 1 of 3 voters answers}
  * @param remedy the remedy, worded for one subject, such as {@code start n2 or n4}
  * @param ofSeveral the cause and the remedy, worded for several subjects
- * @param commands suggested commands for the operator's shell, without the option {@code
- *     --cluster}; may be empty
+ * @param commands suggested commands for the operator's shell; may be empty
  * @param sinceMillis the estimated wall-clock time at which the problem started
  */
 public record Finding(

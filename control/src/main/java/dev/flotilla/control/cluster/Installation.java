@@ -20,9 +20,15 @@ import org.jspecify.annotations.Nullable;
  * @param machines for {@link Kind#SETUP}, the names of each host's node and balancer
  * @param balancerAddress for {@link Kind#CHART}, the address of the balancers' Service
  * @param bundles for {@link Kind#SETUP}, the directory of the bundles if it is on this machine
+ * @param clusterArguments for {@link Kind#LOCAL}, what names the cluster in a {@code flotilla}
+ *     command
  */
 public record Installation(
-    Kind kind, Map<String, List<String>> machines, String balancerAddress, @Nullable Path bundles) {
+    Kind kind,
+    Map<String, List<String>> machines,
+    String balancerAddress,
+    @Nullable Path bundles,
+    String clusterArguments) {
   public static final Installation LOCAL = of(Kind.LOCAL);
 
   /** The cluster file of the packages and the containers. */
@@ -33,6 +39,9 @@ public record Installation(
 
   /** The user of the packages' services. */
   public static final String SERVICE_USER = "flotilla";
+
+  /** The verbs for a node that {@linkplain #resumesByHand is resumed by hand}. */
+  static final String RESUME = "resume or end the process of ";
 
   /** Captures the pod or Service, and the namespace. */
   private static final Pattern KUBERNETES_HOST =
@@ -54,6 +63,26 @@ public record Installation(
 
   /** What to do, in words and as commands. */
   record Remedy(String text, List<String> commands) {}
+
+  public Installation(
+      Kind kind,
+      Map<String, List<String>> machines,
+      String balancerAddress,
+      @Nullable Path bundles) {
+    this(kind, machines, balancerAddress, bundles, "");
+  }
+
+  /** Makes a local cluster's commands work in any directory, by naming its file or directory. */
+  public Installation foundAt(Path cluster) {
+    return kind == Kind.LOCAL
+        ? new Installation(
+            kind,
+            machines,
+            balancerAddress,
+            bundles,
+            " --cluster " + quote(cluster.toAbsolutePath().normalize().toString()))
+        : this;
+  }
 
   public static Installation of(Kind kind) {
     return new Installation(kind, Map.of(), "", null);
@@ -158,6 +187,14 @@ public record Installation(
     };
   }
 
+  /**
+   * Returns whether a node that times out is a process of this machine that is paused or hangs.
+   * Starting another one would fail, and no command restarts it.
+   */
+  boolean resumesByHand() {
+    return kind == Kind.LOCAL;
+  }
+
   /** Returns the command for a node that may hang. Kubernetes restarts such a pod by itself. */
   Optional<String> restartHungNode(String node, String address) {
     return restartNode(node, address).filter(_ -> kind != Kind.CHART);
@@ -181,12 +218,14 @@ public record Installation(
    */
   Remedy nodeDown(String node, String address, boolean hangs) {
     Optional<String> restart = restartHungNode(node, address).filter(_ -> hangs);
-    List<String> commands = new ArrayList<>(List.of(restart.orElse(startNode(node, address))));
+    boolean resumes = hangs && resumesByHand();
+    List<String> commands =
+        new ArrayList<>(resumes ? List.of() : List.of(restart.orElse(startNode(node, address))));
     nodeOutput(node, address).ifPresent(commands::add);
     String start =
         kind == Kind.CHART
             ? "see why " + node + " does not run"
-            : (restart.isPresent() ? "restart " : "start ") + node;
+            : (resumes ? RESUME : restart.isPresent() ? "restart " : "start ") + node;
     Optional<String> replacement = replaceMachine(node, address);
     if (replacement.isEmpty()) {
       commands.add("flotilla nodes remove " + quote(node) + " --dry-run");
@@ -285,7 +324,10 @@ public record Installation(
     return "ssh %s flotilla setup install - < %s".formatted(quote("root@" + host), file);
   }
 
-  /** Makes a {@code flotilla} command run in a container, if only these reach the nodes. */
+  /**
+   * Makes a {@code flotilla} command reach the cluster: in a container, if only these reach the
+   * nodes.
+   */
   public String inShell(String command) {
     if (!command.startsWith("flotilla ")) {
       return command;
@@ -298,7 +340,7 @@ public record Installation(
                   "kubectl exec -n %s deploy/%s -- %s --cluster %s"
                       .formatted(service.group(2), service.group(1), command, CLUSTER_FILE))
               .orElse(command);
-      default -> command;
+      default -> command + clusterArguments;
     };
   }
 

@@ -210,12 +210,12 @@ final class MaintenanceFindings {
   /** Reports a target's overdue backups, and the failing tasks of its writer. */
   private void examineBackupTarget(BackupTargetStatus target) {
     String name = target.getName();
-    examineTasks("the service for " + name, target.getFailingTasksList());
+    examineTasks("the backup service for " + name, target.getFailingTasksList());
     if (target.getLate()) {
       // No command is suggested. The only candidate, flotilla backup retire, makes the cluster
       // forget the target, which would merely silence the warning.
       add(
-          "the target " + name,
+          "the backup target " + name,
           target.hasRestorableAgeMillis()
               ? Phrase.of(
                       "{its newest restorable point is|their newest restorable points are} more than ")

@@ -119,9 +119,9 @@ final class ChangingClusterViewTest {
           .satisfies(finding -> {
             assertThat(finding.severity()).isEqualTo(Severity.WARN);
             assertThat(finding.cause()).isEqualTo("does not answer, and has no replicas");
+            assertThat(finding.remedy()).startsWith("resume or end the process of " + node);
             assertThat(finding.commands())
-                .containsExactly(
-                    "flotilla node " + node, "flotilla nodes remove " + node + " --dry-run");
+                .containsExactly("flotilla nodes remove " + node + " --dry-run");
           });
     }
 

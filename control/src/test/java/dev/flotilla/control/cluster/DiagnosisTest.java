@@ -574,7 +574,7 @@ final class DiagnosisTest {
         .setLate(true);
     assertThat(texts())
         .containsExactly(
-            "the target /my backups: its newest restorable point is more than 60 s old;"
+            "the backup target /my backups: its newest restorable point is more than 60 s old;"
                 + " see to flotilla backup run, or if you have given it up, see flotilla backup retire");
   }
 }

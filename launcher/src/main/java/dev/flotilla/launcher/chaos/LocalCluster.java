@@ -66,6 +66,18 @@ public final class LocalCluster implements LocalNodes {
     }
   }
 
+  @Override
+  public List<Action> processActions(String node) {
+    return ProcessFile.read(dataDirectory)
+        .filter(ProcessFile::processes)
+        .flatMap(cluster -> cluster.node(node))
+        .map(entry ->
+            FlotillaProcess.find(entry.pid(), "node", node).isPresent()
+                ? List.of(Action.KILL, Action.PAUSE, Action.RESUME, Action.RESTART)
+                : List.of(Action.RESTART))
+        .orElse(List.of());
+  }
+
   /** Returns the node's process, or empty if the node is not running. */
   private static Optional<ProcessHandle> findProcess(
       ProcessFile cluster, ProcessFile.NodeEntry node) throws RefusedException {

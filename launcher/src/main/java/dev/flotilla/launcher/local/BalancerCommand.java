@@ -210,6 +210,8 @@ public final class BalancerCommand implements Callable<Integer> {
 
   private BalancerInstance.DashboardOptions dashboardFeatures() {
     return new BalancerInstance.DashboardOptions(
-        chaos ? new LocalCluster(clusterOption.directory()) : null, grafana);
+        chaos ? new LocalCluster(clusterOption.directory()) : null,
+        grafana,
+        clusterOption.location());
   }
 }

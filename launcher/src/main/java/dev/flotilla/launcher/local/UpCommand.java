@@ -269,7 +269,9 @@ public final class UpCommand implements Callable<Integer> {
               config,
               options.chaos,
               new BalancerInstance.DashboardOptions(
-                  options.chaos ? new LocalCluster(directory.path()) : null, options.grafana),
+                  options.chaos ? new LocalCluster(directory.path()) : null,
+                  options.grafana,
+                  directory.path()),
               new ProcessTerminator("The whole cluster, which shares this process,")));
     }
   }

@@ -182,6 +182,12 @@ public final class ClusterOption {
         : Optional.empty();
   }
 
+  /** Returns the file or directory that names the cluster, for a command that takes no URL. */
+  public Path location() {
+    Path named = Path.of(effectiveValue());
+    return named.endsWith(DataDirectory.CONFIG_NAME) ? named.resolveSibling("") : named;
+  }
+
   /** Returns a local cluster's data directory. Fails for a URL or a user's own cluster file. */
   public Path directory() {
     Optional<Path> file = specifiedFile();

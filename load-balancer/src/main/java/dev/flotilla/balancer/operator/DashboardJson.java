@@ -42,7 +42,9 @@ record DashboardJson(KvService service, OperatorServices operator) {
             .put("ringEpoch", service.slots().epoch())
             .put("chaos", operator.localNodes() != null)
             .put("grafana", operator.grafana())
+            .put("clusterArguments", operator.watch().installation().clusterArguments())
             .put("insecure", operator.insecure());
+    addFaults(json.putObject("faults"), snapshot.cluster());
     Traffic traffic = snapshot.traffic();
     var groups = json.putArray("groups");
     snapshot
@@ -71,6 +73,18 @@ record DashboardJson(KvService service, OperatorServices operator) {
     json.setAll(
         (ObjectNode) JsonBody.of(StatusDocument.of(snapshot.cluster(), quotas.shown(), diagnosis)));
     return JsonBody.bytes(json);
+  }
+
+  /** Adds the faults that can be injected into each node's process now. */
+  private void addFaults(ObjectNode json, ClusterView cluster) {
+    LocalNodes local = operator.localNodes();
+    if (local != null) {
+      for (ClusterView.Node node : cluster.nodes()) {
+        local
+            .processActions(node.name())
+            .forEach(action -> json.withArrayProperty(node.name()).add(action.text()));
+      }
+    }
   }
 
   /** Adds the group's state and target slot count from the metadata group, if they are known. */

@@ -16,6 +16,7 @@ import dev.flotilla.redis.dump.CollectionReader;
 import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.resp.DoubleText;
+import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.LimitExceeded;
 import java.util.Set;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -37,14 +38,22 @@ public final class ElementsController {
 
   @GetMapping("/api/elements")
   ObjectNode elements(WebRequest request) {
-    QueryString query = QueryString.parse(request.query(), Set.of("key", "offset", "limit"));
+    QueryString query =
+        QueryString.parse(request.query(), Set.of("key", "offset", "limit", "whole"));
     ByteString key = ByteString.copyFrom(query.bytes("key"));
     CollectionPage page = read(request, key, offset(query), KeyspaceController.limit(query));
-    ObjectNode json =
-        JsonBody.object().put("type", page.type().redisName()).put("size", page.size());
+    ObjectNode json = JsonBody.object().put("type", page.type().redisName());
     ArrayNode elements = json.putArray("elements");
-    page.elements().forEach(element -> describe(element, elements.addObject()));
-    return json;
+    if (page.type() == KeyType.LARGE_STRING) {
+      ByteString beginning = ((Element.Value) page.elements().getFirst()).value();
+      elements
+          .addObject()
+          .set("value", preview(beginning, beginning.size()).put("size", page.size()));
+      return json.put("size", 1);
+    }
+    int shownBytes = KeyspaceController.shownBytes(query, PREVIEW_BYTES);
+    page.elements().forEach(element -> describe(element, elements.addObject(), shownBytes));
+    return json.put("size", page.size());
   }
 
   private CollectionPage read(WebRequest request, ByteString key, long from, int limit) {
@@ -91,30 +100,30 @@ public final class ElementsController {
     return Long.parseLong(text);
   }
 
-  private static void describe(Element element, ObjectNode json) {
+  private static void describe(Element element, ObjectNode json, int shownBytes) {
     switch (element) {
-      case Element.Value(ByteString value) -> json.set("value", preview(value));
+      case Element.Value(ByteString value) -> json.set("value", preview(value, shownBytes));
       case Element.Field(ByteString name, ByteString value, _) -> {
-        json.set("name", preview(name));
-        json.set("value", preview(value));
+        json.set("name", preview(name, shownBytes));
+        json.set("value", preview(value, shownBytes));
       }
       case Element.Scored(ByteString member, double score) ->
-          json.put("score", DoubleText.withAllDigits(score)).set("value", preview(member));
+          json.put("score", DoubleText.of(score)).set("value", preview(member, shownBytes));
       case Element.Entry entry -> {
         json.put("id", entry.id().toString()).put("fieldCount", entry.fields().size());
         ArrayNode fields = json.putArray("fields");
         entry.fields().stream()
             .limit(MAX_STREAM_ENTRY_FIELDS)
-            .forEach(field -> describe(field, fields.addObject()));
+            .forEach(field -> describe(field, fields.addObject(), shownBytes));
       }
       // The state of a stream's consumer groups is not listed.
       case Element.GroupElement _ -> throw new IllegalArgumentException("a page has no groups");
     }
   }
 
-  private static ObjectNode preview(ByteString bytes) {
+  private static ObjectNode preview(ByteString bytes, int shownBytes) {
     return JsonBody.object()
-        .put("base64", bytes.substring(0, Math.min(bytes.size(), PREVIEW_BYTES)).toByteArray())
+        .put("base64", bytes.substring(0, Math.min(bytes.size(), shownBytes)).toByteArray())
         .put("size", bytes.size());
   }
 }

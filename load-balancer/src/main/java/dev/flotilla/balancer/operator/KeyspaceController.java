@@ -32,8 +32,11 @@ public final class KeyspaceController {
   private static final int DEFAULT_LIMIT = 25;
   private static final int MAX_LIMIT = 100;
   private static final int SHOWN_VALUE_BYTES = 256;
+  private static final int OPENED_VALUE_BYTES = 256 << 10;
   private static final Set<String> LEASE_PARAMETERS = Set.of("group", "limit", "cursor");
   private static final Set<String> KEY_PARAMETERS = Set.of("group", "limit", "cursor", "prefix");
+  private static final Set<String> VALUE_PARAMETERS =
+      Set.of("group", "limit", "cursor", "prefix", "whole");
 
   private final KvService service;
   private final MvccService keyspaces;
@@ -45,21 +48,20 @@ public final class KeyspaceController {
 
   @GetMapping("/api/keyspace/keys")
   ObjectNode keys(WebRequest request) {
-    QueryString query = QueryString.parse(request.query(), KEY_PARAMETERS);
+    QueryString query = QueryString.parse(request.query(), VALUE_PARAMETERS);
+    int shownBytes = shownBytes(query, SHOWN_VALUE_BYTES);
     return page(
         request,
         query,
         "keys",
         browser -> browser.keys(range(query), limit(query)),
-        KeyspaceController::addKey);
+        (kv, json) -> addKey(kv, json, shownBytes));
   }
 
-  private static void addKey(KeyValue kv, ObjectNode json) {
+  private static void addKey(KeyValue kv, ObjectNode json, int shownBytes) {
     ByteString value = kv.getValue();
     json.put("keyBase64", kv.getKey().toByteArray())
-        .put(
-            "valueBase64",
-            value.substring(0, Math.min(value.size(), SHOWN_VALUE_BYTES)).toByteArray())
+        .put("valueBase64", value.substring(0, Math.min(value.size(), shownBytes)).toByteArray())
         .put("size", value.size())
         .put("revision", kv.getModRevision())
         .put("version", kv.getVersion())
@@ -161,6 +163,17 @@ public final class KeyspaceController {
 
   private static HttpProblem badCursor() {
     return HttpProblem.badRequest("cursor must be that of the page before");
+  }
+
+  /** Returns how much of each value to send: the usual excerpt, or more of a single item. */
+  static int shownBytes(QueryString query, int usual) {
+    if (query.text("whole").isEmpty()) {
+      return usual;
+    }
+    if (!query.text("whole").orElseThrow().equals("true") || limit(query) != 1) {
+      throw HttpProblem.badRequest("whole must be true, and needs limit=1");
+    }
+    return OPENED_VALUE_BYTES;
   }
 
   static int limit(QueryString query) {

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.operator;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -39,6 +40,11 @@ public interface LocalNodes {
     public RefusedException(String message) {
       super(message, null, false, false);
     }
+  }
+
+  /** Returns the actions that the node's process allows now; none if it has no own process. */
+  default List<Action> processActions(String node) {
+    return List.of();
   }
 
   /** Performs an action, and returns one sentence that says what was done. */

@@ -7,6 +7,8 @@ import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
+import dev.flotilla.proto.admin.v1.BackupStatus;
+import dev.flotilla.proto.admin.v1.BackupTargetStatus;
 import dev.flotilla.proto.admin.v1.MemoryAccount;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.health.v1.ProcessUsage;
@@ -138,6 +140,19 @@ final class MaintenanceJson {
                     backup.hasRestorableAgeMillis()
                         ? Long.valueOf(backup.getRestorableAgeMillis())
                         : null)
-                .set("targets", JsonBody.of(BackupTarget.listFrom(backup))));
+                .set("targets", targets(backup)));
+  }
+
+  private static ArrayNode targets(BackupStatus backup) {
+    ArrayNode targets = (ArrayNode) JsonBody.of(BackupTarget.listFrom(backup));
+    for (int i = 0; i < targets.size(); i++) {
+      BackupTargetStatus target = backup.getTargets(i);
+      ((ObjectNode) targets.get(i))
+          .put("stopped", target.getStopped())
+          .put(
+              "backupAgeMillis",
+              target.hasBackupAgeMillis() ? Long.valueOf(target.getBackupAgeMillis()) : null);
+    }
+    return targets;
   }
 }

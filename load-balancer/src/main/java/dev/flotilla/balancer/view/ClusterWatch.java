@@ -72,6 +72,7 @@ public final class ClusterWatch implements AutoCloseable {
   // Guarded by this.
   private final List<Watcher> watchers = new ArrayList<>();
   private final StatusHistory history;
+  private final StatusEvents statusEvents = new StatusEvents();
   private @Nullable Snapshot last;
 
   /** Counts polls. A scheduled poll is skipped if another has started since. */
@@ -140,6 +141,10 @@ public final class ClusterWatch implements AutoCloseable {
   /** Diagnoses a view for a reader, with the remedies of this cluster's installation. */
   public Diagnosis diagnose(ClusterView view, Permissions reader) {
     return VisibleQuotas.of(view.quotas(), reader).forDiagnosis(view).diagnosis(installation);
+  }
+
+  public Installation installation() {
+    return installation;
   }
 
   public VisibleQuotas quotas(Permissions reader) {
@@ -350,7 +355,8 @@ public final class ClusterWatch implements AutoCloseable {
           observedEvents.add(event);
         }
       }
-      history.add(cluster.atMillis(), diagnosis);
+      statusEvents.compare(cluster, diagnosis, eventFeed::add);
+      history.add(cluster, diagnosis);
       last = snapshot;
       watchers.forEach(watcher -> watcher.pendingSnapshot = snapshot);
       notifyAll();

@@ -24,7 +24,12 @@ public final class Feed {
     public String textFor(Permissions reader) {
       return quota == null || reader.maySeeQuota(quota)
           ? event.text()
-          : "A quota on keys that you may not read was changed.";
+          : event.kind() == ClusterEvent.Kind.FINDING
+              ? "A quota on keys that you may not read "
+                  + (event.severity() == ClusterEvent.Severity.INFO
+                      ? "has room again."
+                      : "is full.")
+              : "A quota on keys that you may not read was changed.";
     }
   }
 

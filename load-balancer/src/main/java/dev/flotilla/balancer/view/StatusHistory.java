@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.view;
 
+import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -30,7 +31,8 @@ final class StatusHistory {
   }
 
   /** Adds a sample if a step has passed since the last one, or the clock was set back. */
-  void add(long atMillis, Diagnosis diagnosis) {
+  void add(ClusterView view, Diagnosis diagnosis) {
+    long atMillis = view.atMillis();
     if (!hasServed && diagnosis.isServing()) {
       hasServed = true;
       // Discards the samples from the initial leader elections, which are not an outage.
@@ -50,7 +52,7 @@ final class StatusHistory {
     if (samples.size() == MAX_SAMPLES) {
       samples.removeFirst();
     }
-    samples.addLast(StatusSample.of(atMillis, traffic.get(), diagnosis));
+    samples.addLast(StatusSample.of(view, traffic.get(), diagnosis));
   }
 
   /** Returns the samples, oldest first. */

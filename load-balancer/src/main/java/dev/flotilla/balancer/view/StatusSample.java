@@ -1,9 +1,11 @@
 package dev.flotilla.balancer.view;
 
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.cluster.Finding;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * One sample of the dashboard's status history.
@@ -20,13 +22,19 @@ public record StatusSample(
     degraded = List.copyOf(degraded);
   }
 
-  static StatusSample of(long atMillis, Traffic traffic, Diagnosis diagnosis) {
+  static StatusSample of(ClusterView view, Traffic traffic, Diagnosis diagnosis) {
     List<String> unavailable = groups(diagnosis, Severity.BAD);
+    // The finding about a dead node may name only another of its groups.
+    Stream<String> incomplete =
+        view.groups().stream()
+            .filter(group -> !group.missingVoters().isEmpty() && !view.isBootstrapping(group))
+            .map(ClusterView.Group::name);
     return new StatusSample(
-        atMillis,
+        view.atMillis(),
         traffic,
         unavailable,
-        groups(diagnosis, Severity.WARN).stream()
+        Stream.concat(groups(diagnosis, Severity.WARN).stream(), incomplete)
+            .distinct()
             .filter(group -> !unavailable.contains(group))
             .toList());
   }

@@ -24,12 +24,12 @@ export function command(text) {
 }
 
 function finding(from) {
-  const since = h('span', { class: 'muted' });
+  const since = h('p', { class: 'muted' });
   const root = h(
     'li',
     { class: 'finding', 'data-testid': 'finding', 'data-severity': from.severity },
     icon(from.severity),
-    h('div', {}, h('strong', { text: from.text }), ' ', since),
+    h('div', {}, h('strong', { text: from.text }), since),
     h(
       'div',
       { class: 'finding-do' },
@@ -44,7 +44,7 @@ function finding(from) {
   );
   function update(now) {
     const age = now.since === null ? 0 : (now.at - now.since) / 1000;
-    setText(since, now.since === null ? '' : `for ${seconds(age)}, since ${clock(now.since)}`);
+    setText(since, now.since === null ? '' : `This has lasted for ${seconds(age)}, since ${clock(now.since)}.`);
   }
   return { root, update };
 }

@@ -11,7 +11,9 @@ const COMMANDS = {
   'Check a target': 'flotilla backup verify TARGET',
 };
 
-/** Of one target, or of the worst. Pure. */
+const NEEDS_CLUSTER = / (create|run) /;
+
+/** The age of one target, or of the worst. Pure. */
 export function ageText({ known, restorableAgeMillis }) {
   if (!known) {
     return 'not known';
@@ -26,12 +28,13 @@ function targetSentence(target) {
   return `${target.late ? 'Late: the' : 'The'} newest restore point is ${ageText(target)}`;
 }
 
-function expectation({ continuous, limitMillis }) {
+function expectation({ continuous, stopped, backupAgeMillis, limitMillis }) {
+  const newest = continuous && backupAgeMillis !== null ? ` The newest complete backup is ${seconds(backupAgeMillis / 1000)} old.` : '';
   if (limitMillis === null) {
     return 'No further backup is expected.';
   }
-  const what = continuous ? 'The backup service writes here' : 'Single backups go here';
-  return `${what}. The target counts as late after ${seconds(limitMillis / 1000)}.`;
+  const service = stopped ? 'The backup service has stopped writing here' : 'The backup service writes here';
+  return `${continuous ? service : 'Single backups go here'}.${newest} The target counts as late after ${seconds(limitMillis / 1000)}.`;
 }
 
 function item({ name }) {
@@ -42,7 +45,7 @@ function item({ name }) {
 
   function update(target) {
     const watched = target.known && target.limitMillis !== null;
-    setIcon(mark, target.late ? 'warn' : watched ? 'ok' : 'info');
+    setIcon(mark, target.late || target.stopped ? 'warn' : watched ? 'ok' : 'info');
     setText(age, targetSentence(target));
     setAttr(root, 'data-late', target.late ? 'yes' : null);
     setText(why, expectation(target));
@@ -52,12 +55,12 @@ function item({ name }) {
 }
 
 export class BackupsView {
-  constructor() {
-    const pair = ([what, line]) => h('div', {}, h('dt', { text: what }), h('dd', {}, command(line)));
-    byId('backup-commands').append(...Object.entries(COMMANDS).map(pair));
-  }
-
-  update({ backup }) {
+  update({ backup, clusterArguments }) {
+    const lines = Object.entries(COMMANDS).map(([what, line]) => ({ what, line: line + (NEEDS_CLUSTER.test(line) ? clusterArguments : '') }));
+    reconcile(byId('backup-commands'), lines, ({ line }) => line, ({ what, line }) => ({
+      root: h('div', {}, h('dt', { text: what }), h('dd', {}, command(line))),
+      update: () => {},
+    }));
     const targets = backup?.targets ?? [];
     show(byId('backups'), targets.length > 0);
     show(byId('no-backups'), targets.length === 0);

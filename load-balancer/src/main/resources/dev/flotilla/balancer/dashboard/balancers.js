@@ -1,6 +1,6 @@
 // The balancers: whether each runs, its addresses, and its Sentinel master names.
 
-import { byId, h, icon, reconcile, setAttr, setIcon, setText, show } from './dom.js';
+import { byId, h, icon, reconcile, setAddress, setAttr, setIcon, setText, show } from './dom.js';
 import { list } from './format.js';
 
 const LEVEL = { up: 'ok', stopped: 'warn' };
@@ -25,7 +25,7 @@ function card({ name }) {
     setIcon(mark, level);
     setText(version, now.version);
     setText(state, now.masters.length === 0 ? now.state : `${now.state}, master of ${list(now.masters)}`);
-    setText(addresses, ports.filter(([, address]) => address !== '').map((port) => port.join(' ')).join(', '));
+    setAddress(addresses, ports.filter(([, address]) => address !== '').map((port) => port.join(' ')).join(', '));
   }
 
   return { root, update };

@@ -86,26 +86,29 @@ export function hexDump(bytes, limit) {
   return lines.join('\n');
 }
 
-/** A one-line label for a key. Control characters are escaped; binary keys are shown as hex. */
-export function keyLabel(bytes) {
-  const text = textOf(bytes);
-  if (text === null) {
-    return `0x${hexOf(bytes)}`;
-  }
-  return text.replace(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g, (char) => {
-    return `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  });
+const escaped = (char) => char.replace(/[^]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+/** A one-line label for a value. Control characters are escaped; binary values are shown as hex. */
+function valueLabel(bytes) {
+  return textOf(bytes)?.replace(/[\p{Cc}\u2028\u2029]/gu, escaped) ?? `0x${hexOf(bytes)}`;
 }
 
-/** Like {@link keyLabel}, for the start of a long value, which may cut a character in two. */
+/** As {@link valueLabel}, but keys must not look alike, so blanks and invisible characters show too. */
+export function keyLabel(bytes) {
+  return valueLabel(bytes)
+    .replace(/(?! )[\p{Z}\p{Cf}␣]/gu, escaped)
+    .replace(/^ +| +$| {2,}/g, (blanks) => '␣'.repeat(blanks.length));
+}
+
+/** The start of a long value, without the character that the cut may have split. */
+export function wholeCharacters(bytes, wholeSize) {
+  const drops = bytes.length === wholeSize ? [] : [0, 1, 2, 3];
+  return drops.map((dropped) => bytes.subarray(0, bytes.length - dropped)).find((start) => textOf(start) !== null) ?? bytes;
+}
+
+/** A one-line label for a value, or for its start. */
 export function excerptLabel(bytes, wholeSize) {
-  if (bytes.length === wholeSize) {
-    return keyLabel(bytes);
-  }
-  const text = [0, 1, 2, 3]
-    .map((dropped) => bytes.subarray(0, bytes.length - dropped))
-    .find((start) => textOf(start) !== null);
-  return `${keyLabel(text ?? bytes)}…`;
+  return `${valueLabel(wholeCharacters(bytes, wholeSize))}${bytes.length === wholeSize ? '' : '…'}`;
 }
 
 /** Whether a one-line input can hold the text unchanged. */

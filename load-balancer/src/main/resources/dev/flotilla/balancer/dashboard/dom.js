@@ -51,6 +51,13 @@ export function setText(node, text) {
   }
 }
 
+/** As {@link setText}, for a text with addresses, whose ports stay on one line. */
+export function setAddress(node, text) {
+  if (node.textContent !== text) {
+    node.replaceChildren(...text.split(/(:\d+\b)/).map((part, i) => (i % 2 === 0 ? part : h('span', { class: 'port', text: part }))));
+  }
+}
+
 /** Sets an attribute, or removes it for null. */
 export function setAttr(node, name, value) {
   if (value === null || value === undefined) {

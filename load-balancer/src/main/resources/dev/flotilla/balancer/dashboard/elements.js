@@ -1,19 +1,23 @@
 // The elements of a hash, list, set, sorted set or stream, a page at a time.
 
-import { excerptLabel, fromBase64, percentEncoded } from './bytes.js';
+import { percentEncoded } from './bytes.js';
 import { byId, h, setAttr, setText, show } from './dom.js';
+import { excerptCell } from './excerpts.js';
 import { count, integer, NONE } from './format.js';
 import { json } from './http.js';
 import { drawTable, Pager } from './pager.js';
 
 const PAGE_ROWS = 25;
 
-const text = ({ base64, size }) => excerptLabel(fromBase64(base64), size);
-const value = (element) => text(element.value);
+/** @param part picks an excerpt from an element */
+const cell = (part) => (element) => excerptCell(part(element), async () => part((await element.readWhole()) ?? {}));
+const value = cell((element) => element.value);
 const rank = (element) => integer(element.rank);
 
-function fields({ fields: shown, fieldCount }) {
-  const pair = (field) => h('div', {}, h('bdi', { class: 'muted', text: text(field.name) }), ' ', h('bdi', { text: value(field) }));
+function fields(entry) {
+  const { fields: shown, fieldCount } = entry;
+  const of = (i, part) => cell((element) => element.fields?.[i]?.[part])(entry);
+  const pair = (_, i) => h('div', {}, h('span', { class: 'muted' }, of(i, 'name')), ' ', of(i, 'value'));
   const more = fieldCount > shown.length ? h('div', { class: 'muted', text: `and ${count(fieldCount - shown.length, 'more field')}` }) : null;
   return h('div', {}, ...shown.map(pair), more);
 }
@@ -21,7 +25,7 @@ function fields({ fields: shown, fieldCount }) {
 const TYPES = {
   string: { name: 'string', nouns: ['value'], columns: { Value: value } },
   large_string: { name: 'large string' },
-  hash: { name: 'hash', nouns: ['field'], columns: { Field: (field) => text(field.name), Value: value } },
+  hash: { name: 'hash', nouns: ['field'], columns: { Field: cell((field) => field.name), Value: value } },
   list: { name: 'list', nouns: ['element'], columns: { Index: rank, Element: value } },
   set: { name: 'set', nouns: ['member'], columns: { Member: value } },
   zset: { name: 'sorted set', nouns: ['member'], columns: { Rank: rank, Member: value, Score: (member) => member.score } },
@@ -33,9 +37,11 @@ export function typeName(type) {
 }
 
 async function read(key, from) {
-  const { type, size, elements } = await json('GET', `/api/elements?key=${percentEncoded(key)}&offset=${from}&limit=${PAGE_ROWS}`);
+  const path = `/api/elements?key=${percentEncoded(key)}`;
+  const { type, size, elements } = await json('GET', `${path}&offset=${from}&limit=${PAGE_ROWS}`);
+  const readWhole = async (rank) => (await json('GET', `${path}&offset=${rank}&limit=1&whole=true`)).elements[0];
   const end = from + elements.length;
-  const rows = elements.map((element, i) => ({ ...element, rank: from + i }));
+  const rows = elements.map((element, i) => ({ ...element, rank: from + i, readWhole: () => readWhole(from + i) }));
   return { type, size, from, rows, next: elements.length > 0 && end < size ? end : null };
 }
 

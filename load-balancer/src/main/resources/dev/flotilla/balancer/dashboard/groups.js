@@ -244,7 +244,7 @@ export class GroupsView {
       if (open) {
         past.update(this.#state.moments, name);
       }
-      const lostRow = open && table.update(now, this.#state.snapshot.chaos);
+      const lostRow = open && table.update(now, this.#state.snapshot);
       if (hadFocus || lostRow) {
         fold.focus({ preventScroll: true });
       }

@@ -65,8 +65,7 @@ export class KeyList {
    * @param afresh whether to read again although the prefix is the same
    */
   show(prefix, key, afresh) {
-    this.#selected = key;
-    this.#mark();
+    this.select(key);
     if (!afresh && this.#prefix !== null && compare(prefix, this.#prefix) === 0) {
       return;
     }
@@ -100,6 +99,11 @@ export class KeyList {
         return ranges.length > 0 ? summary(page, number, prefix) : `You may read no keys${prefix.length > 0 ? ' with this prefix' : ''}.`;
       },
     });
+  }
+
+  select(key) {
+    this.#selected = key;
+    this.#mark();
   }
 
   reload() {

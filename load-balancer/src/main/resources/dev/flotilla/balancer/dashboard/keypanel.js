@@ -16,8 +16,8 @@ export class KeyPanel {
   #draft = null;
 
   /**
-   * @param on event handlers: load, save, remove, otherKey, loadNew, overwrite, keyTyped,
-   *     valueTyped
+   * @param on event handlers: load, save, remove, otherKey, loadNew, insist, keyTyped,
+   *     valueTyped, ttlTyped
    */
   constructor(on) {
     this.#form.addEventListener('submit', (event) => {
@@ -26,6 +26,7 @@ export class KeyPanel {
     });
     this.#input.addEventListener('input', on.keyTyped);
     this.#value.addEventListener('input', on.valueTyped);
+    this.#ttl.addEventListener('input', on.ttlTyped);
     this.#crlf.addEventListener('change', on.valueTyped);
     this.#value.addEventListener('keydown', (event) => {
       if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) {
@@ -43,7 +44,7 @@ export class KeyPanel {
     byId('key-delete').addEventListener('click', on.remove);
     byId('key-other').addEventListener('click', on.otherKey);
     byId('key-load-new').addEventListener('click', on.loadNew);
-    byId('key-overwrite').addEventListener('click', on.overwrite);
+    byId('key-overwrite').addEventListener('click', on.insist);
     byId('key-draft-drop').addEventListener('click', () => this.keepDraft(null));
     byId('key-draft-restore').addEventListener('click', () => {
       if (this.#draft !== null && !this.#value.readOnly) {
@@ -99,20 +100,26 @@ export class KeyPanel {
     this.#ttl.focus();
   }
 
+  get isVisible() {
+    return this.#form.checkVisibility();
+  }
+
   /** Shows the result of the last action; the level is ok, warn or bad. */
   tell(text, level = 'ok') {
     setText(this.#result, text);
     setAttr(this.#result, 'data-level', level);
   }
 
-  /** Shows the reload and overwrite buttons after a conflict; null hides them. */
-  offer(loadWord) {
+  /** Shows the buttons that reload and insist after a conflict, with these words; null hides them. */
+  offer(loadWord, insistWord = null) {
     if (loadWord === null && this.#conflict.contains(document.activeElement)) {
       this.focusValue();
     }
     show(this.#conflict, loadWord !== null);
     if (loadWord !== null) {
       setText(byId('key-load-new'), loadWord);
+      setText(byId('key-overwrite'), insistWord ?? '');
+      show(byId('key-overwrite'), insistWord !== null);
     }
   }
 
@@ -134,8 +141,9 @@ export class KeyPanel {
    * @param writing whether a write is in flight
    * @param dirty whether the value has unsaved changes
    * @param permitted whether the user may write the key
+   * @param readable whether the user may read the key
    */
-  draw({ loaded, fixed, writing, dirty, permitted }) {
+  draw({ loaded, fixed, writing, dirty, permitted, readable }) {
     const found = loaded !== null && loaded.found;
     const isCollection = found && loaded.bytes === null;
     const readOnly = !permitted || (found && !loaded.editable);
@@ -156,7 +164,8 @@ export class KeyPanel {
       setText(byId('key-type'), 'string');
       setText(byId('key-size'), found ? size(loaded.bytes) : NONE);
     }
-    setText(byId('key-note'), found ? (permitted ? loaded.note : `${loaded.note} You may only read this key.`.trim()) : '');
+    const refusal = found ? 'You may only read this key.' : 'You may not write this key.';
+    setText(byId('key-note'), `${found ? loaded.note : ''} ${permitted || this.key === '' ? '' : refusal}`.trim());
     const losesTtl = found && Number.isFinite(loaded.expiresAt);
     setText(
       byId('key-ttl-note'),
@@ -165,7 +174,7 @@ export class KeyPanel {
     setAttr(byId('key-save'), 'aria-disabled', readOnly || writing ? 'true' : null);
     setAttr(byId('key-delete'), 'aria-disabled', writing ? 'true' : null);
     const unsaved = loaded !== null && dirty ? ' Not saved yet.' : '';
-    setText(byId('key-means'), readOnly ? '' : `${savingMeans(loaded)}${unsaved}`);
+    setText(byId('key-means'), readOnly ? '' : `${savingMeans(loaded, readable)}${unsaved}`);
     this.tick(loaded, Date.now());
   }
 

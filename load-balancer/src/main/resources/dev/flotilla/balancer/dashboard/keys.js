@@ -1,13 +1,15 @@
 // The key editor. Writes are conditional on the revision that was read.
 
-import { fitsOneLine, fromTextarea, hexOf, keyLabel, textOf, utf8 } from './bytes.js';
+import { compare, fitsOneLine, fromTextarea, hexOf, keyLabel, textOf, utf8 } from './bytes.js';
 import { ask } from './dialogs.js';
 import { ElementsView } from './elements.js';
 import { clock } from './format.js';
 import { describe, Failure } from './http.js';
 import { KeyPanel } from './keypanel.js';
 import { get, put, putKeepingExpiry, remove, revisionIn } from './kv.js';
-import { mayWrite } from './session.js';
+import { RETRY_MILLIS } from './pager.js';
+import { mayRead, mayWrite } from './session.js';
+import { earlierUnsaved, keepUnsaved } from './unsaved.js';
 import { collectionLook, conflictSentence, valueLook, writeObstacle } from './value.js';
 
 function why(error) {
@@ -26,9 +28,10 @@ export class KeyEditor {
       this.#panel.focusKey();
     },
     loadNew: () => this.#loadNew(),
-    overwrite: () => this.#overwrite(),
+    insist: () => this.#insist(),
     keyTyped: () => this.#keyTyped(),
     valueTyped: () => this.#draw(),
+    ttlTyped: () => (this.#offeredTtl = null),
   });
   /** The key's bytes if a text input cannot hold them; null = use the input's text. */
   #fixed = null;
@@ -39,20 +42,30 @@ export class KeyEditor {
   #writing = false;
   /** Whether a write of this key had an unknown outcome since it was read. */
   #outcomeUnknown = false;
-  /** The time to live as it was filled in; as long as it stays so, saving keeps the expiry. */
+  /** The time to live as it was filled in, or null once the user has typed one. Until then, saving keeps the expiry. */
   #offeredTtl = '';
   #elements = new ElementsView();
-  #onWritten;
+  /** Repeats the write that has met a conflict, without its condition. */
+  #insist = () => {};
+  /** The edit of an earlier document, until its key is shown. */
+  #earlier = null;
+  #hasUnsaved = false;
+  #on;
 
-  /** @param onWritten called after a key was saved or deleted */
-  constructor(onWritten) {
-    this.#onWritten = onWritten;
+  /** @param on `written()` is called after a key was saved or deleted, and `shows(key)` when the editor turns to a key or to none */
+  constructor(on) {
+    this.#on = on;
     this.#draw();
   }
 
-  /** Opens a key, given as bytes. */
-  async open(key) {
-    if (this.#writing || !(await this.#mayDiscard())) {
+  /** Opens a key, given as bytes, unless the user keeps the present one. The empty key resumes an unsaved edit, if there is one. */
+  async open(wanted) {
+    const key = wanted.length > 0 ? wanted : this.#earlier?.key;
+    if (key === undefined) {
+      return;
+    }
+    if (this.#writing || (this.#isDirty() && compare(key, this.#key()) === 0) || !(await this.#mayDiscard())) {
+      this.#on.shows(this.#key());
       return;
     }
     const text = textOf(key);
@@ -73,6 +86,7 @@ export class KeyEditor {
 
   /** Draws again, because the user's rights have become known. */
   redraw() {
+    this.#earlier = this.#hasUnsaved ? null : earlierUnsaved();
     this.#draw();
   }
 
@@ -81,19 +95,18 @@ export class KeyEditor {
     this.#panel.tick(this.#loaded, now);
   }
 
-  /** Saves if the loaded revision is still current. Without one, only creates the key. */
+  /** Saves if the loaded revision is still current. Without one, only creates the key. A condition needs the right to read. */
   async save() {
     const etag = this.#loadedEtag();
-    await this.#write(etag === null ? { absent: true } : { etag });
+    await this.#write(etag !== null ? { etag } : mayRead(this.#key()) ? { absent: true } : {});
   }
 
   /** Deletes if the loaded revision is still current. Without one, deletes unconditionally. */
-  async remove() {
+  async remove(etag = this.#loadedEtag()) {
     const key = this.#key();
     if (this.#writing || this.#lacksKey(key)) {
       return;
     }
-    const etag = this.#loadedEtag();
     const what =
       etag === null
         ? 'The key is deleted whatever its value is.'
@@ -102,7 +115,7 @@ export class KeyEditor {
     if (!(await ask({ title: `Delete ${keyLabel(key)}?`, lines, verb: 'Delete' }))) {
       return;
     }
-    await this.#runWrite(key, 'Not deleted', async (isShown) => {
+    await this.#runWrite(key, { failedWord: 'Not deleted', insistWord: 'Delete anyway', insist: () => this.remove(null) }, async (isShown) => {
       const group = this.#loaded?.group ?? null;
       const wasThere = await remove(key, { etag });
       if (isShown()) {
@@ -119,7 +132,7 @@ export class KeyEditor {
   }
 
   #loadedEtag() {
-    return this.#loaded !== null && this.#loaded.found ? this.#loaded.etag : null;
+    return this.#loaded?.found && mayRead(this.#key()) ? this.#loaded.etag : null;
   }
 
   /** The key input has changed, so the loaded entry no longer applies. */
@@ -129,6 +142,7 @@ export class KeyEditor {
       this.#panel.value = '';
     }
     this.#forget();
+    this.#on.shows(new Uint8Array());
   }
 
   #offerTtl() {
@@ -138,7 +152,7 @@ export class KeyEditor {
   }
 
   #keepsExpiry() {
-    return this.#loaded !== null && this.#loaded.found && this.#panel.ttl === this.#offeredTtl;
+    return this.#loadedEtag() !== null && this.#panel.ttl === this.#offeredTtl;
   }
 
   #forget() {
@@ -190,23 +204,50 @@ export class KeyEditor {
       return;
     }
     const generation = ++this.#generation;
+    this.#on.shows(key);
+    if (!mayRead(key) && mayWrite(key)) {
+      this.#panel.tell('You may write this key, but not read it.');
+      this.#resume();
+      return;
+    }
     this.#panel.tell('Reading…');
     try {
       const answer = await get(key);
       if (generation === this.#generation) {
         this.#showLoaded(key, answer);
+        this.#resume();
       }
     } catch (error) {
       if (generation === this.#generation) {
         this.#panel.tell(`Not read. ${why(error)}`, 'bad');
       }
+      if (error.retryable) {
+        setTimeout(() => generation === this.#generation && !this.#isDirty() && this.#panel.isVisible && this.#read(), RETRY_MILLIS);
+      }
     }
+  }
+
+  /** Brings back the edit of an earlier document: into the editor, or below it if the key has changed since. */
+  #resume() {
+    const edit = this.#earlier;
+    if (edit === null || compare(edit.key, this.#key()) !== 0) {
+      return;
+    }
+    this.#earlier = null;
+    if (edit.etag === this.#loadedEtag()) {
+      this.#panel.value = edit.text;
+      this.#panel.eol = edit.eol;
+    } else {
+      this.#panel.keepDraft(edit.text);
+    }
+    this.#hasUnsaved = true;
+    this.#draw();
   }
 
   /** Shows the result of a read. */
   #showLoaded(key, answer) {
     const value = answer.found ? answer.value : new Uint8Array();
-    const look = value === null ? collectionLook() : valueLook(value);
+    const look = value === null ? collectionLook() : valueLook(value, answer.size ?? 0);
     this.#panel.value = look.text;
     this.#panel.eol = look.eol;
     if (look.editable && this.#panel.value !== look.text) {
@@ -221,7 +262,7 @@ export class KeyEditor {
       expiresAt: answer.found ? answer.expiresAt : null,
       group: answer.group,
       readAt: answer.readAt,
-      bytes: value?.length ?? null,
+      bytes: answer.found ? answer.size : 0,
       ...look,
     };
     this.#outcomeUnknown = false;
@@ -244,7 +285,7 @@ export class KeyEditor {
     const text = this.#panel.value;
     const eol = this.#panel.eol;
     const bytes = utf8(fromTextarea(text, eol));
-    await this.#runWrite(key, 'Not saved', async (isShown) => {
+    await this.#runWrite(key, { failedWord: 'Not saved', insistWord: 'Overwrite anyway', goneWord: 'Create it again', insist: () => this.#overwrite() }, async (isShown) => {
       const answer = await store(key, bytes, condition, ttl);
       const revision = revisionIn(answer.etag);
       if (isShown()) {
@@ -267,7 +308,7 @@ export class KeyEditor {
         this.#panel.keepDraft(null);
       }
       const verb = answer.created ? 'Created' : 'Saved';
-      return `${verb} ${keyLabel(key)} at ${clock(answer.readAt)}: revision ${revision}.`;
+      return `${verb} ${keyLabel(key)} at ${clock(answer.readAt)}${revision === null ? '' : `: revision ${revision}`}.`;
     });
   }
 
@@ -283,31 +324,34 @@ export class KeyEditor {
   /**
    * Runs a write and shows its result.
    *
+   * @param kind {failedWord, insistWord, goneWord, insist}: after a conflict, a button with one of the two words calls `insist`
    * @param act gets a function that says whether the key is still the one shown; returns a sentence
    */
-  async #runWrite(key, failedWord, act) {
+  async #runWrite(key, kind, act) {
     const id = hexOf(key);
     const isShown = () => hexOf(this.#key()) === id;
     this.#generation++;
+    this.#on.shows(key);
     this.#writing = true;
     this.#panel.tell('Waiting for the response…');
     this.#draw();
     try {
       this.#panel.tell(await act(isShown));
-      this.#onWritten();
+      this.#on.written();
     } catch (error) {
-      this.#failed(error, failedWord, key, isShown());
+      this.#failed(error, kind, key, isShown());
     } finally {
       this.#writing = false;
       this.#draw();
     }
   }
 
-  #failed(error, failedWord, key, isShown) {
+  #failed(error, { failedWord, insistWord, goneWord = null, insist }, key, isShown) {
     if (error instanceof Failure && error.status === 412 && isShown) {
       const isGone = error.revision === null || error.revision === '0';
-      this.#panel.tell(conflictSentence(this.#loaded, error, this.#outcomeUnknown), 'bad');
-      this.#panel.offer(isGone ? 'Load the current state' : 'Load the new value');
+      this.#panel.tell(conflictSentence(this.#loaded, error, this.#outcomeUnknown, Date.now()), 'bad');
+      this.#panel.offer(isGone ? 'Load the current state' : 'Load the new value', isGone ? goneWord : insistWord);
+      this.#insist = insist;
       return;
     }
     if (error instanceof Failure && error.status === 400 && isShown && this.#panel.ttl !== '') {
@@ -337,12 +381,19 @@ export class KeyEditor {
   }
 
   #draw() {
+    const dirty = this.#isDirty();
+    if (dirty || this.#hasUnsaved) {
+      keepUnsaved(dirty ? { key: this.#key(), etag: this.#loadedEtag(), text: this.#panel.value, eol: this.#panel.eol } : null);
+      this.#earlier = null;
+    }
+    this.#hasUnsaved = dirty;
     this.#panel.draw({
       loaded: this.#loaded,
       fixed: this.#fixed !== null,
       writing: this.#writing,
-      dirty: this.#isDirty(),
+      dirty,
       permitted: mayWrite(this.#key()),
+      readable: mayRead(this.#key()),
     });
     if (this.#loaded?.bytes !== null) {
       this.#elements.close();

@@ -1,7 +1,8 @@
 // The keys, leases and locks of etcd's clients, one page at a time.
 
-import { excerptLabel, fromBase64, keyLabel, percentEncoded, textOf, utf8 } from './bytes.js';
+import { fromBase64, keyLabel, percentEncoded, textOf, utf8 } from './bytes.js';
 import { byId, h, setAttr, show } from './dom.js';
+import { excerptCell } from './excerpts.js';
 import { count, integer, NONE, seconds, size } from './format.js';
 import { json } from './http.js';
 import { drawTable, Pager } from './pager.js';
@@ -11,13 +12,22 @@ const PAGE_ROWS = 25;
 
 const label = (base64) => keyLabel(fromBase64(base64));
 
+const excerptOf = (key) => ({ base64: key.valueBase64, size: key.size });
+
+/** A key is the first of those that begin with it. */
+async function readWhole({ group, keyBase64 }) {
+  const query = `group=${percentEncoded(utf8(group))}&prefix=${percentEncoded(fromBase64(keyBase64))}&limit=1&whole=true`;
+  const { keys } = await json('GET', `/api/keyspace/keys?${query}`);
+  return keys.filter((key) => key.keyBase64 === keyBase64).map(excerptOf)[0];
+}
+
 const VIEWS = {
   keys: {
     noun: 'key',
     hasPrefix: true,
     columns: {
       Key: (key) => label(key.keyBase64),
-      Value: (key) => excerptLabel(fromBase64(key.valueBase64), key.size),
+      Value: (key) => excerptCell(excerptOf(key), () => readWhole(key)),
       Size: (key) => size(key.size),
       Revision: (key) => String(key.revision),
       Lease: (key) => key.lease ?? NONE,
@@ -51,7 +61,7 @@ async function read(kind, parameters) {
     .filter(([, value]) => value)
     .map(([name, value]) => `${name}=${percentEncoded(utf8(value))}`);
   const page = await json('GET', `/api/keyspace/${kind}?${query.join('&')}`);
-  return { ...page, rows: page[kind], next: page.cursor };
+  return { ...page, rows: page[kind].map((row) => ({ ...row, group: page.group })), next: page.cursor };
 }
 
 export class KeyspaceView {

@@ -62,11 +62,18 @@ export function preconditionHeaders({ etag = null, absent = false }) {
   return absent ? { 'If-None-Match': '*' } : {};
 }
 
+/** {value, size} of a Redis string that is too large for a GET; both are null for a collection. */
+async function largeString(key) {
+  const page = await json('GET', `/api/elements?key=${percentEncoded(key)}&limit=1`).catch(() => null);
+  const excerpt = page?.type === 'string' ? page.elements[0]?.value : undefined;
+  return excerpt === undefined ? { value: null, size: null } : { value: fromBase64(excerpt.base64), size: excerpt.size };
+}
+
 /**
  * Reads a key, linearizably.
  *
- * @returns {found: true, value, etag, expiresAt, group, readAt}, or {found: false, group, readAt}.
- *     A Redis collection has the value null
+ * @returns {found: true, value, size, etag, expiresAt, group, readAt}, or {found: false, group, readAt}.
+ *     A Redis collection has the value null, and a large Redis string only the beginning of its value
  */
 export async function get(key) {
   try {
@@ -75,6 +82,7 @@ export async function get(key) {
     return {
       found: true,
       value: body,
+      size: body.length,
       etag: etagOf(headers),
       expiresAt: expiresAt(headers.get('X-Flotilla-Expires-In'), readAt),
       group: headers.get('X-Flotilla-Group'),
@@ -87,7 +95,7 @@ export async function get(key) {
     if (error instanceof Failure && error.code === 'WRONG_TYPE' && Number(error.revision) > 0) {
       return {
         found: true,
-        value: null,
+        ...(await largeString(key)),
         etag: `"${error.revision}"`,
         expiresAt: expiresAt(error.expiresIn, Date.now()),
         group: error.group,

@@ -3,6 +3,7 @@
 import { store, stored } from './storage.js';
 
 export const LOGIN_HEADER = 'X-Flotilla-Login';
+export const LOGGED_OUT = 'You have logged out.';
 export const LOGIN_REFUSED = 'Your login has ended, because it has expired or was revoked.';
 
 const LOGIN = 'flotilla.login';

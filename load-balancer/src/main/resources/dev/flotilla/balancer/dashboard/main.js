@@ -22,7 +22,7 @@ import { NodesView } from './nodes.js';
 import { drawOverview } from './overview.js';
 import { PlacementView } from './placement.js';
 import { drawQuotas } from './quotas.js';
-import { address, currentPage, go, parameter, startRouter } from './router.js';
+import { address, correctAddress, currentPage, go, parameter, startRouter } from './router.js';
 import { hasLevel, session, showLogIn, startSession } from './session.js';
 import { SharesView } from './shares.js';
 import { startShortcuts } from './shortcuts.js';
@@ -55,7 +55,15 @@ const groups = new GroupsView({
   fault: (action, node) => actions.fault(action, node),
 });
 const keys = new KeyList();
-const editor = new KeyEditor(() => keys.reload());
+const editor = new KeyEditor({
+  written: () => keys.reload(),
+  shows: (key) => {
+    if (currentPage() === 'keys') {
+      keys.select(key);
+      correctAddress(address('keys', { prefix: parameter('prefix'), key }));
+    }
+  },
+});
 const sizes = new SizesView();
 const keyspace = new KeyspaceView();
 const reports = new Map([['load', loadPage()], ['slow', slowPage()]]);
@@ -137,6 +145,14 @@ const stream = new Stream({
   onChange: drawHeader,
 });
 
+/** The list may have many links, so the keyboard follows the chosen key. */
+function revealEditor() {
+  if (byId('key-list').contains(document.activeElement)) {
+    byId('key-form').focus({ preventScroll: true });
+  }
+  byId('key-input').scrollIntoView({ block: 'nearest' });
+}
+
 /** Pages read their data when they are entered, so a page that only watches the cluster reads no keys. */
 function showPage(page, entered) {
   drawHeader();
@@ -159,9 +175,7 @@ function showPage(page, entered) {
   if (page === 'keys') {
     const key = parameter('key');
     keys.show(parameter('prefix'), key, entered);
-    if (key.length > 0) {
-      editor.open(key).then(() => byId('key-input').scrollIntoView({ block: 'nearest' }));
-    }
+    editor.open(key).then(() => key.length > 0 && revealEditor());
   } else if (reports.has(page) && hasLevel('observe')) {
     reports.get(page).enter();
   } else if (page === 'sizes') {
@@ -226,6 +240,12 @@ await startSession(() => {
     stream.forbid();
   }
   editor.redraw();
-  showPage(currentPage(), true);
+  // The start page is for operators, so a developer starts at the keys.
+  if (session.level === 'user' && currentPage() === 'overview') {
+    correctAddress(address('keys'));
+    go(address('keys'));
+  } else {
+    showPage(currentPage(), true);
+  }
 });
 stream.start();

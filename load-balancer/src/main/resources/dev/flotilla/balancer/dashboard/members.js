@@ -1,6 +1,6 @@
 // The table of a group's members: one row each, changed in place.
 
-import { h, icon, reconcile, setAttr, setIcon, setText, show } from './dom.js';
+import { h, icon, reconcile, setAddress, setAttr, setIcon, setText, show } from './dom.js';
 import { clock, integer, micros, millis, NONE, seconds, size } from './format.js';
 
 /** A member without contact for this long is highlighted. */
@@ -33,7 +33,7 @@ const FAULTS = [
   ['restart', 'Restart'],
 ];
 
-/** Column titles. The last column is shown only when fault injection is enabled. */
+/** Column titles. The last column is shown only if faults can be injected. */
 const COLUMNS = [
   ['Node', 'node'],
   ['Role', 'part'],
@@ -67,6 +67,7 @@ function faultCell(node, onFault) {
       type: 'button',
       class: 'small',
       'data-testid': `chaos-${action}`,
+      'data-action': action,
       'aria-label': `${word} ${node}`,
       text: word,
       on: { click: () => onFault(action, node) },
@@ -87,6 +88,7 @@ function row(member, onFault) {
   const badge = h('span', { class: 'role' }, roleIcon, roleText);
   const name = h('span', { class: 'node-name', text: member.node });
   const address = h('span', { class: 'node-address' });
+  const site = h('span', { class: 'node-address', 'data-testid': 'member-site' });
   const values = [2, 3, 4, 5, 6].map((column) => cell(column));
   const [lag, contact, disk, fsync, uptime] = values;
   const problem = cell(7);
@@ -95,6 +97,7 @@ function row(member, onFault) {
     { scope: 'row', role: 'rowheader', class: 'node', 'data-label': 'Node' },
     name,
     address,
+    site,
   );
   const root = h(
     'tr',
@@ -111,7 +114,9 @@ function row(member, onFault) {
     setAttr(root, 'data-role', now.role);
     setText(roleText, roleWord(now));
     setIcon(roleIcon, roleLook(now.role).icon);
-    setText(address, now.address ?? '');
+    setAddress(address, now.address ?? '');
+    setText(site, now.site ?? '');
+    root.querySelectorAll('[data-action]').forEach((button) => show(button, now.faults.includes(button.dataset.action)));
     setAttr(root, 'data-old', now.silentSince === null ? null : 'yes');
     const log = `term ${integer(now.term)}, commit ${integer(now.commitIndex)}`;
     setAttr(lag, 'title', `${log}, applied ${integer(now.appliedIndex)}, last ${integer(now.lastIndex)}`);
@@ -133,7 +138,7 @@ function row(member, onFault) {
 }
 
 /**
- * A table `{root, update(group, chaos)}`.
+ * A table `{root, update(group, snapshot)}`.
  *
  * @param onFault called with kill, pause, resume or restart and a node's name
  */
@@ -151,7 +156,13 @@ export function memberTable(groupName, onFault) {
   );
   const root = h('div', { class: 'members-wrap' }, table, empty);
 
-  function update(group, chaos) {
+  function update(group, { faults, nodes }) {
+    const chaos = faults.size > 0;
+    const members = group.members.map((member) => ({
+      ...member,
+      site: nodes.find(({ name }) => name === member.node)?.zone,
+      faults: faults.get(member.node) ?? [],
+    }));
     setAttr(table, 'data-chaos', chaos ? 'yes' : null);
     show(titles[8], chaos);
     show(table, group.members.length > 0);
@@ -159,7 +170,7 @@ export function memberTable(groupName, onFault) {
     // Returns whether the focus was in a row that is gone.
     return reconcile(
       body,
-      group.members,
+      members,
       // Rows with and without buttons are different rows.
       (member) => `${member.id}/${member.node}/${chaos}`,
       (member) => row(member, chaos ? onFault : null),

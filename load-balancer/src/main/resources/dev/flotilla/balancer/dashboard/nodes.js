@@ -1,6 +1,6 @@
 // The table of nodes with their health, and its summary on the overview.
 
-import { byId, h, icon, reconcile, setAttr, setIcon, setText, show } from './dom.js';
+import { byId, h, icon, reconcile, setAddress, setAttr, setIcon, setText, show } from './dom.js';
 import { integer, list, micros, NONE, percent, size } from './format.js';
 import { bySite, siteName } from './sites.js';
 
@@ -76,7 +76,7 @@ function row({ name }) {
     setAttr(root, 'data-health', now.health);
     setIcon(mark, nodeLevel(now));
     setText(words, stateWords(now));
-    setText(address, now.address ?? '');
+    setAddress(address, now.address ?? '');
     setText(zone, now.zone ?? NONE);
     setAttr(zone, 'data-empty', now.zone === null ? 'yes' : null);
     // A score only compares nodes, so it says nothing about a finding.

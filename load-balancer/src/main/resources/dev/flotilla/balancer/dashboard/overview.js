@@ -11,16 +11,16 @@ import { bySite } from './sites.js';
 import { levelOf, totalRate } from './state.js';
 import { groupWord } from './verdict.js';
 
-/** Up to `few`, each has its details. Beyond `most`, only the worst are shown. */
-const NODES = { few: 9, most: 35 };
-const GROUPS = { few: 6, most: 35 };
+/** Up to `few`, each has its details, and up to `some` the first of them. Beyond `most`, only the worst are shown. */
+const NODES = { few: 9, some: 9, most: 35 };
+const GROUPS = { few: 6, some: 14, most: 35 };
 
 function figure(id, value, note) {
   setText(byId(id), value);
   setText(byId(`${id}-note`), note);
 }
 
-function drawFigures({ load, groups, nodes, backup }) {
+function drawFigures({ load, groups, nodes, backup, progress }) {
   const { rates, failed, latencyMicros: latency } = load;
   figure('figure-rate', rate(totalRate(rates) ?? 0), `${rate(rates.writes)} write, ${rate(failed)} fail`);
   setAttr(byId('figure-rate-note'), 'data-mark', failed >= 0.05 ? 'warn' : null);
@@ -30,7 +30,8 @@ function drawFigures({ load, groups, nodes, backup }) {
 
   const users = groups.filter((group) => group.name !== 'meta');
   const sum = (field) => users.reduce((total, group) => total + (group[field] ?? 0), 0);
-  figure('figure-keys', integer(sum('keys')), `${size(sum('bytes'))} in ${count(users.length, 'group')}`);
+  const isMoving = progress !== null && progress.moves.length > 0;
+  figure('figure-keys', integer(sum('keys')), isMoving ? 'Keys that are moving count twice' : `${size(sum('bytes'))} in ${count(users.length, 'group')}`);
   setText(byId('figure-nodes'), integer(nodes.length || null));
 
   const targets = backup?.targets ?? [];
@@ -41,9 +42,9 @@ function drawFigures({ load, groups, nodes, backup }) {
 }
 
 /** @param look gives {level, title, details} of an item */
-function drawTiles(kind, items, { few, most }, href, look) {
+function drawTiles(kind, items, { few, some, most }, href, look) {
   const tiles = byId(`glance-${kind}`);
-  setAttr(tiles, 'data-many', items.length > few ? '' : null);
+  setAttr(tiles, 'data-many', items.length > some ? '' : items.length > few ? 'some' : null);
   setText(byId(`glance-${kind}-all`), items.length > most ? `All ${integer(items.length)} ${kind}` : `All ${kind}`);
   reconcile(tiles, items.slice(0, most).map((item) => ({ name: item.name, ...look(item) })), (tile) => tile.name, ({ name, details }) => {
     const mark = icon('ok');

@@ -6,6 +6,9 @@ import { describe, Failure } from './http.js';
 /** The pages that the button Back remembers. */
 const MAX_BACK = 200;
 
+/** A read that may succeed later is repeated after this long, so that its error ends with its cause. */
+export const RETRY_MILLIS = 3_000;
+
 /** Drives the elements NAME-note, NAME-pager, NAME-back and NAME-next. */
 export class Pager {
   #name;
@@ -60,6 +63,9 @@ export class Pager {
       this.#next = null;
       this.#source.clear();
       this.#tell(page instanceof Failure ? describe(page) : page.message, 'bad');
+      if (page.retryable) {
+        setTimeout(() => request === this.#requests && this.#part('note').checkVisibility() && this.reload(), RETRY_MILLIS);
+      }
     } else {
       this.#next = page.next;
       this.#tell(this.#source.draw(page, positions.length), null);

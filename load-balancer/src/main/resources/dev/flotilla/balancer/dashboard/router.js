@@ -52,6 +52,13 @@ export function go(url) {
   draw();
 }
 
+/** Makes the address name what the page shows already. */
+export function correctAddress(url) {
+  if (url !== location.pathname + location.search) {
+    history.replaceState(history.state, '', url);
+  }
+}
+
 function draw() {
   const page = pageAt(location.pathname) ?? 'overview';
   const before = shown;

@@ -5,7 +5,7 @@ import { afterPrefix, compare, fromBase64 } from './bytes.js';
 import { toast } from './dialogs.js';
 import { byId, setText, show } from './dom.js';
 import { describe, json, send } from './http.js';
-import { beginLogin, endLogin, hasLoginChanged, LOGIN_HEADER, LOGIN_REFUSED, whyLoginEnded } from './login.js';
+import { beginLogin, endLogin, hasLoginChanged, LOGGED_OUT, LOGIN_HEADER, LOGIN_REFUSED, whyLoginEnded } from './login.js';
 
 /** A page that only shows what it has read would not notice a revocation, so it asks this often. */
 const CHECK_MILLIS = 2_000;
@@ -25,11 +25,14 @@ export function hasLevel(level) {
   return LEVELS.indexOf(session.level) >= LEVELS.indexOf(level);
 }
 
-/** For an empty key: whether the user may write any. */
-export function mayWrite(key) {
+/** The empty key stands for any key. */
+function includes(permitted, key) {
   const has = ({ start, end }) => compare(start, key) <= 0 && (end === null || compare(key, end) < 0);
-  return session.writable.some((range) => key.length === 0 || has(range));
+  return permitted.some((range) => key.length === 0 || has(range));
 }
+
+export const mayRead = (key) => includes(session.readable, key);
+export const mayWrite = (key) => includes(session.writable, key);
 
 /** The prefix whose keys are the range, or null. Pure. */
 export function prefixOf({ start, end }) {
@@ -97,13 +100,14 @@ async function logIn(event) {
     location.reload();
   } catch (failure) {
     setText(byId('log-in-problem'), failure.status === 401 ? 'The cluster does not know this token.' : describe(failure));
-    token.select();
+    token.value = '';
+    token.focus();
   }
 }
 
 /** Without the page's half, the login has ended even if the balancer cannot delete the cookie. */
 function logOut() {
-  endLogin('You have logged out.');
+  endLogin(LOGGED_OUT);
   emptyPage({ ready: send('DELETE', '/api/log-in').catch(() => {}) });
 }
 
@@ -147,7 +151,7 @@ async function check(onKnown) {
     emptyPage({ notice: answer === NOBODY ? null : RIGHTS_LOST });
     return;
   }
-  const changed = answer.user !== session.user || answer.level !== session.level;
+  const changed = Object.keys(NOBODY).some((field) => JSON.stringify(answer[field]) !== JSON.stringify(session[field]));
   Object.assign(session, answer);
   draw();
   if (changed) {
@@ -159,10 +163,15 @@ async function check(onKnown) {
  * Asks who the user is, and again for as long as there is one. The page is emptied when the login
  * ends or loses a right.
  *
- * @param onKnown called after the first answer, and when the user or the level has changed
+ * @param onKnown called after the first answer, and when the user or the rights have changed
  */
 export async function startSession(onKnown) {
   byId('log-in-form').addEventListener('submit', logIn);
+  byId('log-in-cancel').addEventListener('click', () => byId('log-in-dialog').close());
+  byId('log-in-dialog').addEventListener('close', () => {
+    byId('log-in-token').value = '';
+    setText(byId('log-in-problem'), '');
+  });
   byId('log-out').addEventListener('click', logOut);
   document.querySelectorAll('[data-log-in]').forEach((button) => button.addEventListener('click', showLogIn));
   let checking = null;

@@ -32,7 +32,7 @@ function summary({ slowerThanMicros, maxEntries, kept }) {
     return 'The slow log is off. flotilla slow set --slower-than 100ms turns it on.';
   }
   const limit = `${micros(slowerThanMicros)} or more`;
-  return kept === 0 ? `No operation has taken ${limit}.` : `${kept === maxEntries ? 'The newest ' : ''}${count(kept, 'operation')} took ${limit}.`;
+  return kept === 0 ? `No operation has taken ${limit}.` : `${count(kept, 'operation')} took ${limit}.${kept >= maxEntries ? ' Only the newest and the slowest are kept.' : ''}`;
 }
 
 /** Each entry's place from the left and from the bottom, from 0 to 1. Times have a logarithmic scale. Pure. */
@@ -99,6 +99,11 @@ class SlowView {
   #report = null;
   /** Null shows all. */
   #cause = null;
+  #slowestFirst = byId('slow-order');
+
+  constructor() {
+    this.#slowestFirst.addEventListener('change', () => this.draw(this.#report));
+  }
 
   draw(report) {
     this.#report = report;
@@ -108,8 +113,10 @@ class SlowView {
     reconcile(byId('slow-causes'), report.causes, ({ cause }) => cause, ({ cause }) => this.#causeView(cause));
     drawScatter(entries);
     show(byId('slow-list'), entries.length > 0);
-    reconcile(byId('slow-entries'), entries.slice(0, MAX_LISTED), idOf, entryView);
-    setText(byId('slow-more'), entries.length > MAX_LISTED ? `flotilla slow --limit ${report.kept} also lists the older ones.` : '');
+    const ordered = this.#slowestFirst.checked ? entries.toSorted((a, b) => b.micros - a.micros) : entries;
+    setText(byId('slow-list-title'), this.#slowestFirst.checked ? 'The slowest first' : 'The newest first');
+    reconcile(byId('slow-entries'), ordered.slice(0, MAX_LISTED), idOf, entryView);
+    setText(byId('slow-more'), entries.length > MAX_LISTED ? `flotilla slow --limit ${report.kept} lists them all.` : '');
   }
 
   #causeView(cause) {

@@ -222,7 +222,9 @@ function backup(raw) {
       name: text(target.name) ?? '?',
       known: target.ageKnown !== false,
       continuous: target.continuous === true,
+      stopped: target.stopped === true,
       restorableAgeMillis: number(target.restorableAgeMillis),
+      backupAgeMillis: number(target.backupAgeMillis),
       limitMillis: number(target.limitMillis),
       late: target.late === true,
     })),
@@ -276,6 +278,8 @@ export function normalise(raw) {
     backup: backup(from.backup),
     quotas: Array.isArray(from.quotas) ? from.quotas : [],
     chaos: from.chaos === true,
+    faults: new Map(Object.entries(object(from.faults)).map(([name, actions]) => [name, texts(actions)])),
+    clusterArguments: text(from.clusterArguments) ?? '',
     insecure: from.insecure === true,
     grafana: safeLink(from.grafana),
     groups: array(from.groups, MAX_GROUPS)
@@ -399,8 +403,7 @@ export class State {
     const snapshot = normalise(raw);
     this.#pushTraffic(snapshot.at, snapshot.load);
     this.snapshot = { ...snapshot, hasSlowOperations: snapshot.at - this.#lastSlowAt < SLOW_WARNING_MILLIS };
-    const groups = (severity) =>
-      snapshot.findings.filter((f) => f.severity === severity).flatMap((f) => [...f.groups]);
+    const groups = (level) => snapshot.groups.filter((each) => levelOf(each, snapshot.findings) === level).map(({ name }) => name);
     this.#pushMoment(snapshot.at, groups('bad'), groups('warn'));
   }
 

@@ -1,20 +1,22 @@
-// What the browser keeps for this scheme, host and port. All tabs share it.
+// What the browser keeps for this scheme, host and port. All tabs share it, unless the area is TAB.
 
-/** Reads from localStorage; null when the item is missing or storage is blocked. */
-export function stored(name) {
+export const TAB = 'sessionStorage';
+
+/** Null when the item is missing or storage is blocked. */
+export function stored(name, area = 'localStorage') {
   try {
-    return localStorage.getItem(name);
+    return window[area].getItem(name);
   } catch {
     return null;
   }
 }
 
-export function store(name, value) {
+export function store(name, value, area = 'localStorage') {
   try {
     if (value === null) {
-      localStorage.removeItem(name);
+      window[area].removeItem(name);
     } else {
-      localStorage.setItem(name, value);
+      window[area].setItem(name, value);
     }
   } catch {
     // Storage is blocked: the setting lasts only for this page load.

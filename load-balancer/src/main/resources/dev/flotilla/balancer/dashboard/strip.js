@@ -52,17 +52,17 @@ export function strip() {
     const found = stretches(moments, name).filter(({ to }) => end - to <= SPAN_MILLIS);
     reconcile(
       bars,
-      found,
+      found.map(({ from, to, level }) => ({ from, level, left: x(from), right: x(to) })),
       ({ from }) => from,
       () => {
         const bar = s('rect', { y: 0, height: 10 });
         return {
           root: bar,
-          update: ({ from, to, level }) => {
+          update: ({ left, right, level }) => {
             setAttr(bar, 'class', `strip-${level}`);
-            setAttr(bar, 'x', x(from).toFixed(1));
+            setAttr(bar, 'x', left.toFixed(1));
             // A minimum width keeps short outages visible.
-            setAttr(bar, 'width', Math.max(level === 'ok' ? 0 : 3, x(to) - x(from)).toFixed(1));
+            setAttr(bar, 'width', Math.max(level === 'ok' ? 0 : 3, right - left).toFixed(1));
           },
         };
       },

@@ -1,8 +1,7 @@
 // Prepares values for the editor, as editable text or a read-only preview. Pure.
 
-import { forTextarea, hexDump, textOf } from './bytes.js';
+import { forTextarea, hexDump, textOf, wholeCharacters } from './bytes.js';
 import { size } from './format.js';
-import { describe } from './http.js';
 
 /** Larger values are shown in part and not edited. */
 export const MAX_EDITED = 256 * 1024;
@@ -10,26 +9,29 @@ export const MAX_EDITED = 256 * 1024;
 /** Bytes of a large or binary value that are shown. */
 const MAX_SHOWN = 16 * 1024;
 
+/** The page learns of an expiry time with a delay, so the key may expire this much earlier. */
+const EXPIRY_SLACK_MILLIS = 1_000;
+
 /**
- * @param bytes the value
+ * @param bytes the value, or its beginning
  * @returns {text, eol, editable, note}: what the editor shows and, where it is not editable, why
  */
-export function valueLook(bytes) {
-  const text = textOf(bytes);
+export function valueLook(bytes, wholeSize) {
+  const text = textOf(wholeCharacters(bytes, wholeSize));
   if (text === null) {
     return {
       text: hexDump(bytes, MAX_SHOWN),
       eol: '\n',
       editable: false,
-      note: `Binary value of ${size(bytes.length)}: it is not UTF-8, so it is shown as hex and cannot be edited here.`,
+      note: `Binary value of ${size(wholeSize)}: it is not UTF-8, so it is shown as hex and cannot be edited here.`,
     };
   }
-  if (bytes.length > MAX_EDITED) {
+  if (wholeSize > MAX_EDITED || bytes.length < wholeSize) {
     return {
       text: text.slice(0, MAX_SHOWN),
       eol: '\n',
       editable: false,
-      note: `The value has ${size(bytes.length)}: its beginning is shown, and it cannot be edited here.`,
+      note: `The value has ${size(wholeSize)}: its beginning is shown, and it cannot be edited here.`,
     };
   }
   const fits = forTextarea(text);
@@ -50,7 +52,10 @@ export function collectionLook() {
 }
 
 /** What saving will do, for the line beside the button. */
-export function savingMeans(loaded) {
+export function savingMeans(loaded, readable) {
+  if (!readable) {
+    return 'You may not read this key, so saving replaces whatever it holds.';
+  }
   if (loaded === null) {
     return 'Saves only if the key does not exist yet. Load it first to change it.';
   }
@@ -66,8 +71,11 @@ export function savingMeans(loaded) {
  * @param loaded the loaded entry, or null
  * @param outcomeUnknown whether an earlier write of this key had an unknown outcome
  */
-export function conflictSentence(loaded, failure, outcomeUnknown) {
+export function conflictSentence(loaded, failure, outcomeUnknown, nowMillis) {
   const gone = failure.revision === null || failure.revision === '0';
+  if (gone && loaded?.found && loaded.expiresAt !== null && loaded.expiresAt < nowMillis + EXPIRY_SLACK_MILLIS) {
+    return 'This key has expired since you read it. Nothing was changed.';
+  }
   const now = gone ? 'It is gone now' : `It has revision ${failure.revision} now`;
   const what =
     loaded !== null && loaded.found
@@ -76,7 +84,7 @@ export function conflictSentence(loaded, failure, outcomeUnknown) {
   const own = outcomeUnknown
     ? ' It may have been your own earlier attempt, whose outcome was unknown.'
     : '';
-  return `${what}${own} ${describe(failure)}`;
+  return `${what}${own} Nothing was changed.`;
 }
 
 /** The reason why the value cannot be saved; null = it can. */

@@ -1367,6 +1367,7 @@ paths:
         - {name: key, in: query, required: true, description: "The key, as in `redis/0/jobs`.", schema: {type: string}}
         - {name: offset, in: query, description: The rank of the first element., schema: {type: integer, format: int64, minimum: 0, default: 0}}
         - {$ref: "#/components/parameters/PageLimit"}
+        - {name: whole, in: query, description: "With `limit=1`, returns up to 256 KiB of each value.", schema: {type: boolean}}
       responses:
         "200":
           description: One page. It ends early after about 1 MiB.
@@ -1398,6 +1399,7 @@ paths:
         - {name: prefix, in: query, description: Includes only keys with this prefix. The caller must be allowed to read them all., schema: {type: string}}
         - {$ref: "#/components/parameters/PageLimit"}
         - {$ref: "#/components/parameters/PageCursor"}
+        - {name: whole, in: query, description: "With `limit=1`, returns up to 256 KiB of each value.", schema: {type: boolean}}
       responses:
         "200":
           description: One page. It may be short or empty even if more pages follow.
@@ -1728,7 +1730,7 @@ components:
     Excerpt:
       type: object
       properties:
-        base64: {type: string, description: "The first 1,024 bytes."}
+        base64: {type: string, description: "The first 1,024 bytes, or 16 KiB of a large string."}
         size: {type: integer, description: The full size in bytes.}
     FormAnswer:
       type: object

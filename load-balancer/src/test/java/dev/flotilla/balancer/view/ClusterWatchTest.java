@@ -190,7 +190,7 @@ final class ClusterWatchTest {
             "n2 does not answer",
             "g1 takes no writes: 1 of 3 voters answers");
     assertThat(watch.diagnosis().orElseThrow().findings().getFirst().text())
-        .isEqualTo("g1: 1 of 3 voters answers; start n1 or n2");
+        .isEqualTo("g1: 1 of 3 voters answers; resume or end the process of n1 or n2");
   }
 
   @Test

@@ -97,6 +97,10 @@ record BackupAges(
         BackupTargetStatus.newBuilder()
             .setName(name)
             .setContinuous(progress.getContinuous())
+            .setStopped(
+                progress.getContinuous()
+                    && groupMillis.isPresent()
+                    && target.getWriter().getExpiresAtMillis() <= groupMillis.getAsLong())
             .addAllFailingTasks(progress.getFailingTasksList());
     if (!agesUnknown && progress.getBackupMillis() > NO_TIMESTAMP) {
       status.setBackupAgeMillis(age(progress.getBackupMillis(), target.getBackupAheadMillis()));

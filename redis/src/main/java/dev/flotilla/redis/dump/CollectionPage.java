@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.redis.tree.StoredCollection;
+import dev.flotilla.redis.tree.StoredString;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.KeyType;
@@ -17,16 +18,22 @@ import java.util.function.Function;
  * that contain these elements are read. Ranks shift when the collection changes, so consecutive
  * ranges do not form a consistent copy.
  *
- * @param size the total number of elements in the key; a string counts as one
+ * @param size the total number of elements in the key. A string counts as one, but a {@link
+ *     KeyType#LARGE_STRING} has its length here, and only its beginning as the element
  * @param elements the elements, which are fewer than requested if they would exceed about 1 MiB
  */
 public record CollectionPage(KeyType type, long size, List<Element> elements) {
+  private static final int MAX_VALUE_BYTES = 4 << 20;
+  private static final int BEGINNING_BYTES = 16 << 10;
+
   /** A page is read outside the balancer's memory pool, so it must stay small. */
   private static final JobLimits NO_LARGE_VALUES =
       new JobLimits() {
         @Override
         public void chargeValueRead(long bytes) {
-          throw new LimitExceeded("it has a large value, which only the Redis port can read");
+          if (bytes > MAX_VALUE_BYTES) {
+            throw new LimitExceeded("it has a large value, which only the Redis port can read");
+          }
         }
       };
 
@@ -55,8 +62,17 @@ public record CollectionPage(KeyType type, long size, List<Element> elements) {
               throw new IllegalStateException("a reader writes no page");
             });
     view.limits = NO_LARGE_VALUES;
+    if (item.type() == KeyType.LARGE_STRING) {
+      return Optional.of(view.run(() -> beginningOf(StoredString.open(view, key))));
+    }
     ElementTransfer transfer = ElementTransfer.of(item.type(), view, key);
     return Optional.of(view.run(() -> transfer.page(from, from + count)));
+  }
+
+  private static CollectionPage beginningOf(StoredString string) {
+    ByteString beginning = string.read(0, Math.min(string.size(), BEGINNING_BYTES));
+    return new CollectionPage(
+        KeyType.LARGE_STRING, string.size(), List.of(new Element.Value(beginning)));
   }
 
   static <T> CollectionPage of(

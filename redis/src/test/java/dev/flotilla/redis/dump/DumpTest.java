@@ -215,14 +215,24 @@ class DumpTest {
 
   @ParameterizedTest
   @EnumSource(names = {"STRING", "LIST", "HASH", "STREAM"})
-  void largeValuesAreImportedAndExportedWholeButNeverShownInPart(KeyType type) {
+  void largeValuesAreImportedAndExportedWholeAndShownOnlyAsABeginning(KeyType type) {
     List<Element> all = elements(type, type == KeyType.STRING ? 1 : 2, 5 << 20);
 
     assertThat(write(type, all)).isTrue();
 
     assertThat(reader().type()).isEqualTo(type);
     assertSame(type, rest(reader()), all);
-    assertThatThrownBy(() -> page(0, 1)).hasMessageContaining("only the Redis port can read");
+    if (type == KeyType.STRING) {
+      ByteString value = ((Element.Value) all.getFirst()).value();
+      assertThat(page(0, 1))
+          .hasValue(
+              new CollectionPage(
+                  KeyType.LARGE_STRING,
+                  value.size(),
+                  List.of(new Element.Value(value.substring(0, 16 << 10)))));
+    } else {
+      assertThatThrownBy(() -> page(0, 1)).hasMessageContaining("only the Redis port can read");
+    }
   }
 
   private void writeLargeString(String letter) {

@@ -12,6 +12,7 @@ import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.common.net.LocalHost;
 import dev.flotilla.common.net.Network;
 import dev.flotilla.common.tls.Credentials;
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.proto.control.v1.BalancerRecord;
 import dev.flotilla.server.Version;
 import dev.flotilla.server.config.AccessFile;
@@ -56,10 +57,12 @@ public final class BalancerInstance implements AutoCloseable {
   private final @Nullable AccessFile access;
 
   /**
-   * The nodes into which the dashboard can inject faults, and its Grafana URL; each may be null.
+   * The nodes into which the dashboard can inject faults, its Grafana URL, and the file or
+   * directory by which commands find the cluster; each may be null.
    */
-  public record DashboardOptions(@Nullable LocalNodes localNodes, @Nullable String grafana) {
-    public static final DashboardOptions NONE = new DashboardOptions(null, null);
+  public record DashboardOptions(
+      @Nullable LocalNodes localNodes, @Nullable String grafana, @Nullable Path cluster) {
+    public static final DashboardOptions NONE = new DashboardOptions(null, null, null);
   }
 
   private BalancerInstance(BalancerServer server, @Nullable AccessFile access) {
@@ -102,6 +105,7 @@ public final class BalancerInstance implements AutoCloseable {
       @Nullable Network network)
       throws IOException {
     Credentials credentials = ProcessCredentials.loadBalancer(config);
+    Installation installation = Installations.of(config);
     Tuning.Limits limits = config.tuning().limits();
     AdmissionLimits admission =
         AdmissionLimits.of(
@@ -131,7 +135,7 @@ public final class BalancerInstance implements AutoCloseable {
         },
         network,
         eventLoops(config),
-        Installations.of(config));
+        dashboard.cluster() == null ? installation : installation.foundAt(dashboard.cluster()));
   }
 
   private static int eventLoops(ClusterConfig config) {

@@ -81,7 +81,7 @@ final class DashboardExpiryIT {
   private static void overwrite(ChromeDriver browser) {
     DashboardWindow window = new DashboardWindow(browser);
     window.click("#key-save");
-    awaitResult(browser, "Somebody else changed");
+    DashboardWindow.soon(() -> assertThat(window.find("key-overwrite").isDisplayed()).isTrue());
     window.click("#key-overwrite");
     window.click("#confirm-ok");
     awaitResult(browser, ": revision");

@@ -1,5 +1,6 @@
 package dev.flotilla.system.e2e;
 
+import static dev.flotilla.system.e2e.DashboardWindow.soon;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
@@ -15,11 +16,8 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -37,7 +35,6 @@ import tools.jackson.databind.json.JsonMapper;
 /** What the dashboard shows to whom, during a login and after its end. */
 @DisabledIfSystemProperty(named = SuiteSecurity.PROPERTY, matches = "true")
 final class DashboardLogInIT {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String KEY_PAGE = "/ui/keys?prefix=shop/&key=shop/motto";
   private static final String VALUE = "everything-must-go";
 
@@ -116,14 +113,6 @@ final class DashboardLogInIT {
   private static String addUser(String name, String more) {
     access("{'action':'grant','role':'%s','read':'shop/'%s}".formatted(name, more));
     return access("{'action':'add-user','user':'%s','role':'%s'}".formatted(name, name));
-  }
-
-  private static void soon(ThrowingRunnable assertion) {
-    Awaitility.await()
-        .pollDelay(Duration.ZERO)
-        .atMost(TIMEOUT)
-        .ignoreExceptions()
-        .untilAsserted(assertion);
   }
 
   private WebElement find(String id) {
@@ -230,6 +219,67 @@ final class DashboardLogInIT {
 
     awaitEmptied("Your permissions have changed");
     awaitUser("bob");
+  }
+
+  @Test
+  void aUserWhoMayOnlyWriteCanSave() {
+    access("{'action':'grant','role':'sender','write':'inbox/'}");
+    logIn(url + "/ui/keys", access("{'action':'add-user','user':'dan','role':'sender'}"), "dan");
+    find("key-input").sendKeys("inbox/new");
+
+    for (String text : List.of("first", " second")) {
+      find("key-value").sendKeys(text);
+      window.click("#key-save");
+      soon(() -> assertThat(as(rootToken, "GET", "/v1/kv/inbox/new", "")).endsWith(text));
+      window.awaitText("key-result", "inbox/new at");
+    }
+
+    find("key-input").sendKeys(Keys.HOME, "x");
+    assertThat(window.text("key-note")).isEqualTo("You may not write this key.");
+  }
+
+  @Test
+  void anEditOutlivesTheLoginOfItsUserAlone() {
+    logIn(url + KEY_PAGE, addUser("eve", ",'write':'shop/'"), "eve");
+    awaitValue();
+    find("key-value").sendKeys(" today");
+
+    String next = access("{'action':'add-token','user':'eve'}");
+    access("{'action':'end-old-tokens','user':'eve'}");
+    awaitEmptied("Your login has ended");
+    find("log-in-token").sendKeys(next + "\n");
+    soon(() -> assertThat(window.value("key-value")).isEqualTo(VALUE + " today"));
+
+    access("{'action':'remove-user','user':'eve'}");
+    awaitEmptied("Your login has ended");
+    find("log-in-token").sendKeys(rootToken + "\n");
+    awaitUser("root");
+    soon(() -> assertThat(browser.executeScript("return sessionStorage.length")).isEqualTo(0L));
+    assertThat(content()).doesNotContain("today");
+  }
+
+  @Test
+  void thePageFollowsANewRole() {
+    write("depot/stock", "7");
+    logIn(url + "/", addUser("fay", ""), "fay");
+    soon(() -> assertThat(browser.getCurrentUrl()).endsWith("/ui/keys"));
+    window.awaitText("key-list", "shop/");
+
+    access("{'action':'grant','role':'fay','read':'depot/'}");
+
+    window.awaitText("key-list", "depot/stock");
+  }
+
+  @Test
+  void theDialogDropsAWrongTokenAndCanBeCancelled() {
+    browser.get(url + "/ui/keys");
+    soon(() -> find("log-in-token").sendKeys("wrong\n"));
+    window.awaitText("log-in-problem", "does not know");
+    assertThat(window.value("log-in-token")).isEmpty();
+
+    window.click("#log-in-cancel");
+
+    assertThat(find("log-in-dialog").isDisplayed()).isFalse();
   }
 
   @Test

@@ -72,6 +72,13 @@ final class DashboardSitesIT {
               .contains("2 of 2 nodes reachable")
               .containsPattern("to central[\\d.]+ [mµ]sRound trip to west[\\d.]+ [mµ]s"));
       window.picture("sites");
+      window.open("groups");
+      window.click("#groups-expand");
+      soon(() ->
+          assertThat(window.rows("[data-group=g1] [data-node=n2] th"))
+              .singleElement()
+              .asString()
+              .endsWith("|east"));
       window.open("overview");
       assertThat(summary()).isEqualTo("Survives the loss of any site");
       assertThat(window.rows("#glance-nodes a")).anyMatch(tile -> tile.startsWith("n3|central"));

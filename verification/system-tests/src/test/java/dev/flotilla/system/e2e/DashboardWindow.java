@@ -8,8 +8,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.logging.Level;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ThrowingRunnable;
 import org.openqa.selenium.By;
 import org.openqa.selenium.OutputType;
+import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.logging.LogEntry;
 import org.openqa.selenium.support.ui.WebDriverWait;
@@ -50,6 +53,33 @@ public record DashboardWindow(ChromeDriver browser) {
         """;
     new WebDriverWait(browser, TIMEOUT, Duration.ofMillis(50))
         .until(_ -> browser.executeScript(script));
+  }
+
+  /** Waits until an assertion about the page holds. */
+  static void soon(ThrowingRunnable assertion) {
+    Awaitility.await()
+        .pollDelay(Duration.ZERO)
+        .atMost(TIMEOUT)
+        .ignoreExceptions()
+        .untilAsserted(assertion);
+  }
+
+  WebElement find(String id) {
+    return browser.findElement(By.id(id));
+  }
+
+  /** Returns the visible text of an element. */
+  String text(String id) {
+    return find(id).getText();
+  }
+
+  /** Returns the content of an input. */
+  String value(String id) {
+    return String.valueOf(find(id).getDomProperty("value"));
+  }
+
+  void awaitText(String id, String... parts) {
+    soon(() -> assertThat(text(id)).contains(parts));
   }
 
   /** Clicks by script, not by mouse, because a health finding may appear and shift the layout. */

@@ -205,6 +205,8 @@ final class WarningsIT {
     soon(() ->
         assertThat(find("verdict").getText())
             .isEqualTo("You may not see the state of the cluster"));
+    soon(() -> assertThat(browser.getCurrentUrl()).endsWith("/ui/keys"));
+    window.open("overview");
     assertThat(find("forbidden").getText()).contains("level observe");
     window.open("groups");
     assertThat(find("groups").isDisplayed()).isFalse();
