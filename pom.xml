@@ -314,13 +314,7 @@
         <artifactId>resilience4j-retry</artifactId>
         <version>${resilience4j.version}</version>
       </dependency>
-      <!-- Resilience4j's circuit breaker keeps the balancer from waiting on a node that is known to fail. -->
-      <dependency>
-        <groupId>io.github.resilience4j</groupId>
-        <artifactId>resilience4j-circuitbreaker</artifactId>
-        <version>${resilience4j.version}</version>
-      </dependency>
-      <!-- Resilience4j's Micrometer binding shows retries and breaker states among the other metrics. -->
+      <!-- Resilience4j's Micrometer binding shows retries among the other metrics. -->
       <dependency>
         <groupId>io.github.resilience4j</groupId>
         <artifactId>resilience4j-micrometer</artifactId>

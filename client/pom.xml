@@ -34,11 +34,6 @@
       <groupId>io.github.resilience4j</groupId>
       <artifactId>resilience4j-retry</artifactId>
     </dependency>
-    <!-- Resilience4j's circuit breaker stops requests to a group that does not answer. -->
-    <dependency>
-      <groupId>io.github.resilience4j</groupId>
-      <artifactId>resilience4j-circuitbreaker</artifactId>
-    </dependency>
     <!-- SLF4J lets the embedding program choose where log lines go. -->
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -81,10 +81,6 @@
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>
-    <dependency>
-      <groupId>io.github.resilience4j</groupId>
-      <artifactId>resilience4j-circuitbreaker</artifactId>
-    </dependency>
     <!-- Micrometer's meters work the same in a node without Spring and in the balancer with it. -->
     <dependency>
       <groupId>io.micrometer</groupId>

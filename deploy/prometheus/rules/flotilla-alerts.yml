@@ -370,7 +370,7 @@ groups:
             One in a hundred operations of {{ $labels.protocol }} clients takes {{ $value | humanizeDuration }} or more.
           runbook_url: docs/operate/runbook.md#flotillaoperationsslow
 
-      # Open or half open: an open breaker admits a few trial requests after 100 ms. One success closes it, so a minute means
+      # Open or half open: an open breaker admits one trial request every 100 ms. One success closes it, so a minute means
       # that none succeeded. Its state changes only with requests, so the rule requires traffic.
       - alert: FlotillaBreakerOpen
         expr: |

@@ -135,6 +135,7 @@ final class ClientArchitectureTest {
                     "dev.flotilla.common.expiry..",
                     "dev.flotilla.common.level..",
                     "dev.flotilla.common.link..",
+                    "dev.flotilla.common.liveness..",
                     "dev.flotilla.common.operation..",
                     "dev.flotilla.common.size..",
                     "dev.flotilla.common.task..",

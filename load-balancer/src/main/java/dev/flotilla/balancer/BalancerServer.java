@@ -169,7 +169,7 @@ public final class BalancerServer implements AutoCloseable {
     // Two-phase commits release their locks after responding, so let them finish first.
     closers.push(
         () -> router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join());
-    LayoutMetrics layoutMetrics = new LayoutMetrics(registry, cluster, router::breakers);
+    LayoutMetrics layoutMetrics = new LayoutMetrics(registry, cluster, router.liveness());
     router.onChange(layout -> {
       requestMetrics.updateGroups(
           layout.groups().stream().collect(Collectors.toMap(GroupView::id, GroupView::name)));
@@ -242,8 +242,7 @@ public final class BalancerServer implements AutoCloseable {
     AccessControl access =
         new AccessControl(protection.access(), createJwtVerifier(options.jwt(), closers));
     AdmissionQueue queue =
-        new AdmissionQueue(
-            environment.ticker()::nanoTime, environment.timer()::after, router::wanRttNanos);
+        new AdmissionQueue(router.liveness(), environment.timer()::after, router::wanRttNanos);
     AdmissionControl admission =
         new AdmissionControl(router, options.limits(), queue, access, audit, registry);
     MemoryPool memory = admission.memory();

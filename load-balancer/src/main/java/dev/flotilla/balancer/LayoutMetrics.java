@@ -2,10 +2,11 @@ package dev.flotilla.balancer;
 
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.common.liveness.GroupLiveness;
+import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.operations.Overview.Progress;
 import dev.flotilla.control.operations.Overview.RunningMove;
-import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
@@ -22,14 +23,14 @@ import java.util.function.ToDoubleFunction;
  */
 final class LayoutMetrics {
   private final MeterRegistry registry;
-  private final Supplier<List<CircuitBreaker>> breakers;
+  private final Liveness liveness;
   private final MultiGauge slotShares;
   private final MultiGauge circuits;
   private volatile Layout layout;
 
-  LayoutMetrics(MeterRegistry registry, Layout initial, Supplier<List<CircuitBreaker>> breakers) {
+  LayoutMetrics(MeterRegistry registry, Layout initial, Liveness liveness) {
     this.registry = registry;
-    this.breakers = breakers;
+    this.liveness = liveness;
     this.layout = initial;
     slotShares =
         MultiGauge.builder("flotilla_ring_share_ratio")
@@ -68,14 +69,11 @@ final class LayoutMetrics {
   }
 
   private double circuitState(String group) {
-    return breakers.get().stream()
-        .filter(breaker -> breaker.getName().equals(group))
-        .mapToInt(breaker ->
-            switch (breaker.getState()) {
-              case CLOSED, DISABLED, METRICS_ONLY -> 0;
-              case HALF_OPEN -> 1;
-              case OPEN, FORCED_OPEN -> 2;
-            })
+    return layout.groups().stream()
+        .filter(view -> view.name().equals(group))
+        .map(view -> liveness.of(view.id()))
+        .filter(GroupLiveness::isBreakerOpen)
+        .mapToInt(open -> open.isRefusing(/* mayWrite= */ true) ? 2 : 1)
         .sum();
   }
 

@@ -309,6 +309,10 @@ public final class RangeLock {
             GroupAnswer refusal = findRefusal(answers);
             if (refusal != null) {
               retryOrFail(refusal);
+            } else if (!answers.stream().allMatch(each -> router.liveness().isLive(each.group()))) {
+              // A leader with a stalled disk answers the probe, while the other groups would stay
+              // locked.
+              retry(RetryReason.NODE_LOST);
             } else {
               granted.clear();
               lockedNanos = now();

@@ -61,7 +61,7 @@ class LockedKeyTest extends TxnScene {
     assertThat(failure(answer)).isEqualTo("KEY_LOCKED not_applied");
     assertThat(copies).hasSizeGreaterThan(16).containsOnly(copies.getFirst());
     assertThat(events).containsOnly("key_locked");
-    assertThat(router.breakers().getFirst().getMetrics().getNumberOfFailedCalls()).isZero();
+    assertThat(router.liveness().lateGroups().stream()).isEmpty();
   }
 
   @Test

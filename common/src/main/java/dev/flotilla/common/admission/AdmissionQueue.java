@@ -2,6 +2,8 @@ package dev.flotilla.common.admission;
 
 import dev.flotilla.common.admission.Demand.Kind;
 import dev.flotilla.common.admission.QueuedTicket.Refusal;
+import dev.flotilla.common.liveness.GroupLiveness.State;
+import dev.flotilla.common.liveness.Liveness;
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -38,9 +40,6 @@ public final class AdmissionQueue {
   /** Pauses end once requests have waited for their longest wait divided by this. */
   private static final int PAUSED_WAIT_DIVISOR = 6;
 
-  /** The silence after which a refusal blames the group rather than the load. */
-  private static final long DOWN_NANOS = 500_000_000L;
-
   /** The sets of several groups that get windows of their own. All others share a few. */
   private static final int MAX_GROUP_SETS = 32;
 
@@ -48,6 +47,10 @@ public final class AdmissionQueue {
   private static final int MIN_PAUSED_READ_UNITS = Demand.unitsOf(/* keys= */ 1, 512 << 10);
   private static final long NANOS_PER_ERROR = 500_000L;
   private static final long MAX_ERROR_DELAY_NANOS = 1_000_000_000L;
+
+  /** No group has the id 0, which stands for the groups of requests without keys. */
+  private static final BitSet NO_KEYS = BitSet.valueOf(new long[] {1});
+
   private static final int KINDS = Kind.values().length;
 
   /** Runs a task once after a delay, on any thread. */
@@ -65,13 +68,13 @@ public final class AdmissionQueue {
   public record Backlog(
       int requests, long longestWaitNanos, Map<String, Long> unitsByCaller, BitSet groups) {}
 
-  private final LongSupplier nanoTime;
+  private final Liveness liveness;
   private final Timer timer;
   private final LongSupplier wanRttNanos;
 
   // Guarded by this.
   private final Map<Integer, Window> windows = new LinkedHashMap<>();
-  private final Map<Integer, long[]> lastAnswerNanos = new HashMap<>();
+
   private final Map<BitSet, Integer> setNumbers = new HashMap<>();
   private final BulkLimit bulkLimit;
   private boolean isSweepScheduled;
@@ -90,17 +93,17 @@ public final class AdmissionQueue {
   private boolean runsCallbacks;
 
   /** {@code wanRttNanos} supplies the round trip to the farthest site, or 0 with only one. */
-  public AdmissionQueue(LongSupplier nanoTime, Timer timer, LongSupplier wanRttNanos) {
+  public AdmissionQueue(Liveness liveness, Timer timer, LongSupplier wanRttNanos) {
     this.wanRttNanos = wanRttNanos;
-    this.nanoTime = nanoTime;
+    this.liveness = liveness;
     this.timer = timer;
-    this.bulkLimit = new BulkLimit(nanoTime.getAsLong());
-    this.lastErrorNanos = nanoTime.getAsLong() - Window.INTERVAL_NANOS;
+    this.bulkLimit = new BulkLimit(liveness.nanoTime());
+    this.lastErrorNanos = liveness.nanoTime() - Window.INTERVAL_NANOS;
   }
 
   /** Returns a ticket to {@link #finish} if the request may start now, and otherwise null. */
   public @Nullable Ticket tryStart(Demand demand) {
-    long now = nanoTime.getAsLong();
+    long now = liveness.nanoTime();
     Ticket ticket = new Ticket(demand);
     synchronized (this) {
       return tryAdmit(windowOf(demand, now), ticket, now) ? ticket : null;
@@ -109,7 +112,7 @@ public final class AdmissionQueue {
 
   /** Returns true if the request may start now. Otherwise it waits to be started or refused. */
   public boolean startOrQueue(QueuedTicket ticket) {
-    long now = nanoTime.getAsLong();
+    long now = liveness.nanoTime();
     boolean schedulesSweep;
     synchronized (this) {
       Window window = windowOf(ticket.demand, now);
@@ -133,7 +136,7 @@ public final class AdmissionQueue {
    * @param isAnswered whether the groups have answered, so that the latency says how busy they are
    */
   public void finish(Ticket ticket, boolean isAnswered) {
-    long now = nanoTime.getAsLong();
+    long now = liveness.nanoTime();
     long rttNanos = wanRttNanos.getAsLong();
     synchronized (this) {
       Window window = ticket.window;
@@ -157,7 +160,7 @@ public final class AdmissionQueue {
    * requests at once, so clients that retry at once would take the balancer from other groups.
    */
   public void paceError(long maxDelayNanos, Runnable report) {
-    long now = nanoTime.getAsLong();
+    long now = liveness.nanoTime();
     long delayNanos;
     synchronized (this) {
       // The remainder spreads a larger crowd over the same time, where a cap would end it at once.
@@ -173,16 +176,14 @@ public final class AdmissionQueue {
     }
   }
 
-  /** Records that a group has answered a request that does not finish yet, as for a locked key. */
-  public synchronized void recordProgress(int group) {
-    long now = nanoTime.getAsLong();
-    lastAnswerOf(group, now)[0] = now;
+  public Liveness liveness() {
+    return liveness;
   }
 
   /** Returns the cost up to which bulk work should be put into one request now. */
   public synchronized int bulkUnits() {
     return Math.max(
-        BulkLimit.MIN_BATCH_UNITS, bulkLimit.units(Window.NO_SINGLE_GROUP, nanoTime.getAsLong()));
+        BulkLimit.MIN_BATCH_UNITS, bulkLimit.units(Window.NO_SINGLE_GROUP, liveness.nanoTime()));
   }
 
   /** Returns whether small requests have run in the last second, to which bulk work must yield. */
@@ -208,7 +209,7 @@ public final class AdmissionQueue {
     // The sets with groups that may be down stay among themselves.
     BitSet quiet = new BitSet();
     for (int group = groups.nextSetBit(0); group >= 0; group = groups.nextSetBit(group + 1)) {
-      quiet.set(group, now - lastAnswerOf(group, now)[0] >= DOWN_NANOS);
+      quiet.set(group, liveness.of(group).stateAt(now) == State.DOWN);
     }
     return quiet.isEmpty()
         ? MAX_GROUP_SETS + Math.floorMod(groups.hashCode(), SHARED_WINDOWS)
@@ -250,42 +251,35 @@ public final class AdmissionQueue {
     if (window.kind != Kind.BULK) {
       bulkLimit.recordDelay(window.group, latencyNanos - window.unloadedNanos(rttNanos), now);
     }
-    BitSet groups = ticket.demand.groups();
-    if (groups.isEmpty()) {
-      lastAnswerOf(-1, now)[0] = now;
-    }
+    // A request can be answered without the router, as from a cache.
+    BitSet groups = groupsOf(ticket);
     for (int group = groups.nextSetBit(0); group >= 0; group = groups.nextSetBit(group + 1)) {
-      lastAnswerOf(group, now)[0] = now;
+      liveness.of(group).recordAnswerAt(now);
     }
   }
 
-  /** Returns the time of a group's last answer. The group -1 stands for requests without keys. */
-  private long[] lastAnswerOf(int group, long initialNanos) {
-    return lastAnswerNanos.computeIfAbsent(group, unused -> new long[] {initialNanos});
+  private static BitSet groupsOf(Ticket ticket) {
+    return ticket.demand.groups().isEmpty() ? NO_KEYS : ticket.demand.groups();
   }
 
   /** Returns for how much of a request's wait one of its groups has answered nobody. */
-  private long silentNanos(QueuedTicket ticket, long now) {
-    BitSet groups = ticket.demand.groups();
+  private long silentNanos(QueuedTicket ticket) {
+    BitSet groups = groupsOf(ticket);
     long silentNanos = 0;
-    int group = groups.nextSetBit(0);
-    do {
-      silentNanos = Math.max(silentNanos, now - lastAnswerOf(group, ticket.queuedNanos)[0]);
-      group = groups.nextSetBit(group + 1);
-    } while (group >= 0);
-    return Math.min(now - ticket.queuedNanos, silentNanos);
+    for (int group = groups.nextSetBit(0); group >= 0; group = groups.nextSetBit(group + 1)) {
+      silentNanos = Math.max(silentNanos, liveness.of(group).silentNanosSince(ticket.queuedNanos));
+    }
+    return silentNanos;
   }
 
-  private boolean needsDownGroup(QueuedTicket ticket, long now) {
-    long downNanos = Math.max(DOWN_NANOS, ticket.timeoutNanos);
-    return ticket.demand.groups().stream()
-        .anyMatch(group -> now - lastAnswerOf(group, ticket.queuedNanos)[0] >= downNanos);
+  private boolean needsDownGroup(QueuedTicket ticket) {
+    return liveness.worstOf(ticket.demand.groups()) == State.DOWN;
   }
 
   /** Returns the part of a waiting request's timeout that is used up. */
   private long spentNanos(QueuedTicket ticket, long now) {
     long untilDeadlineNanos = ticket.deadlineNanos - (now - ticket.queuedNanos);
-    return Math.max(silentNanos(ticket, now), ticket.timeoutNanos - untilDeadlineNanos);
+    return Math.max(silentNanos(ticket), ticket.timeoutNanos - untilDeadlineNanos);
   }
 
   private void startWaiting(Window window, long now) {
@@ -321,7 +315,8 @@ public final class AdmissionQueue {
   }
 
   private boolean startIfHoldingUpOthers(Window window, QueuedTicket ticket, long now) {
-    boolean starts = ticket.holdsUpOthers() && silentNanos(ticket, now) >= Window.INTERVAL_NANOS;
+    boolean starts =
+        ticket.holdsUpOthers() && liveness.worstOf(ticket.demand.groups()) != State.LIVE;
     if (starts) {
       start(window, ticket, now);
     }
@@ -335,21 +330,21 @@ public final class AdmissionQueue {
         && waitedNanos < MAX_WAIT_NANOS) {
       return false;
     }
-    boolean isDown = silentNanos(ticket, now) >= DOWN_NANOS;
+    boolean isDown = needsDownGroup(ticket);
     refuse(ticket, isDown ? Refusal.NO_PROGRESS : Refusal.OVERLOADED);
     return true;
   }
 
   private void refuse(QueuedTicket ticket, Refusal refusal) {
     refused++;
-    if (!needsDownGroup(ticket, nanoTime.getAsLong())) {
+    if (!needsDownGroup(ticket)) {
       recordShed(ticket.caller::toString);
     }
     callbacks.add(() -> ticket.refuse(refusal));
   }
 
   private void sweep() {
-    long now = nanoTime.getAsLong();
+    long now = liveness.nanoTime();
     boolean continues = false;
     synchronized (this) {
       for (Window window : windows.values()) {
@@ -388,15 +383,6 @@ public final class AdmissionQueue {
     return callbacks.poll();
   }
 
-  /** Returns for how much of the time since a moment one of the groups has answered nobody. */
-  public synchronized long silentNanos(BitSet groups, long sinceNanos) {
-    long now = nanoTime.getAsLong();
-    return groups.stream()
-        .mapToLong(group -> Math.min(now - sinceNanos, now - lastAnswerOf(group, sinceNanos)[0]))
-        .max()
-        .orElse(0);
-  }
-
   /** Returns how many waiting requests have been refused. */
   public synchronized long refusedCount() {
     return refused;
@@ -414,7 +400,7 @@ public final class AdmissionQueue {
   }
 
   public synchronized Backlog backlog() {
-    long now = nanoTime.getAsLong();
+    long now = liveness.nanoTime();
     Map<String, Long> unitsByCaller = new TreeMap<>();
     int requests = 0;
     long longestWaitNanos = 0;
@@ -423,7 +409,7 @@ public final class AdmissionQueue {
       for (QueuedTicket ticket : window.line.all()) {
         requests++;
         unitsByCaller.merge(ticket.caller, (long) ticket.demand.units(), Long::sum);
-        if (now - ticket.queuedNanos >= longestWaitNanos && !needsDownGroup(ticket, now)) {
+        if (now - ticket.queuedNanos >= longestWaitNanos && !needsDownGroup(ticket)) {
           longestWaitNanos = now - ticket.queuedNanos;
           groups = ticket.demand.groups();
         }

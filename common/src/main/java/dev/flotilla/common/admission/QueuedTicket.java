@@ -46,7 +46,7 @@ public abstract class QueuedTicket extends Ticket {
 
   /**
    * Returns whether other requests wait behind this one that may not need all its groups. It then
-   * starts as soon as one of them is silent, whatever the window. Called like {@link #presence}.
+   * starts as soon as one of them is late, whatever the window. Called like {@link #presence}.
    */
   protected boolean holdsUpOthers() {
     return false;

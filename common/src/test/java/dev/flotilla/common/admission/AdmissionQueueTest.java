@@ -4,6 +4,7 @@ import static dev.flotilla.common.admission.QueuedTicket.NO_DEADLINE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.common.admission.QueuedTicket.Refusal;
+import dev.flotilla.common.liveness.Liveness;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -21,7 +22,7 @@ class AdmissionQueueTest {
   private long now;
   private @Nullable Runnable sweep;
   private final AdmissionQueue queue =
-      new AdmissionQueue(() -> now, (nanos, task) -> sweep = task, () -> 0);
+      new AdmissionQueue(new Liveness(() -> now), (nanos, task) -> sweep = task, () -> 0);
 
   /** The requests that have started and not finished, oldest first. */
   private final Deque<Request> running = new ArrayDeque<>();
@@ -53,6 +54,7 @@ class AdmissionQueueTest {
       hasStarted = true;
       spentNanos = spent;
       running.add(this);
+      var _ = queue.liveness().of(demand.groups().nextSetBit(0)).await(/* isWrite= */ false);
     }
 
     @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.liveness.Liveness;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -54,7 +55,7 @@ class ListenersTest {
         server,
         network.loops(),
         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-        new AdmissionQueue(() -> 0, (nanos, task) -> {}, () -> 0));
+        new AdmissionQueue(new Liveness(() -> 0), (nanos, task) -> {}, () -> 0));
   }
 
   @Test

@@ -47,7 +47,6 @@ public final class AdmissionControl {
 
   final RequestBudget requests;
   final MemoryPool memory;
-  final SilentGroups silentGroups;
 
   private final SharedBuffers<byte[]> encodedEvents;
 
@@ -86,7 +85,7 @@ public final class AdmissionControl {
       AuditTrail audit,
       MeterRegistry registry) {
     this.queue = queue;
-    this.silentGroups = new SilentGroups(queue, limits);
+
     this.access = access;
     this.audit = audit;
     this.service = service;

@@ -9,6 +9,7 @@ import dev.flotilla.common.admission.AdmissionQueue;
 import dev.flotilla.common.admission.Demand;
 import dev.flotilla.common.admission.Presence;
 import dev.flotilla.common.admission.QueuedTicket;
+import dev.flotilla.common.liveness.Liveness;
 import java.util.BitSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -40,7 +41,6 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
   private final Function<KvAnswer.Failed, A> asAnswer;
   private final CompletableFuture<A> answer = new CompletableFuture<>();
   private final long arrivedNanos = System.nanoTime();
-  private volatile boolean hasReply;
 
   /** The time left for repeating the request if its group refuses it as overloaded. */
   private volatile long repeatNanos;
@@ -103,18 +103,12 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
     QueuedCall<A> call =
         new QueuedCall<>(permit, demand, options, Math.min(timeoutNanos, maxNanos), send, asAnswer);
     call.repeatNanos = repeatNanos;
-    CompletableFuture<A> answer = call.answer;
-    if (permit.hasLargeBody()) {
-      SilentGroups silent = permit.admission.silentGroups;
-      silent.begin(call.groups);
-      answer = answer.whenComplete((_, _) -> silent.end(call.groups, call.hasReply));
-    }
     if (call.holdsUpOthers()) {
       call.refuse(Refusal.NO_PROGRESS);
     } else if (permit.admission.queue().startOrQueue(call)) {
       call.send(options.timeoutNanos());
     }
-    return answer;
+    return call.answer;
   }
 
   private void send(long remainingNanos) {
@@ -131,11 +125,11 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
             return;
           }
           boolean isAnswered = failure == null && !(result instanceof KvAnswer.Failed);
-          hasReply = !isOutage(result);
+
           permit.admission.queue().finish(this, isAnswered);
           if (failure != null) {
             answer.completeExceptionally(failure);
-          } else if (hasReply
+          } else if (!isOutage(result)
               || permit.hasLargeBody()
               || !permit.admission.hasSpareWaitingMemory()) {
             answer.complete(result);
@@ -205,11 +199,20 @@ final class QueuedCall<A> extends QueuedTicket implements RetryPolicy {
     return permit.clientWait().presence();
   }
 
-  /** A large body for a silent group is refused rather than keep memory that others need. */
+  /**
+   * A large body for a silent group is refused rather than keep memory that others need. Half of
+   * the timeout outlasts an election, and leaves those others time to run.
+   */
   @Override
   protected boolean holdsUpOthers() {
     LargeBody body = permit.largeBody;
-    return body != null && permit.admission.silentGroups.isSilent(groups) && body.isMemoryShort();
+    if (body == null) {
+      return false;
+    }
+    Liveness liveness = permit.admission.queue().liveness();
+    long maxNanos = permit.admission.limits().maxTimeout().toNanos() / 2;
+    return groups.stream().anyMatch(group -> liveness.of(group).silentNanos() >= maxNanos)
+        && body.isMemoryShort();
   }
 
   @Override

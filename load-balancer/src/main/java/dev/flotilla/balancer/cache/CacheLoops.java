@@ -66,7 +66,9 @@ public final class CacheLoops implements ReadCaches, AutoCloseable {
       RouterEnvironment confined = CacheLoop.confine(environment, loop);
       long maxBytes = memory.plan().limit(Account.RECORD_CACHE) / count;
       LoopShare share = new LoopShare(memory, loop, maxBytes);
-      RollCalls cache = new RollCalls(router, router::leaderOf, nodes, confined, maxBytes, events);
+      RollCalls cache =
+          new RollCalls(
+              router, router::leaderOf, router.liveness(), nodes, confined, maxBytes, events);
       share.cache = cache;
       cache.onResize(share.share::setBytes);
       all.add(new CacheLoop(loop, cache));

@@ -4,6 +4,7 @@ import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.memory.Account;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -21,7 +22,7 @@ public final class TestGates {
   /** Returns an admission queue on the real clock. */
   public static AdmissionQueue queue() {
     return new AdmissionQueue(
-        System::nanoTime,
+        new Liveness(System::nanoTime),
         (nanos, task) ->
             CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS).execute(task),
         () -> 0);

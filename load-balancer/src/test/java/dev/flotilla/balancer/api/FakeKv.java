@@ -15,6 +15,7 @@ import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.Op;
+import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.common.slot.SlotRange;
 import dev.flotilla.common.slot.Slots;
@@ -68,6 +69,9 @@ final class FakeKv implements KvService {
   private OutcomeCode failureOutcome = OutcomeCode.NOT_APPLIED;
   private @Nullable CompletableFuture<KvAnswer> held;
   CallOptions lastOptions = CallOptions.DEFAULT;
+
+  /** Learns of the requests that {@link #hold} blocks. */
+  Liveness liveness = new Liveness(() -> 0);
 
   final List<CallOptions.CallerIdentity> identities = new ArrayList<>();
   final List<Integer> startedTogether = new ArrayList<>();
@@ -174,6 +178,10 @@ final class FakeKv implements KvService {
     seen.add(request);
     if (throwing.test(request)) {
       throw new IllegalStateException("it was asked to throw");
+    }
+    if (held != null && request instanceof KvRequest.SingleKey single) {
+      var wait = liveness.of(group(single.key())).await(request.isWrite());
+      return held.whenComplete((_, _) -> wait.recordAnswer());
     }
     if (held != null) {
       return held;

@@ -13,6 +13,7 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.common.admission.AdmissionQueue;
 import dev.flotilla.common.admission.Demand;
 import dev.flotilla.common.admission.Ticket;
+import dev.flotilla.common.liveness.Liveness;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -33,7 +34,9 @@ final class PermitQueueingTest {
   private long nowNanos;
   private final AdmissionQueue queue =
       new AdmissionQueue(
-          () -> nowNanos, (nanos, task) -> timers.add(Map.entry(nanos, task)), () -> 0);
+          new Liveness(() -> nowNanos),
+          (nanos, task) -> timers.add(Map.entry(nanos, task)),
+          () -> 0);
   private final AdmissionControl gate = TestGates.open(kv, queue);
   private final Permit permit = gate.tryAdmit(gate.connect("app"));
 

@@ -14,6 +14,7 @@ import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.TestConnection;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.common.admission.AdmissionQueue;
+import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.common.slot.Slots;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -26,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Large bodies for a group that answers nobody do not keep the memory that others need. */
@@ -37,18 +39,23 @@ final class SilentGroupTest {
   private final MeterRegistry registry = new SimpleMeterRegistry();
   private final Queue<Runnable> sweeps = new ArrayDeque<>();
   private long skippedNanos;
+  private final Liveness liveness = new Liveness(() -> System.nanoTime() + skippedNanos);
   private final AdmissionControl gate =
       new AdmissionControl(
           kv,
           TestApi.LIMITS,
-          new AdmissionQueue(
-              () -> System.nanoTime() + skippedNanos, (_, sweep) -> sweeps.add(sweep), () -> 0),
+          new AdmissionQueue(liveness, (_, sweep) -> sweeps.add(sweep), () -> 0),
           new AccessControl(AccessSource.OPEN, null),
           new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, registry),
           registry);
   private final List<Route> kvRoutes = new KvApi(new KvCalls(kv, gate)).routes();
   private Routes routes = new Routes(kvRoutes);
   private final List<TestConnection> clients = new ArrayList<>();
+
+  @BeforeEach
+  void shareLiveness() {
+    kv.liveness = liveness;
+  }
 
   @AfterEach
   void close() {

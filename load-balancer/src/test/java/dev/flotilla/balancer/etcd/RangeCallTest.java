@@ -14,6 +14,7 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.common.admission.AdmissionQueue;
 import dev.flotilla.common.admission.Demand;
 import dev.flotilla.common.admission.Ticket;
+import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.proto.mvcc.v1.Command;
@@ -97,7 +98,7 @@ final class RangeCallTest {
     }
     ManualEnvironment clock = new ManualEnvironment();
     TaskLoop loop = clock.loop(1);
-    AdmissionQueue queue = new AdmissionQueue(loop::nanoTime, loop::after, () -> 0);
+    AdmissionQueue queue = new AdmissionQueue(new Liveness(loop::nanoTime), loop::after, () -> 0);
     AdmissionControl busy = TestGates.open(new NoGroups(), queue);
     Supplier<CompletableFuture<RangeResponse>> readAll =
         () ->

@@ -7,6 +7,7 @@ import dev.flotilla.common.admission.AdmissionQueue;
 import dev.flotilla.common.admission.Demand;
 import dev.flotilla.common.admission.Presence;
 import dev.flotilla.common.admission.QueuedTicket;
+import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.cluster.Finding;
@@ -78,7 +79,7 @@ final class LimitMonitorTest {
   @Test
   void overloadNamesHeaviestCallerAndWhatItWaitsFor() {
     long[] now = {0};
-    AdmissionQueue queue = new AdmissionQueue(() -> now[0], (_, _) -> {}, () -> 0);
+    AdmissionQueue queue = new AdmissionQueue(new Liveness(() -> now[0]), (_, _) -> {}, () -> 0);
     for (int i = 0; i < 1_000; i++) {
       var _ = queue.startOrQueue(new IdleTicket(i % 10 == 0 ? "10.0.0.7" : "user app"));
     }
@@ -103,7 +104,7 @@ final class LimitMonitorTest {
 
   @Test
   void clientsThatKeepGivingUpAreOverloadAlthoughNobodyWaitsLong() {
-    AdmissionQueue queue = new AdmissionQueue(() -> 0, (_, _) -> {}, () -> 0);
+    AdmissionQueue queue = new AdmissionQueue(new Liveness(() -> 0), (_, _) -> {}, () -> 0);
     new QueueMetrics(queue, List.of(), () -> 0, id -> "g" + id).register(monitor, registry);
     queue.recordShed(() -> "10.0.0.7");
     assertThat(findingsAfter(10)).isEmpty();

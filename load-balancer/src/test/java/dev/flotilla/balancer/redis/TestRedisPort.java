@@ -31,6 +31,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.common.admission.AdmissionQueue;
 import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.common.net.Network;
 import dev.flotilla.common.tls.Credentials;
 import dev.flotilla.control.RouterGroupCalls;
@@ -218,7 +219,7 @@ final class TestRedisPort implements AutoCloseable {
           new AdmissionControl(
               cluster,
               limits,
-              new AdmissionQueue(nanos::get, timer::after, () -> 0),
+              new AdmissionQueue(new Liveness(nanos::get), timer::after, () -> 0),
               access,
               trail,
               registry);
@@ -253,6 +254,7 @@ final class TestRedisPort implements AutoCloseable {
                 new RollCalls(
                     new FixedLayout(cluster.layout()),
                     _ -> null,
+                    new Liveness(nanos::get),
                     none,
                     confined,
                     1 << 20,

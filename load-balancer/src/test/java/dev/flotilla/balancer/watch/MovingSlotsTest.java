@@ -20,7 +20,6 @@ import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.mvcc.v1.Event;
-import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -305,9 +304,8 @@ final class MovingSlotsTest {
     pass(3_000);
     CompletableFuture<KvAnswer> inTime = increment("k0");
     pass(3_000);
-    assertThat(cluster.router.breakers())
-        .extracting(CircuitBreaker::getState)
-        .containsOnly(CircuitBreaker.State.CLOSED);
+    assertThat(cluster.router.groups())
+        .noneMatch(group -> cluster.router.liveness().of(group.id()).isBreakerOpen());
     steps.subList(1, steps.size()).forEach(Runnable::run);
     pass(500);
 

@@ -6,7 +6,6 @@ import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.common.admission.AdmissionQueue;
 import dev.flotilla.common.net.Backoff;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
-import java.util.BitSet;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
@@ -155,10 +154,8 @@ public final class BatchDeadline {
    * Extends the deadline if a group that has failed a request was answering until recently. Work or
    * load has then used up the time, so the timeout counts from the group's last answer.
    */
-  boolean extendIfAnswering(int group, AdmissionQueue admission, long nowNanos) {
-    BitSet groups = new BitSet();
-    groups.set(group);
-    long silentNanos = admission.silentNanos(groups, waitingSinceNanos);
+  boolean extendIfAnswering(int group, long nowNanos) {
+    long silentNanos = router.liveness().of(group).silentNanosSince(waitingSinceNanos);
     long timeoutNanos = ClusterTimeouts.timeoutNanos(router);
     if (silentNanos >= timeoutNanos / 2 || ageNanos(nowNanos) >= AdmissionQueue.MAX_WAIT_NANOS) {
       return false;

@@ -168,10 +168,10 @@ public final class BatchProcessor {
       runAsLargeJob();
       return;
     }
-    ByteString silentKey = batch.awaitSilentGroup();
-    if (silentKey != null) {
+    ByteString lateKey = batch.awaitLateGroup();
+    if (lateKey != null) {
       if (!replaceWith(batch.splitIfStalled())) {
-        awaitGroupOf(silentKey);
+        awaitGroupOf(lateKey);
       }
       return;
     }
@@ -190,7 +190,7 @@ public final class BatchProcessor {
     read(reader);
   }
 
-  /** Sends no commit yet, which would lock keys in other groups while this one is silent. */
+  /** Sends no commit yet, which would lock keys in other groups while this one is late. */
   private void awaitGroupOf(ByteString key) {
     enterPhase(LatencyPhase.READING);
     long timeoutNanos = batch.deadline.remainingNanos(context.nanoTime());

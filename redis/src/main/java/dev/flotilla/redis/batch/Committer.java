@@ -32,7 +32,7 @@ public final class Committer {
 
   public Committer(BatchContext context) {
     this.context = context;
-    this.sharing = new SharingPolicy(context.nanoTime());
+    this.sharing = new SharingPolicy(context.router.liveness(), context.nanoTime());
     this.sender = context.environment.loop().batchingExecutor();
     this.transactions =
         new GroupCommit<>(

@@ -37,6 +37,9 @@ public abstract class JobBatch implements RetryPolicy {
   /** Whether {@link #interrupt} was called since the last round of reads ended. */
   volatile boolean isInterrupted;
 
+  /** Whether the latest commit is shared with batches that need other groups. */
+  protected volatile boolean sharesCommit;
+
   protected JobBatch(BatchContext context, BatchDeadline deadline) {
     this.context = context;
     this.deadline = deadline;
@@ -59,6 +62,7 @@ public abstract class JobBatch implements RetryPolicy {
   @Override
   public final void onAwaitingPrepares(Runnable stopWaiting) {
     stopAwaitingPrepares = stopWaiting;
+    sharesCommit = false;
     if (isInterrupted) {
       isInterrupted = false;
       stopWaiting.run(); // the batch was on a worker, or in the queue of shared commits
@@ -78,7 +82,7 @@ public abstract class JobBatch implements RetryPolicy {
     context.schedule(
         backoffNanos,
         () -> {
-          if (context.router.isRefusing(group)
+          if (context.router.liveness().of(group).isRefusing(anyJob(Job::mayWrite))
               && !deadline.isExpired(context.nanoTime())
               && mayRetry(/* inDoubt= */ false)) {
             backOff(cause, group, attempt);
@@ -93,10 +97,10 @@ public abstract class JobBatch implements RetryPolicy {
     return deadline.isExpired(nowNanos)
         && !(cause == RetryCause.GROUP_DOWN
             && group != 0
-            && deadline.extendIfAnswering(group, context.environment.admission(), nowNanos));
+            && deadline.extendIfAnswering(group, nowNanos));
   }
 
-  final @Nullable ByteString anyKey(Predicate<ByteString> test) {
+  public final @Nullable ByteString anyKey(Predicate<ByteString> test) {
     return jobs().stream().flatMap(job -> job.keys.stream()).filter(test).findFirst().orElse(null);
   }
 
@@ -168,10 +172,10 @@ public abstract class JobBatch implements RetryPolicy {
 
   /**
    * Stalls the batch if some of its groups are {@linkplain
-   * dev.flotilla.client.routing.cache.RollCalls#isSilent silent} and others are not. Returns a key
-   * of a silent group then, but only once for each group, and otherwise null.
+   * dev.flotilla.common.liveness.GroupLiveness late} and others are live. Returns a key of a late
+   * group then, but only once for each group, and otherwise null.
    */
-  protected abstract @Nullable ByteString awaitSilentGroup();
+  protected abstract @Nullable ByteString awaitLateGroup();
 
   /** Separates the connections that do not need the awaited group, if there are any. */
   protected abstract List<JobBatch> splitIfStalled();

@@ -289,7 +289,10 @@ final class SharedCommit implements RetryPolicy {
 
   @Override
   public void onAwaitingPrepares(Runnable stopWaiting) {
-    members.forEach(member -> member.batch.onAwaitingPrepares(stopWaiting));
+    for (Member member : members) {
+      member.batch.onAwaitingPrepares(stopWaiting);
+      member.batch.sharesCommit = prepareTimeoutNanos > 0;
+    }
   }
 
   @Override

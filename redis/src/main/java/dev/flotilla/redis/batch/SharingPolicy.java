@@ -3,12 +3,12 @@ package dev.flotilla.redis.batch;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.redis.batch.SharedCommit.Member;
 import dev.flotilla.redis.runtime.EngineErrors;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,8 +24,8 @@ import java.util.concurrent.TimeUnit;
  *       cannot be withdrawn. For the same reason, a batch with a hot key keeps its own primary.
  *   <li>If another group refuses or is slow to prepare, the transaction aborts, and each batch
  *       retries alone.
- *   <li>Until that group answers quickly again, batches that need it share only with batches that
- *       need exactly the same groups.
+ *   <li>Until that group answers quickly again, and while any group is late, its batches share only
+ *       with batches that need exactly the same groups.
  * </ol>
  *
  * <p>Thread-safe.
@@ -65,19 +65,19 @@ final class SharingPolicy {
 
   private static final BitSet ANY_GROUPS = new BitSet();
 
-  // Guarded by this.
-  private final BitSet lateGroups = new BitSet();
-  private final RecentKeys sharedWrites = new RecentKeys(/* maxGapMillis= */ 250);
+  private final Liveness liveness;
 
-  /** The moving average of each group's time for a Prepare or Commit, by group id. */
-  private long[] usualStepNanos = new long[0];
+  // Guarded by this.
+  private final BitSet abortingGroups = new BitSet();
+  private final RecentKeys sharedWrites = new RecentKeys(/* maxGapMillis= */ 250);
 
   /** The shared commits that have not yet paid for a rejection. */
   private int credits;
 
   private volatile long suspendedUntilNanos;
 
-  SharingPolicy(long nowNanos) {
+  SharingPolicy(Liveness liveness, long nowNanos) {
+    this.liveness = liveness;
     this.suspendedUntilNanos = nowNanos;
   }
 
@@ -91,9 +91,11 @@ final class SharingPolicy {
    * there are other sites, where another batch's groups would add round trips.
    */
   synchronized List<Sharers> divide(List<Member> members, boolean isDistant) {
+    BitSet apart = liveness.lateGroups();
+    apart.or(abortingGroups);
     Map<Key, List<Member>> byKey = new LinkedHashMap<>();
     for (Member member : members) {
-      boolean isApart = isDistant || member.groups().intersects(lateGroups);
+      boolean isApart = isDistant || member.groups().intersects(apart);
       Key key = new Key(isApart ? member.groups() : ANY_GROUPS, member.awaitsOutcome());
       byKey.computeIfAbsent(key, _ -> new ArrayList<>()).add(member);
     }
@@ -128,11 +130,12 @@ final class SharingPolicy {
    * queue. It follows the load, or a busy cluster would keep aborting. Load slows all groups down
    * and a pause only some, so the fastest group decides.
    */
-  synchronized long prepareTimeoutNanos(BitSet groups, long queuedNanos) {
-    if (usualStepNanos.length < groups.length()) {
-      usualStepNanos = Arrays.copyOf(usualStepNanos, groups.length());
-    }
-    long usualNanos = groups.stream().mapToLong(group -> usualStepNanos[group]).min().orElse(0);
+  long prepareTimeoutNanos(BitSet groups, long queuedNanos) {
+    long usualNanos =
+        groups.stream()
+            .mapToLong(group -> liveness.of(group).usualNanos(/* ofWrites= */ true))
+            .min()
+            .orElse(0);
     if (LATE_FACTOR * usualNanos > MAX_WAIT_NANOS) {
       return BUSY_LATE_FACTOR * usualNanos;
     }
@@ -159,20 +162,15 @@ final class SharingPolicy {
 
   /** Records a successful step in one of a transaction's {@code groups}. */
   synchronized void recordStep(int group, BitSet groups, long tookNanos) {
-    // A single group has none to be compared with, and a slot may have moved to another group.
-    if (groups.cardinality() == 1 || !groups.get(group)) {
-      return;
+    if (abortingGroups.get(group)
+        && groups.cardinality() > 1
+        && tookNanos < prepareTimeoutNanos(groups, 0)) {
+      abortingGroups.clear(group);
     }
-    long timeoutNanos = prepareTimeoutNanos(groups, 0);
-    if (tookNanos < timeoutNanos) {
-      lateGroups.clear(group);
-    }
-    // The cap keeps the steps that have outlasted a pause from deciding the average.
-    usualStepNanos[group] += (Math.min(tookNanos, timeoutNanos) - usualStepNanos[group]) / 8;
   }
 
   synchronized void recordLate(int group) {
-    lateGroups.set(group);
+    abortingGroups.set(group);
   }
 
   /** Records how a transaction of several batches has ended. */

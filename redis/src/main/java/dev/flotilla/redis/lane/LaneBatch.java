@@ -15,6 +15,7 @@ import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.waiting.Waiter;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -51,8 +52,6 @@ final class LaneBatch extends JobBatch {
   private static final int UNKNOWN_GROUP = 0;
   private static final int IN_DOUBT = -1;
 
-  final SilenceCheck silence;
-
   private final BatchContext context;
   private final Lanes lanes;
   private final Lane lane;
@@ -83,6 +82,9 @@ final class LaneBatch extends JobBatch {
   /** The batch's part of the work in flight, or null if it does not count. */
   @Nullable Ticket ticket;
 
+  /** The late groups that the batch has waited for. One that is only slow must not starve it. */
+  private final BitSet awaitedLateGroups = new BitSet(0);
+
   /** Whether this batch has become a large job, which locks all its keys. */
   private boolean isLargeJob;
 
@@ -103,7 +105,7 @@ final class LaneBatch extends JobBatch {
   LaneBatch(BatchContext context, Lanes lanes, Lane lane, List<Job> jobs, BatchDeadline deadline) {
     super(context, deadline);
     this.context = context;
-    this.silence = new SilenceCheck(context);
+
     this.lanes = lanes;
     this.lane = lane;
     this.jobs = jobs;
@@ -312,24 +314,45 @@ final class LaneBatch extends JobBatch {
     updateBlockedAssignments();
   }
 
-  /** Interrupts a batch that waits for a silent group, if it holds up other jobs. */
-  void onSilence() {
-    if (!ended && stallOnSilentGroup() != null && SilenceCheck.sharesKeys(jobs)) {
+  /** Interrupts a batch that waits for a late group, if other jobs share its keys or its commit. */
+  void onLateGroup() {
+    if (!ended
+        && stallOnLateGroup() != null
+        && (sharesCommit
+            || anyJob(job -> job.assignments.stream().anyMatch(key -> key.jobs > 1)))) {
       interrupt();
     }
   }
 
   @Override
-  protected @Nullable ByteString awaitSilentGroup() {
-    ByteString key = stallOnSilentGroup();
+  protected @Nullable ByteString awaitLateGroup() {
+    ByteString key = stallOnLateGroup();
     if (key != null) {
-      silence.markAwaited(key);
+      awaitedLateGroups.set(context.groupOf(key));
     }
     return key;
   }
 
-  private @Nullable ByteString stallOnSilentGroup() {
-    ByteString key = silence.findKey(jobs);
+  /**
+   * Returns a key of a late group that was not awaited yet, or null if the batch stays whole. Later
+   * commands must not overtake blocking ones, and long pipelines would only be cut into many small
+   * batches.
+   */
+  private @Nullable ByteString findLateKey() {
+    BitSet late = context.router.liveness().lateGroups();
+    if (late.isEmpty()
+        || anyJob(Job::mayBlock)
+        || !anyJob(job -> !job.source.hasLongPipeline)
+        || anyKey(key -> !late.get(context.groupOf(key))) == null) {
+      return null;
+    }
+    late.andNot(awaitedLateGroups);
+    return anyKey(key -> late.get(context.groupOf(key)));
+  }
+
+  /** The jobs that need a late group wait without locks, so that their other keys stay usable. */
+  private @Nullable ByteString stallOnLateGroup() {
+    ByteString key = findLateKey();
     if (key == null || isLargeJob || wasInDoubt()) {
       return null;
     }
@@ -487,18 +510,11 @@ final class LaneBatch extends JobBatch {
       deadline.recordWait(phase, group, fromNanos, toNanos);
       if (phase == LatencyPhase.LEADER) {
         turnNanos = 0;
-      } else if (phase == LatencyPhase.LOCK && group != UNKNOWN_GROUP) {
-        context.environment.admission().recordProgress(group);
       }
       if (group != UNKNOWN_GROUP && toNanos - stallsAtNanos >= turnNanos && !wasInDoubt()) {
         awaitedGroup = group;
       }
     }
-  }
-
-  @Override
-  public void onStepSucceeded(int group, long tookNanos) {
-    context.environment.admission().recordProgress(group);
   }
 
   @Override

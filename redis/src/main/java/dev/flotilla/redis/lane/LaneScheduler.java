@@ -10,12 +10,12 @@ import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.batch.BatchDeadline;
 import dev.flotilla.redis.batch.BatchProcessor;
 import dev.flotilla.redis.batch.Committer;
-import dev.flotilla.redis.batch.RecentKeys;
 import dev.flotilla.redis.batch.RetryCause;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.runtime.LoopFutures;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * detects stalled batches.
  */
 public final class LaneScheduler {
-  private static final long STALL_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+  private static final long STALL_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final int REFUSALS_PER_STEP = 16;
 
   final KeysInUse keysInUse = new KeysInUse();
@@ -43,9 +43,9 @@ public final class LaneScheduler {
   private final LargeJobQueue largeJobs;
   private final ListingJobs listingJobs;
 
-  private final RecentKeys sharedKeys = new RecentKeys(/* maxGapMillis= */ 250);
   private final List<LaneBatch> started = new ArrayList<>();
   private List<Lane> ready = new ArrayList<>();
+  private BitSet lateGroups = new BitSet();
 
   /** The steps that fail refused batches. Each batch blocks a connection, which bounds them. */
   private final Queue<Runnable> refusals = new ArrayDeque<>();
@@ -56,7 +56,6 @@ public final class LaneScheduler {
     this.committer = new Committer(context);
     this.largeJobs = new LargeJobQueue(context);
     this.listingJobs = new ListingJobs(context, largeJobs::add);
-    context.recordCache.onSilence(() -> List.copyOf(started).forEach(LaneBatch::onSilence));
   }
 
   /**
@@ -176,7 +175,7 @@ public final class LaneScheduler {
   }
 
   private void start(LaneBatch batch) {
-    batch.silence.monitorGroups(batch.jobs(), sharedKeys);
+
     newProcessor(batch).start();
   }
 
@@ -207,6 +206,13 @@ public final class LaneScheduler {
     if (!started.isEmpty()) {
       context.schedule(STALL_CHECK_NANOS, this::checkForStalls);
       started.forEach(LaneBatch::checkForStall);
+    }
+    BitSet known = lateGroups;
+    lateGroups = started.isEmpty() ? new BitSet() : context.router.liveness().lateGroups();
+    if (lateGroups.stream().anyMatch(group -> !known.get(group))) {
+      // After a pause of this process, the delay leaves time to read the waiting responses.
+      context.schedule(
+          STALL_CHECK_NANOS / 4, () -> List.copyOf(started).forEach(LaneBatch::onLateGroup));
     }
   }
 

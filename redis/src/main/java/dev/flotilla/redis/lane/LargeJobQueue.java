@@ -1,5 +1,7 @@
 package dev.flotilla.redis.lane;
 
+import com.google.protobuf.ByteString;
+import dev.flotilla.common.liveness.GroupLiveness.State;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.TurnQueue;
 import dev.flotilla.redis.batch.BatchContext;
@@ -10,7 +12,6 @@ import dev.flotilla.redis.large.GroupProbe;
 import dev.flotilla.redis.listing.WaitingFlush;
 import dev.flotilla.redis.memory.JobMemory;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.LoopFutures;
@@ -18,6 +19,9 @@ import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -31,19 +35,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A job joins the queue only once the groups of its keys have answered, so that it waits for a
  * dead group without delaying others. Its lane defers later jobs on its keys and its connection. If
- * a group falls silent under the running job, the others go on beside that job.
+ * a group of the running job goes down, the others continue beside that job.
  */
 final class LargeJobQueue {
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-  private static final long FLUSH_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-
-  /** The time after which a group that has not answered a probe counts as silent. */
-  private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long SLOW_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** A waiting job, whose {@code turn} is null before its first run. */
   private record QueuedJob(
-      LaneBatch batch, Job job, TurnQueue.@Nullable Turn turn, long sinceNanos) {}
+      LaneBatch batch,
+      Job job,
+      List<ByteString> sampleKeys,
+      TurnQueue.@Nullable Turn turn,
+      long sinceNanos) {}
 
   private final BatchContext context;
 
@@ -52,7 +57,7 @@ final class LargeJobQueue {
 
   private final MemoryPool pool;
   private boolean isActive;
-  private @Nullable LaneBatch running;
+  private @Nullable QueuedJob running;
   private boolean isProbingRunning;
 
   /** A job that goes on beside the others. There is at most one, as each takes a worker thread. */
@@ -69,17 +74,24 @@ final class LargeJobQueue {
    */
   void add(LaneBatch batch) {
     batch.leaveLane();
-    probeAndEnqueue(new QueuedJob(batch, batch.jobs().getFirst(), null, context.nanoTime()));
+    Job job = batch.jobs().getFirst();
+    probeAndEnqueue(new QueuedJob(batch, job, sampleKeys(job), null, context.nanoTime()));
   }
 
-  private CompletableFuture<?> probe(LaneBatch batch) {
-    return GroupProbe.run(
-        context.router, context.environment, batch.silence.sampleKeys(batch.jobs()));
+  /** Returns one key in each group that the job needs. */
+  private List<ByteString> sampleKeys(Job job) {
+    Map<Integer, ByteString> byGroup = new LinkedHashMap<>();
+    job.keys.forEach(key -> byGroup.putIfAbsent(context.groupOf(key), key));
+    return List.copyOf(byGroup.values());
+  }
+
+  private CompletableFuture<?> probe(QueuedJob queued) {
+    return GroupProbe.run(context.router, context.environment, queued.sampleKeys);
   }
 
   private void probeAndEnqueue(QueuedJob next) {
     LoopFutures.thenAccept(
-        probe(next.batch).handle((_, failure) -> Optional.ofNullable(failure)),
+        probe(next).handle((_, failure) -> Optional.ofNullable(failure)),
         context.environment.loop(),
         failure -> {
           if (failure.orElse(null) instanceof AttemptFailure cause) {
@@ -104,27 +116,37 @@ final class LargeJobQueue {
     probeRunning();
   }
 
-  /** Probes the groups of the running job for as long as others wait for it. */
+  /** Watches the groups of the running job while others wait for it. Its own steps may be slow. */
   private void probeRunning() {
-    LaneBatch batch = running;
-    if (batch == null || queue.isEmpty() || isProbingRunning) {
-      return;
+    QueuedJob watched = running;
+    if (watched != null && !queue.isEmpty() && !isProbingRunning) {
+      isProbingRunning = true;
+      checkLater(watched, probe(watched));
     }
-    isProbingRunning = true;
-    CompletableFuture<?> answered = probe(batch);
+  }
+
+  private void checkLater(QueuedJob watched, CompletableFuture<?> probe) {
     context.schedule(
-        SILENCE_NANOS + ClusterTimeouts.latencyAllowanceNanos(context.router),
+        SLOW_POLL_NANOS,
         () -> {
-          isProbingRunning = false;
-          if (!answered.isDone() && batch.equals(running) && stalled == null) {
-            stalled = batch;
+          boolean isWatched = watched.equals(running) && stalled == null;
+          if (isWatched && watched.sampleKeys.stream().anyMatch(this::isDown)) {
+            stalled = watched.batch;
             running = null;
             isActive = false;
-            queue.forEach(this::probeAndEnqueue); // they may need the silent group too
+            queue.forEach(this::probeAndEnqueue); // they may need that group too
             queue.clear();
+          } else if (isWatched && !probe.isDone()) {
+            checkLater(watched, probe);
+            return;
           }
+          isProbingRunning = false;
           probeRunning();
         });
+  }
+
+  private boolean isDown(ByteString key) {
+    return context.router.liveness().of(context.groupOf(key)).state() == State.DOWN;
   }
 
   private void runNext() {
@@ -153,7 +175,7 @@ final class LargeJobQueue {
   private void run(QueuedJob next) {
     LaneBatch batch = next.batch;
     long startNanos = context.nanoTime();
-    running = batch;
+    running = next;
     probeRunning();
 
     CompletableFuture<?> done =
@@ -170,7 +192,7 @@ final class LargeJobQueue {
         context.environment.loop(),
         waits -> {
           if (waits && context.nanoTime() - deadlineNanos < 0) {
-            context.schedule(FLUSH_POLL_NANOS, () -> runNextAfterFlush(deadlineNanos));
+            context.schedule(SLOW_POLL_NANOS, () -> runNextAfterFlush(deadlineNanos));
           } else {
             runNext();
           }
@@ -207,7 +229,11 @@ final class LargeJobQueue {
         finished.batch.deadline.recordFailure();
         queue.addFirst(
             new QueuedJob(
-                finished.batch, finished.job, pool.largeTurns().newTurn(), context.nanoTime()));
+                finished.batch,
+                finished.job,
+                finished.sampleKeys,
+                pool.largeTurns().newTurn(),
+                context.nanoTime()));
         return;
       }
     }

@@ -12,6 +12,7 @@ import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Command;
@@ -139,8 +140,8 @@ public record OrderedRouter(
   }
 
   @Override
-  public boolean isRefusing(int group) {
-    return router.isRefusing(group);
+  public Liveness liveness() {
+    return router.liveness();
   }
 
   @Override

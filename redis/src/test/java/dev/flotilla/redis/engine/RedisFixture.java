@@ -239,7 +239,13 @@ public final class RedisFixture {
               CallOptions.DEFAULT);
       cache =
           new RollCalls(
-              router, router::leaderOf, groups, environment, CACHE_BYTES, CacheEvents.NONE);
+              router,
+              router::leaderOf,
+              router.liveness(),
+              groups,
+              environment,
+              CACHE_BYTES,
+              CacheEvents.NONE);
       engine =
           new RedisEngine(
               router,
@@ -253,9 +259,7 @@ public final class RedisFixture {
                   watches::watch,
                   memory,
                   new AdmissionQueue(
-                      environment.ticker()::nanoTime,
-                      environment.timer()::after,
-                      router::wanRttNanos)),
+                      router.liveness(), environment.timer()::after, router::wanRttNanos)),
               () -> maxValueBytes,
               largeJobs,
               new Counts());

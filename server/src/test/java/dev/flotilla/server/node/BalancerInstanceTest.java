@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.common.admission.AdmissionQueue;
 import dev.flotilla.common.admission.Demand;
 import dev.flotilla.common.admission.Ticket;
+import dev.flotilla.common.liveness.Liveness;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -16,7 +17,8 @@ final class BalancerInstanceTest {
 
   @Test
   void theRouterAcceptsAllThatTheQueueAdmitsForADistantGroup() {
-    AdmissionQueue queue = new AdmissionQueue(() -> now, (_, _) -> {}, () -> ROUND_TRIP_NANOS);
+    AdmissionQueue queue =
+        new AdmissionQueue(new Liveness(() -> now), (_, _) -> {}, () -> ROUND_TRIP_NANOS);
     for (int round = 0; round < 20; round++) {
       List<Ticket> admitted = new ArrayList<>();
       for (boolean writes : List.of(false, true)) {

@@ -8,6 +8,7 @@ import dev.flotilla.common.admission.Presence;
 import dev.flotilla.common.admission.QueuedTicket;
 import dev.flotilla.common.admission.QueuedTicket.Refusal;
 import dev.flotilla.common.admission.Ticket;
+import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -68,7 +69,9 @@ public final class AdmissionRuns {
       new PriorityQueue<>(Comparator.comparingLong(Timer::dueNanos));
   private final AdmissionQueue queue =
       new AdmissionQueue(
-          () -> now, (nanos, task) -> timers.add(new Timer(now + nanos, task)), () -> wanRttNanos);
+          new Liveness(() -> now),
+          (nanos, task) -> timers.add(new Timer(now + nanos, task)),
+          () -> wanRttNanos);
   private final Deque<Ticket> running = new ArrayDeque<>();
   private final List<Request> started = new ArrayList<>();
 
@@ -137,6 +140,7 @@ public final class AdmissionRuns {
   private void rareSetsOfGroupsShareNoWindowWithADeadGroup() {
     IntStream.range(2, 100).forEach(group -> fill(writeTo(1, group)));
     answerAllAfter(1);
+    var _ = queue.liveness().of(1).await(/* isWrite= */ false);
     pass(1_000);
     IntStream.range(2, 100).forEach(group -> fill(writeTo(group)));
     answerAllAfter(1);
@@ -293,7 +297,7 @@ public final class AdmissionRuns {
   private void aRequestThatHoldsUpOthersStartsOnceItsGroupIsSilent() {
     fillBeyondProbes();
     submit(1, Presence.WAITING).getFirst().holdsUpOthers = true;
-    pass(50);
+    pass(40);
     require(started.isEmpty(), "a request has bypassed the window");
     pass(100);
     require(!started.isEmpty(), "a request for a silent group holds up others");
@@ -441,6 +445,7 @@ public final class AdmissionRuns {
   }
 
   private void fillBeyondProbes() {
+    var _ = queue.liveness().of(1).await(/* isWrite= */ false);
     fill(new Demand(WRITE.groups(), WRITE.kind(), /* writes= */ true, /* units= */ 1_000_000));
   }
 

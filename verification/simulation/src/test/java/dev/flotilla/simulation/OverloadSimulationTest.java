@@ -25,10 +25,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
 
-/** Simulations of overload. {@code -Dflotilla.overload.seeds=20} runs more. */
+/**
+ * Simulations of overload. {@code -Dflotilla.overload.seeds=20} runs more, and {@code
+ * -Dflotilla.overload.runs=REGEX} only those with such a name.
+ */
 @Tag("slow")
 final class OverloadSimulationTest {
   private static final long SEEDS = Long.getLong("flotilla.overload.seeds", 1);
+  private static final String ONLY = System.getProperty("flotilla.overload.runs", ".*");
 
   @BeforeAll
   static void silenceTheNodes() {
@@ -36,6 +40,10 @@ final class OverloadSimulationTest {
   }
 
   static List<Named<LongConsumer>> runs() {
+    return allRuns().stream().filter(run -> run.getName().matches(ONLY)).toList();
+  }
+
+  private static List<Named<LongConsumer>> allRuns() {
     return List.of(
         Named.of("three times the capacity", OverloadRuns::tripledLoad),
         Named.of("a patient crowd", OverloadRuns::patientCrowd),

@@ -3,6 +3,7 @@ package dev.flotilla.client.routing.cache;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.common.liveness.GroupLiveness;
 import dev.flotilla.proto.client.v1.Leadership;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
@@ -70,6 +71,7 @@ final class GroupRollCaller {
   private final RollCalls rollCalls;
 
   private final RecordCache cache;
+  private final GroupLiveness liveness;
   private List<Lookup> waiting = new ArrayList<>();
 
   /** The rounds in flight, oldest first. All have one leader, and a stalled round is alone. */
@@ -78,9 +80,6 @@ final class GroupRollCaller {
   private boolean leaderReadsSlowly;
   private long bypassUntilNanos;
   private long averageRoundNanos;
-
-  /** The same for rounds that serve no read. They must not call a busy leader silent. */
-  private long averageBackgroundNanos;
 
   /** Whether this group is in the list of groups for which {@link RollCalls} schedules rounds. */
   boolean isActive;
@@ -113,6 +112,7 @@ final class GroupRollCaller {
     this.id = id;
     this.rollCalls = rollCalls;
     this.cache = rollCalls.cache;
+    this.liveness = rollCalls.liveness.of(id);
     this.groupCache = new GroupCache(id, cache, rollCalls.events);
     this.bypassUntilNanos = nowNanos;
     this.refreshUntilNanos = nowNanos;
@@ -183,7 +183,12 @@ final class GroupRollCaller {
     }
     RollCallRound round =
         new RollCallRound(
-            leader, nowNanos, groupCache.currentCursor(), lookups, keysToFetch(lookups));
+            leader,
+            nowNanos,
+            groupCache.currentCursor(),
+            lookups,
+            keysToFetch(lookups),
+            liveness.await(/* isWrite= */ false));
     rounds.add(round);
     leaderWanRttNanos = rollCalls.voters.wanRttNanos(leader.node());
     round.wanRttNanos = leaderWanRttNanos;
@@ -295,15 +300,20 @@ final class GroupRollCaller {
   // ---- responses ----
 
   private void onLeaderReply(RollCallRound round, Reply reply) {
+    JournalPage page = pageOf(reply);
+    if (page == null) {
+      round.leaderWait.giveUp();
+    } else {
+      round.leaderWait.recordAnswer();
+    }
     if (!rounds.contains(round)) {
       return; // the round was abandoned, and the cache may follow another leader
     }
-    JournalPage page = pageOf(reply);
     if (page == null) {
       fail(round);
       return;
     }
-    rollCalls.recordAnswer(id);
+
     long fillNumber = rollCalls.nextFillNumber();
     GroupCache.AdvanceResult result =
         groupCache.advance(round.cursor, reply, page, fillNumber, round.sentNanos);
@@ -385,9 +395,6 @@ final class GroupRollCaller {
   private void proceed(RollCallRound current) {
     Leadership leadership = current.leadership;
     if (!current.needsMajority) {
-      // The cap keeps one pause from hiding the next.
-      long tookNanos = Math.min(rollCalls.now() - current.sentNanos, 2 * stallNanos(current));
-      averageBackgroundNanos += (tookNanos - averageBackgroundNanos) / 8;
       end(current);
     } else if (leadership != null && current.confirms(leadership, current.term)) {
       confirm(current);
@@ -479,7 +486,10 @@ final class GroupRollCaller {
   }
 
   private long stallNanos(RollCallRound round) {
-    long usualNanos = Math.max(averageRoundNanos, round.needsMajority ? 0 : averageBackgroundNanos);
+    long usualNanos =
+        Math.max(
+            averageRoundNanos,
+            round.needsMajority ? 0 : liveness.usualNanos(/* ofWrites= */ false));
     return Math.max(STALL_NANOS + 2 * round.wanRttNanos, STALL_FACTOR * usualNanos);
   }
 
@@ -494,9 +504,10 @@ final class GroupRollCaller {
     current.stalled = true;
     rounds.clear();
     rounds.add(current);
-    if (!current.leaderHasAnswered) {
-      rollCalls.recordSilence(id);
-    }
+    // A node that is frozen never replies.
+    rollCalls.after(
+        TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS),
+        () -> all.forEach(round -> round.leaderWait.giveUp()));
     fallBackAll(all);
   }
 

@@ -2,6 +2,7 @@ package dev.flotilla.client.routing.cache;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.common.liveness.GroupLiveness;
 import dev.flotilla.proto.client.v1.Leadership;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
@@ -57,6 +58,7 @@ final class RollCallRound {
 
   final GroupView.Leader leader;
   final long sentNanos;
+  final GroupLiveness.Wait leaderWait;
 
   /** The cache's position in the leader's log of invalidated keys when this round was sent. */
   final GroupCache.Cursor cursor;
@@ -104,7 +106,9 @@ final class RollCallRound {
       long sentNanos,
       GroupCache.Cursor cursor,
       List<Lookup> lookups,
-      List<ByteString> requestedKeys) {
+      List<ByteString> requestedKeys,
+      GroupLiveness.Wait leaderWait) {
+    this.leaderWait = leaderWait;
     this.leader = leader;
     this.sentNanos = sentNanos;
     this.cursor = cursor;

@@ -8,6 +8,7 @@ import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.link.RoundTrip;
+import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.common.slot.KeyHash;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.common.task.PeriodicTask;
@@ -16,7 +17,6 @@ import dev.flotilla.proto.client.v1.Reply;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,6 +67,7 @@ public final class RollCalls {
 
   final IntFunction<GroupView.@Nullable Leader> leaders;
 
+  final Liveness liveness;
   private final LiveLayout layouts;
   private final NodeConnections nodes;
   private final RouterEnvironment loop;
@@ -90,8 +91,6 @@ public final class RollCalls {
   /** The number of leader responses so far, with which each response's records are tagged. */
   private long fillNumber;
 
-  private final BitSet silentGroups = new BitSet();
-  private Runnable silenceListener = () -> {};
   private long reportedBytes;
   private LongConsumer sizeListener = bytes -> {};
 
@@ -101,7 +100,6 @@ public final class RollCalls {
   private boolean roundsScheduled;
   private boolean checkScheduled;
   private boolean warmingScheduled;
-  private boolean silenceReportScheduled;
 
   /**
    * Creates an empty cache.
@@ -114,12 +112,14 @@ public final class RollCalls {
   public RollCalls(
       LiveLayout layouts,
       IntFunction<GroupView.@Nullable Leader> leaders,
+      Liveness liveness,
       NodeConnections nodes,
       RouterEnvironment loop,
       long maxBytes,
       CacheEvents events) {
     this.layouts = layouts;
     this.leaders = leaders;
+    this.liveness = liveness;
     this.nodes = nodes;
     this.loop = loop;
     this.callbacks = loop.task("cached-reads");
@@ -231,10 +231,6 @@ public final class RollCalls {
       // got slots again, it would get a second GroupRollCaller, and the two would track
       // invalidations separately for the same cached records.
       groups.keySet().retainAll(layout.groups().stream().map(GroupView::id).toList());
-      silentGroups.stream()
-          .boxed()
-          .toList()
-          .forEach(id -> silentGroups.set(id, groups.containsKey(id)));
     }
     return layout;
   }
@@ -392,53 +388,6 @@ public final class RollCalls {
     }
   }
 
-  // ---- silent groups ----
-
-  /**
-   * Returns whether the key's group is <i>silent</i>: a round has stalled without the leader's
-   * response, and no leader has responded since. This is only a hint, and needs rounds to run.
-   */
-  public boolean isSilent(ByteString key) {
-    if (!hasSilentGroups() || !silentGroups.get(ownerOf(key, layout()).id)) {
-      return false;
-    }
-    monitor(key);
-    return true;
-  }
-
-  public boolean hasSilentGroups() {
-    return !silentGroups.isEmpty();
-  }
-
-  /** Runs background rounds in the key's group for a while, so that its silence is noticed. */
-  public void monitor(ByteString key) {
-    keepWarm(ownerOf(key, layout()), SPECULATIVE_REFRESH_NANOS, now());
-  }
-
-  /** Calls the listener on the event loop when a group has become silent. */
-  public void onSilence(Runnable listener) {
-    silenceListener = listener;
-  }
-
-  void recordSilence(int group) {
-    silentGroups.set(group);
-    // After a pause of this process, the delay leaves time to read the waiting responses. A node's
-    // groups fall silent together, and share one call.
-    if (!silenceReportScheduled) {
-      silenceReportScheduled = true;
-      loop.timer().after(CHECK_NANOS, this::reportSilence);
-    }
-  }
-
-  private void reportSilence() {
-    silenceReportScheduled = false;
-    silenceListener.run();
-  }
-
-  void recordAnswer(int group) {
-    silentGroups.clear(group);
-  }
-
   // ---- rounds ----
 
   private void activate(GroupRollCaller group) {
@@ -560,6 +509,10 @@ public final class RollCalls {
             0,
             timeoutMillis,
             reply -> loop.timer().runSoon(() -> onReply.accept(reply)));
+  }
+
+  void after(long delayNanos, Runnable task) {
+    loop.timer().after(delayNanos, task);
   }
 
   long nextFillNumber() {

@@ -5,13 +5,14 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
-import dev.flotilla.client.routing.leader.GroupBreaker;
 import dev.flotilla.client.routing.leader.GroupMembership;
 import dev.flotilla.client.routing.leader.LeaderCache;
 import dev.flotilla.client.routing.leader.LeaderFinder;
 import dev.flotilla.client.routing.leader.WanRtt;
 import dev.flotilla.client.routing.request.GroupRequest;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.common.liveness.GroupLiveness;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state for routing requests to one group: its members, leader discovery, client session for
- * deduplication, retry budgets, circuit breaker and in-flight limits.
+ * deduplication, retry budgets, liveness and in-flight limits.
  */
 final class GroupRoute {
   /**
@@ -40,7 +41,7 @@ final class GroupRoute {
   final GroupKind kind;
   final GroupMembership members;
   final ClientSession session;
-  final GroupBreaker breaker;
+  final GroupLiveness liveness;
   final RetryBudget retries;
   final RetryBudget largeRetries;
 
@@ -64,6 +65,7 @@ final class GroupRoute {
       GroupView group,
       GroupMembership members,
       LeaderCache leaders,
+      GroupLiveness liveness,
       NodeConnections nodes,
       RouterEnvironment environment,
       RouterOptions options,
@@ -73,7 +75,7 @@ final class GroupRoute {
     kind = group.kind();
     this.members = members;
     session = new ClientSession(environment.random(), SESSION_WINDOW);
-    breaker = new GroupBreaker(name, environment.ticker());
+    this.liveness = liveness;
     retries = new RetryBudget(options, environment);
     largeRetries =
         new RetryBudget(options.withRetries(LARGE_ATTEMPTS, options.maxRetryTokens()), environment);
@@ -126,27 +128,22 @@ final class GroupRoute {
 
   /**
    * Counts a request as in flight and returns null, or returns why it is rejected. When the request
-   * ends, either report to the breaker and call {@link #release}, or call {@link #withdraw}.
+   * ends, call {@link #release}. A stale read needs no leader, so it bypasses the circuit breaker.
    */
-  @Nullable Refusal admit(int bytes) {
+  @Nullable Refusal admit(GroupRequest<?> request) {
+    int bytes = request.bytes();
     int requests = inFlight.incrementAndGet();
     if (inFlightBytes.addAndGet(bytes) > MAX_IN_FLIGHT_BYTES || requests > maxInFlight) {
       release(bytes);
       return new Refusal(FailureCode.OVERLOADED, "too many requests to the group are in flight");
     }
-    if (!breaker.tryAcquire()) {
+    if (request.consistency() != Consistency.STALE && !liveness.tryPassBreaker(request.isWrite())) {
       release(bytes);
       return new Refusal(
           FailureCode.NO_LEADER,
           "the group has not answered recently; its circuit breaker is open");
     }
     return null;
-  }
-
-  /** Ends a request that says nothing about the group's health. */
-  void withdraw(int bytes) {
-    breaker.inconclusive();
-    release(bytes);
   }
 
   void release(int bytes) {

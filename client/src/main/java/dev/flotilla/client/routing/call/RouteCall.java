@@ -15,7 +15,9 @@ import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.Op;
 import dev.flotilla.client.routing.request.RetryReason;
+import dev.flotilla.common.liveness.GroupLiveness;
 import dev.flotilla.proto.client.v1.ErrorCode;
+import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -34,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each event (reply, timer, leader found) belongs to a numbered step. The first event to end a
  * step continues the request; others of that step are ignored. The monitor guards the fields and is
- * never held during calls to other objects.
+ * never held during calls to other objects, except the group's liveness, which calls nobody.
  */
 final class RouteCall<A extends GroupAnswer> {
   private final Router router;
@@ -54,8 +56,8 @@ final class RouteCall<A extends GroupAnswer> {
   private final CompletableFuture<A> answer = new CompletableFuture<>();
 
   /**
-   * The group whose in-flight limits count the request, until {@code release}, or {@code withdraw}
-   * on a change of group. Written under the monitor, never after completion.
+   * The group whose in-flight limits count the request, until it ends or changes its group. Written
+   * under the monitor, never after completion.
    */
   private volatile GroupRoute group;
 
@@ -71,6 +73,10 @@ final class RouteCall<A extends GroupAnswer> {
   private boolean inFlight;
   private boolean maybeApplied;
   private @Nullable Leader target;
+
+  /** The wait for the next answer, or null while the request waits for a lock or for room. */
+  private GroupLiveness.@Nullable Wait groupWait;
+
   private long lastTerm = -1;
   private volatile RetryState retryState = RetryState.INITIAL;
   private RouterEnvironment.@Nullable Cancellable timer;
@@ -126,7 +132,7 @@ final class RouteCall<A extends GroupAnswer> {
       fail(atStep, FailureCode.UNAVAILABLE, "the group was removed");
       return false;
     }
-    GroupRoute.Refusal refusal = to.admit(request.bytes());
+    GroupRoute.Refusal refusal = to.admit(request);
     if (refusal != null) {
       fail(atStep, refusal.code(), refusal.message());
       return false;
@@ -136,11 +142,12 @@ final class RouteCall<A extends GroupAnswer> {
       current = !done && step == atStep;
       if (current) {
         group = to;
+        endWaitForGroup();
         lastTerm = -1;
         retryState = retryState.resetAttempts();
       }
     }
-    (current ? from : to).withdraw(request.bytes());
+    (current ? from : to).release(request.bytes());
     return current;
   }
 
@@ -158,6 +165,7 @@ final class RouteCall<A extends GroupAnswer> {
       return;
     }
     GroupRoute group = this.group;
+    beginWaitForGroup();
     Leader leader = router.leaders.get(group.id);
     int near =
         first && request.prefersNearReplica()
@@ -185,6 +193,40 @@ final class RouteCall<A extends GroupAnswer> {
           proceed(atStep, false);
         }
       });
+    }
+  }
+
+  /** A large answer, a long poll or a lagging replica may take long in a healthy group. */
+  private synchronized void beginWaitForGroup() {
+    if (!done
+        && groupWait == null
+        && !isStaleRead()
+        && !request.largeAnswer()
+        && request.op() != Op.MVCC_WATCH) {
+      groupWait = group.liveness.await(request.isWrite());
+    }
+  }
+
+  private synchronized void endWaitForGroup() {
+    if (groupWait != null) {
+      groupWait.giveUp();
+      groupWait = null;
+    }
+  }
+
+  /** A leader's refusal is an answer too, but a redirect is none. */
+  private synchronized void recordAnswer(GroupRoute from, Reply reply) {
+    if (isStaleRead()
+        || !(reply.getOutcome() == Outcome.OUTCOME_APPLIED
+            || reply.getError() == ErrorCode.ERROR_CODE_OVERLOADED
+            || reply.getError() == ErrorCode.ERROR_CODE_DISK_FULL)) {
+      return;
+    }
+    if (groupWait != null && from == group) {
+      groupWait.recordAnswer();
+      groupWait = null;
+    } else {
+      from.liveness.recordAnswerAt(router.now());
     }
   }
 
@@ -246,6 +288,7 @@ final class RouteCall<A extends GroupAnswer> {
   }
 
   private void onReply(int sent, GroupRoute group, Leader from, Reply reply) {
+    recordAnswer(group, reply);
     if (beganNear
         && sent == 1
         && !NearReplica.isInContactWithLeader(reply)
@@ -488,11 +531,6 @@ final class RouteCall<A extends GroupAnswer> {
       return;
     }
     long took = router.now() - startNanos;
-    if (result instanceof KvAnswer.Failed) {
-      group.breaker.inconclusive();
-    } else {
-      group.breaker.succeeded(took);
-    }
     // The request has ended, so maybeApplied can be read without the monitor.
     deliver(maybeApplied ? request.markInDoubt(result) : result, took);
   }
@@ -549,9 +587,9 @@ final class RouteCall<A extends GroupAnswer> {
 
   private void finish(FailureCode code, String message, @Nullable Cause cause) {
     boolean unknown;
-    boolean waitsForKey;
+
     synchronized (this) {
-      waitsForKey = retryState.isWaitingForKey();
+
       // Another thread may have sent an attempt since the decision to fail.
       maybeApplied |= inFlight && request.isWrite();
       unknown = maybeApplied;
@@ -562,17 +600,6 @@ final class RouteCall<A extends GroupAnswer> {
     long took = router.now() - startNanos;
     FailureCode finalCode = unknown ? FailureCode.TIMEOUT : code;
     pollEnded(0);
-    boolean noAnswer =
-        switch (finalCode) {
-          case NO_LEADER, TIMEOUT, UNAVAILABLE -> true;
-          default -> false;
-        };
-    // A large answer or a long poll may outlast its deadline in a healthy group.
-    if (noAnswer && !waitsForKey && !request.largeAnswer() && request.op() != Op.MVCC_WATCH) {
-      group.breaker.failed(took);
-    } else {
-      group.breaker.inconclusive();
-    }
     deliver(
         request.failed(
             new KvAnswer.Failed(
@@ -602,6 +629,7 @@ final class RouteCall<A extends GroupAnswer> {
         return false;
       }
       done = true;
+      endWaitForGroup();
       armed = timer;
     }
     if (armed != null) {

@@ -31,10 +31,10 @@ import dev.flotilla.client.routing.request.SlotRequest;
 import dev.flotilla.client.routing.request.StepRequest;
 import dev.flotilla.client.routing.request.TxnService;
 import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.proto.client.v1.Members;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Tick;
-import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -54,6 +54,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
   final RouterEnvironment.Timer timer;
   final RouterEvents events;
   private final RouterEnvironment.Ticker ticker;
+  private final Liveness liveness;
   private final WanRtt wanRtt;
   private final long defaultTimeoutNanos;
   private final TxnService transactions;
@@ -81,6 +82,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
     this.nodes = nodes;
     this.timer = environment.timer();
     this.ticker = environment.ticker();
+    this.liveness = new Liveness(ticker::nanoTime);
     this.events = events;
     this.defaultTimeoutNanos = options.defaultTimeout().toNanos();
     this.table =
@@ -89,7 +91,14 @@ public final class Router implements KvService, MvccService, LiveLayout {
             nodes,
             (group, members) ->
                 new GroupRoute(
-                    group, members, leaders, nodes, environment, options, this::reportUnreachable));
+                    group,
+                    members,
+                    leaders,
+                    liveness.of(group.id()),
+                    nodes,
+                    environment,
+                    options,
+                    this::reportUnreachable));
     this.wanRtt = new WanRtt(table::members, nodes);
     this.combinedWrites = new CombinedWrites(this, environment);
     this.transactions =
@@ -152,9 +161,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
   }
 
   @Override
-  public boolean isRefusing(int group) {
-    GroupRoute route = table.route(group);
-    return route != null && route.breaker.isRefusing();
+  public Liveness liveness() {
+    return liveness;
   }
 
   /** Returns the group's leader, or null if it is unknown. */
@@ -306,7 +314,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
       return reject(request, 0, FailureCode.BAD_REQUEST, "there is no such group");
     }
     route.piggyback.flush();
-    GroupRoute.Refusal refusal = route.admit(request.bytes());
+    GroupRoute.Refusal refusal = route.admit(request);
     if (refusal != null) {
       return reject(
           request, route.id, refusal.code(), withCause(route, refusal.code(), refusal.message()));
@@ -316,7 +324,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
     if (routerAssigned) {
       identity = route.session.begin();
       if (identity == null) {
-        route.withdraw(request.bytes());
+        route.release(request.bytes());
         return reject(
             request,
             route.id,
@@ -455,11 +463,6 @@ public final class Router implements KvService, MvccService, LiveLayout {
         leaders.term(group.id()),
         group.slots(),
         group.members());
-  }
-
-  /** Returns the circuit breakers of the current groups. Each has its group's name. */
-  public List<CircuitBreaker> breakers() {
-    return table.routes().stream().map(route -> route.breaker.breaker()).toList();
   }
 
   /** Excludes the requests to the metadata group, where a long poll is always open. */

@@ -1,6 +1,6 @@
 /**
- * Leader discovery, membership tracking and a circuit breaker for each Raft group. All requests to
- * a group share this state.
+ * Leader discovery and membership tracking for each Raft group. All requests to a group share this
+ * state.
  *
  * <p>Internal: may change at any time.
  */

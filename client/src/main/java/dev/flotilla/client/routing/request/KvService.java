@@ -4,6 +4,7 @@ import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.common.liveness.Liveness;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -79,9 +80,9 @@ public interface KvService {
     return 0;
   }
 
-  /** Returns whether the group's circuit breaker would reject a request now. */
-  default boolean isRefusing(int group) {
-    return false;
+  /** Returns whether each group answers. By default, all are always live. */
+  default Liveness liveness() {
+    return new Liveness(() -> 0);
   }
 
   /** Returns the groups of the layout, with their leaders as far as they are known. */

@@ -12,6 +12,7 @@ import dev.flotilla.client.routing.LiveLayout;
 import dev.flotilla.client.routing.ManualTime;
 import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.common.slot.KeyHash;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.client.v1.ErrorCode;
@@ -97,6 +98,7 @@ final class RollScene implements LiveLayout, NodeConnections {
       new RollCalls(
           this,
           group -> leader,
+          new Liveness(time::nanoTime),
           this,
           new RouterEnvironment(time, time, new Random(1)),
           1 << 20,

@@ -24,7 +24,6 @@ import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
-import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -75,7 +74,7 @@ final class LayoutChangeTest extends RouterScene {
     assertThat(nodes.wanted.keySet()).containsExactlyInAnyOrder(1, 2, 3, LATER_NODE);
     router.learn(layout(6, LATER, LATER));
     assertThat(nodes.wanted.keySet()).containsExactly(LATER_NODE);
-    assertThat(router.breakers()).extracting(CircuitBreaker::getName).containsExactly("g2");
+    assertThat(router.table.routes()).extracting(route -> route.name).containsExactly("g2");
     listener.cancel();
     router.learn(layout(6, LATER, LATER, 3));
 

@@ -19,7 +19,6 @@ import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
-import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -329,7 +328,7 @@ final class RouterAnswerTest extends RouterScene {
     }
     time.pass(Duration.ofMillis(5_050));
     assertThat(answers).allMatch(answer -> failed(answer).code() == FailureCode.TIMEOUT);
-    assertThat(state()).isEqualTo(CircuitBreaker.State.CLOSED);
+    assertThat(isBreakerOpen()).isFalse();
   }
 
   // ---- the breaker ----
@@ -341,7 +340,7 @@ final class RouterAnswerTest extends RouterScene {
       put("k" + i);
     }
     time.pass(Duration.ofMillis(5_050));
-    assertThat(state()).isEqualTo(CircuitBreaker.State.OPEN);
+    assertThat(isBreakerOpen()).isTrue();
     int finished = counters.finished;
     CompletableFuture<KvAnswer> refused = put("k");
     assertThat(counters.finished).isEqualTo(finished);
@@ -354,7 +353,7 @@ final class RouterAnswerTest extends RouterScene {
     CompletableFuture<KvAnswer> trial = put("k");
     time.pass(Duration.ofMillis(100));
     assertThat(trial.join()).isInstanceOf(KvAnswer.Written.class);
-    assertThat(state()).isEqualTo(CircuitBreaker.State.CLOSED);
+    assertThat(isBreakerOpen()).isFalse();
   }
 
   @Test
@@ -372,7 +371,7 @@ final class RouterAnswerTest extends RouterScene {
     nodes.lead(GROUP, 2, 4);
     time.pass(Duration.ofMillis(100));
     assertThat(waiting).allMatch(answer -> answer.join() instanceof KvAnswer.Written);
-    assertThat(state()).isEqualTo(CircuitBreaker.State.CLOSED);
+    assertThat(isBreakerOpen()).isFalse();
   }
 
   @Test
@@ -390,8 +389,8 @@ final class RouterAnswerTest extends RouterScene {
     }
     time.pass(Duration.ofSeconds(6));
     assertThat(router.inFlight()).isZero();
-    assertThat(state()).isEqualTo(CircuitBreaker.State.CLOSED);
-    assertThat(router.breakers().getFirst().getMetrics().getNumberOfFailedCalls()).isZero();
+    assertThat(isBreakerOpen()).isFalse();
+    assertThat(router.liveness().lateGroups().stream()).isEmpty();
   }
 
   @Test
@@ -402,7 +401,7 @@ final class RouterAnswerTest extends RouterScene {
       time.pass(Duration.ofMillis(10));
     }
     time.pass(Duration.ofMillis(100));
-    assertThat(state()).isEqualTo(CircuitBreaker.State.CLOSED);
+    assertThat(isBreakerOpen()).isFalse();
   }
 
   // ---- sessions and limits ----

@@ -15,7 +15,6 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.Op;
 import dev.flotilla.client.routing.request.RetryReason;
 import dev.flotilla.client.routing.request.TestWrites;
-import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -112,8 +111,8 @@ public abstract class RouterScene {
     return router.execute(TestWrites.put(bytes(key), bytes("v")), options);
   }
 
-  CircuitBreaker.State state() {
-    return router.breakers().getFirst().getState();
+  boolean isBreakerOpen() {
+    return router.liveness().of(GROUP).isBreakerOpen();
   }
 
   List<Integer> nodesAsked() {

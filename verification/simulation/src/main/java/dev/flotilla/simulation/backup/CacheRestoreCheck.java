@@ -12,6 +12,7 @@ import dev.flotilla.client.routing.cache.CacheEvents;
 import dev.flotilla.client.routing.cache.Lookup;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.proto.client.v1.Leadership;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
@@ -68,7 +69,7 @@ final class CacheRestoreCheck implements LiveLayout, NodeConnections, NodeConnec
     // generator independent of others.
     RouterEnvironment loop =
         new RouterEnvironment(() -> 0, timer, world.randomStream(26_200, /* sequence= */ 0));
-    cache = new RollCalls(this, _ -> LEADER, this, loop, 1 << 20, events);
+    cache = new RollCalls(this, _ -> LEADER, new Liveness(() -> 0), this, loop, 1 << 20, events);
   }
 
   /**

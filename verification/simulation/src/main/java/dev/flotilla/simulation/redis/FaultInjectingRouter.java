@@ -9,6 +9,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.simulation.world.Protobufs;
 import java.util.List;
@@ -109,8 +110,8 @@ record FaultInjectingRouter(
   }
 
   @Override
-  public boolean isRefusing(int group) {
-    return router.isRefusing(group);
+  public Liveness liveness() {
+    return router.liveness();
   }
 
   /** Returns the router's slot table and group members. */

@@ -144,9 +144,7 @@ final class SimulatedRedisPort {
             CallOptions.DEFAULT);
     this.admission =
         new AdmissionQueue(
-            process.environment().ticker()::nanoTime,
-            process.environment().timer()::after,
-            router::wanRttNanos);
+            router.liveness(), process.environment().timer()::after, router::wanRttNanos);
     EngineEnvironment environment =
         new EngineEnvironment(
             process.environment(),

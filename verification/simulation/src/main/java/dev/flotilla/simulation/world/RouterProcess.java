@@ -212,7 +212,13 @@ public final class RouterProcess implements Executor {
             : router::leaderOf;
     NodeConnections nodes = world.overlapsRollCalls() ? new InflatedLatency(links) : links;
     return new RollCalls(
-        router, leaders, nodes, environmentOn(loop), CACHE_BYTES, new CacheCoverage());
+        router,
+        leaders,
+        router.liveness(),
+        nodes,
+        environmentOn(loop),
+        CACHE_BYTES,
+        new CacheCoverage());
   }
 
   private RouterEnvironment environmentOn(RouterEnvironment.Timer loop) {
@@ -221,7 +227,8 @@ public final class RouterProcess implements Executor {
 
   /** Creates a cache that never knows a leader, so that every read takes the uncached path. */
   public RollCalls disabledCache(RouterEnvironment.Timer loop) {
-    return new RollCalls(router, _ -> null, links, environmentOn(loop), 0, CacheEvents.NONE);
+    return new RollCalls(
+        router, _ -> null, router.liveness(), links, environmentOn(loop), 0, CacheEvents.NONE);
   }
 
   /**

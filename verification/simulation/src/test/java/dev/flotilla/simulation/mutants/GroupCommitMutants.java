@@ -34,17 +34,13 @@ final class GroupCommitMutants {
         of("shared-prepare-awaited", Focus.PAUSED_GROUP, "a batch awaits another's Prepare")
             .edit("TxnDeadline", "if (waitNanos > 0) {", "if (false) {"),
         of("late-group-shared-again", Focus.PAUSED_GROUP, "a paused group keeps aborting others")
-            .edit("SharingPolicy", "lateGroups.set(group);", ""),
+            .edit("SharingPolicy", "member.groups().intersects(apart)", "false"),
         of("late-locks-kept", Focus.PAUSED_GROUP, "a late Prepare keeps its locks")
             .edit("TxnAttempt", "latePrepares.put(part, answer);", ""),
         of("batch-sent-by-each-loop", Focus.SHARED_QUEUE, "two event loops send the same batch")
             .edit("GroupCommit", "if (take(batch)) {", "if (take(batch) || true) {"),
         scripted("timeout-of-slowest-group", "a pause lengthens the next one's timeout")
-            .edit("SharingPolicy", ".min().orElse(0)", ".max().orElse(0)"),
-        scripted("single-group-step-counted", "a paused group is compared with itself")
-            .edit("SharingPolicy", "groups.cardinality() == 1", "false"),
-        scripted("stalled-step-counted", "one stall decides a group's usual time")
-            .edit("SharingPolicy", "Math.min(tookNanos, timeoutNanos)", "tookNanos"),
+            .edit("SharingPolicy", ".min()", ".max()"),
         scripted("queue-wait-ignored", "the waits in the queue and for Prepares add up")
             .edit("SharingPolicy", "MAX_WAIT_NANOS - queuedNanos", "MAX_WAIT_NANOS"),
         scripted("waiting-replies-unread", "a stalled balancer blames its groups")
@@ -54,9 +50,9 @@ final class GroupCommitMutants {
         scripted("saturated-timeout-short", "a saturated cluster aborts early")
             .edit("SharingPolicy", "return BUSY_LATE_FACTOR", "return LATE_FACTOR"),
         scripted("slow-group-rejoins", "any answer ends a group's exclusion")
-            .edit("SharingPolicy", "tookNanos < timeoutNanos", "true"),
+            .edit("SharingPolicy", "tookNanos < prepareTimeoutNanos(groups, 0)", "true"),
         scripted("late-group-never-rejoins", "a group that was late once stays apart")
-            .edit("SharingPolicy", "lateGroups.clear(group);", ""),
+            .edit("SharingPolicy", "abortingGroups.clear(group);", ""),
         scripted("refusing-group-shared-again", "a full disk keeps aborting others")
             .edit("SharingPolicy", "recordLate(failed.group());", ""),
         scripted("distant-groups-shared", "a batch awaits another's distant group")

@@ -27,7 +27,7 @@ final class OverloadMutants {
         of("waiting-uses-the-timeout", Focus.PATIENT_CROWD, "a busy group counts as a dead one")
             .edit(
                 "AdmissionQueue",
-                "Math.max(silentNanos(ticket, now),",
+                "Math.max(silentNanos(ticket),",
                 "Math.max(now - ticket.queuedNanos,"),
         of("slow-counts-as-stuck", Focus.ADMISSION_RULES, "a window opens although nothing ends")
             .edit("Window", "!generationHasAnswer && unitsInFlight() > 0", "false"),
@@ -90,8 +90,8 @@ final class OverloadMutants {
         of("deadline-hides-silence", Focus.ADMISSION_RULES, "a dead group's error comes late")
             .edit(
                 "AdmissionQueue",
-                "Math.max(silentNanos(ticket, now),",
-                "Math.max(ticket.deadlineNanos == QueuedTicket.NO_DEADLINE ? silentNanos(ticket, now) : 0,"),
+                "Math.max(silentNanos(ticket),",
+                "Math.max(ticket.deadlineNanos == QueuedTicket.NO_DEADLINE ? silentNanos(ticket) : 0,"),
         of("bulk-yields-to-slow-group", Focus.ADMISSION_RULES, "a slow group slows all bulk work")
             .edit("BulkLimit", "own.onTimeIntervals == ON_TIME_INTERVALS", "false"),
         of("idle-counts-as-on-time", Focus.ADMISSION_RULES, "bulk work ignores other groups")
@@ -126,25 +126,29 @@ final class OverloadMutants {
                 "queue.forEach(this::probeAndEnqueue);",
                 "new ArrayDeque<>(queue).forEach(next -> context.schedule(1, () -> enqueue(next)));"),
         of("stalled-job-keeps-turn", Focus.LARGE_JOB_QUEUE, "a group that dies delays the others")
-            .edit("LargeJobQueue", "!answered.isDone()", "false"),
+            .edit("LargeJobQueue", "watched.sampleKeys.stream().anyMatch(this::isDown)", "false"),
         of("large-jobs-overlap", Focus.LARGE_JOB_QUEUE, "two jobs compete for the memory")
-            .edit("LargeJobQueue", "!answered.isDone()", "true"),
+            .edit("LargeJobQueue", "watched.sampleKeys.stream().anyMatch(this::isDown)", "true"),
         of("open-breaker-ignored", Focus.DEAD_GROUP_CROWD, "vain attempts fill the event loop")
-            .edit("JobBatch", "context.router.isRefusing(group)", "false"),
+            .edit(
+                "JobBatch",
+                "context.router.liveness().of(group).isRefusing(anyJob(Job::mayWrite))",
+                "false"),
         of("large-job-awaits-release", Focus.LARGE_JOB_QUEUE, "a failed job times out twice")
             .edit("LargeJob", "return hasTimedOut ?", "return false ?"),
         of("dead-counts-as-overloaded", Focus.ADMISSION_RULES, "a dead group is blamed on load")
             .edit("AdmissionQueue", "isDown ?", "false ?"),
         of("dead-group-is-backlog", Focus.ADMISSION_RULES, "status calls an outage an overload")
-            .edit("AdmissionQueue", "&& !needsDownGroup(ticket, now)", ""),
+            .edit("AdmissionQueue", "&& !needsDownGroup(ticket)", ""),
         of("dead-group-sheds", Focus.ADMISSION_RULES, "status blames a caller for an outage")
-            .edit("AdmissionQueue", "!needsDownGroup(ticket, nanoTime.getAsLong())", "true"),
+            .edit("AdmissionQueue", "if (!needsDownGroup(ticket))", "if (true)"),
         of("overloaded-counts-as-dead", Focus.ADMISSION_RULES, "load is blamed on a dead group")
             .edit("AdmissionQueue", "isDown ?", "true ?"),
         of("blocker-keeps-waiting", Focus.ADMISSION_RULES, "a silent group blocks a shared lane")
             .edit("AdmissionQueue", "ticket.holdsUpOthers()", "false"),
         of("blocker-never-waits", Focus.ADMISSION_RULES, "shared lanes bypass the window")
-            .edit("AdmissionQueue", "&& silentNanos(ticket, now) >= Window.INTERVAL_NANOS", ""),
+            .edit(
+                "AdmissionQueue", "&& liveness.worstOf(ticket.demand.groups()) != State.LIVE", ""),
         of("abandoned-not-paced", Focus.ADMISSION_RULES, "departed clients fill the window")
             .edit("AdmissionQueue", "i < ABANDONED_PER_SWEEP", "i < 1_000"),
         of("abandoned-start-on-arrival", Focus.ADMISSION_RULES, "departed clients bypass the line")
@@ -204,14 +208,17 @@ final class OverloadMutants {
         of("answers-to-others-ignored", Focus.LATE_FAILURES, "one slow request causes an error")
             .edit(
                 "BatchDeadline",
-                "admission.silentNanos(groups, waitingSinceNanos)",
+                "router.liveness().of(group).silentNanosSince(waitingSinceNanos)",
                 "nowNanos - waitingSinceNanos"),
         of("computing-is-silence", Focus.LATE_FAILURES, "a wait for a worker uses the timeout")
             .edit("BatchDeadline", "hasFailed ? waitingSinceNanos : nowNanos", "waitingSinceNanos"),
         of("computing-hides-outage", Focus.DEAD_GROUP_CROWD, "a script's error comes late")
             .edit("BatchDeadline", "hasFailed ? waitingSinceNanos : nowNanos", "nowNanos"),
         of("silence-extends-deadline", Focus.DEAD_GROUP_CROWD, "a dead group's error comes late")
-            .edit("BatchDeadline", "= admission.silentNanos(groups, waitingSinceNanos)", "= 0"),
+            .edit(
+                "BatchDeadline",
+                "= router.liveness().of(group).silentNanosSince(waitingSinceNanos)",
+                "= 0"),
         of("accepts-without-limit", Focus.RECONNECT_STORM, "new connections fill the event loop")
             .edit("AcceptQueue", "passedOn < PER_ITERATION && length > 0", "length > 0"),
         of("addresses-share-a-line", Focus.RECONNECT_STORM, "one machine's storm delays others")

@@ -249,7 +249,9 @@ public final class SharingRuns {
   private void aBatchDoesNotBackOffForAnothersGroup() {
     cluster.pausedGroup = 1;
     writeEachMillisecond(/* millis= */ 3_200);
-    require(cluster.base.port.process.router().isRefusing(1), "the circuit breaker is not open");
+    require(
+        cluster.base.port.process.router().liveness().of(1).isBreakerOpen(),
+        "the circuit breaker is not open");
     send(2, 1);
     var answered = new AtomicBoolean();
     cluster.send(multi(2, 3), _ -> answered.set(true));

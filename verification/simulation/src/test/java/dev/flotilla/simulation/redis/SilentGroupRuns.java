@@ -2,6 +2,7 @@ package dev.flotilla.simulation.redis;
 
 import static dev.flotilla.simulation.redis.PausableCluster.multi;
 
+import dev.flotilla.common.liveness.GroupLiveness;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayList;
@@ -25,23 +26,30 @@ public final class SilentGroupRuns {
           SilentGroupRuns::aBatchThatHoldsUpNobodyIsNotInterrupted,
           SilentGroupRuns::anInterruptedReadDoesNotAbortTheCommit,
           SilentGroupRuns::aBlockedClientKeepsItsTurn,
-          SilentGroupRuns::aGroupThatIsAlwaysSlowIsNotSilent,
-          SilentGroupRuns::pipelinesThatShareAKeyByChanceStartNoRollCalls,
-          SilentGroupRuns::aSingleCommandDoesNotMakeLongPipelinesWait,
-          SilentGroupRuns::pipelinesWithAHotKeyStartRollCalls,
           SilentGroupRuns::aBatchInTheQueueIsInterruptedToo);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, /* groups= */ 3);
 
   private SilentGroupRuns() {
-    // Two MULTIs with a common key start the roll calls, which then get no response.
-    String hotKey = cluster.keyIn(1);
-    IntStream.range(0, 2).forEach(_ -> send(hotKey, cluster.keyIn(SILENT_GROUP)));
-    var _ = cluster.awaitCommits();
+    cluster.reads = 0;
+  }
+
+  /** Stalls the group's roll calls, so that the cache serves no read without being counted. */
+  private void bypassCache() {
     cluster.pausesOnlyRollCalls = true;
     cluster.pausedGroup = SILENT_GROUP;
+    cluster.send(List.of("GET " + cluster.keyIn(SILENT_GROUP)), _ -> {});
+    var _ = cluster.awaitCommits();
     cluster.reads = 0;
+  }
+
+  /** Makes the group late, although it answers the requests that follow. */
+  private GroupLiveness.Wait leaveWriteUnanswered() {
+    GroupLiveness.Wait wait =
+        cluster.base.port.process.router().liveness().of(SILENT_GROUP).await(/* isWrite= */ true);
+    cluster.pass(NOTICE_MILLIS);
+    return wait;
   }
 
   /** Throws a {@link Violation} if a rule is broken. */
@@ -55,59 +63,30 @@ public final class SilentGroupRuns {
   }
 
   private void aSlowGroupCostsABatchOneRead() {
-    cluster.pass(NOTICE_MILLIS);
+    bypassCache();
+    leaveWriteUnanswered();
     send(cluster.keyIn(1), cluster.keyIn(SILENT_GROUP));
     expectCommitAfterReads(1);
   }
 
   private void aGroupThatAnswersAgainCostsNoRead() {
-    cluster.pass(NOTICE_MILLIS);
-    cluster.resume();
-    cluster.pass(NOTICE_MILLIS);
-    cluster.pausedGroup = SILENT_GROUP; // otherwise the cache would serve a read, uncounted
+    bypassCache();
+    leaveWriteUnanswered().recordAnswer();
     send(cluster.keyIn(1), cluster.keyIn(SILENT_GROUP));
     expectCommitAfterReads(0);
   }
 
   private void aBatchWithoutOtherGroupsDoesNotWait() {
-    cluster.pass(NOTICE_MILLIS);
+    bypassCache();
+    leaveWriteUnanswered();
     send(cluster.keyIn(SILENT_GROUP), cluster.keyIn(SILENT_GROUP));
     expectCommitAfterReads(0);
   }
 
   private void aLongPipelineDoesNotWait() {
-    cluster.pass(NOTICE_MILLIS);
+    bypassCache();
+    leaveWriteUnanswered();
     sendPipeline(cluster.keyIn(1), /* length= */ 64);
-    expectCommitAfterReads(0);
-  }
-
-  private void pipelinesThatShareAKeyByChanceStartNoRollCalls() {
-    shareKeyAfterRollCallsHaveEnded(/* pipelines= */ 2);
-    expectCommitAfterReads(0);
-  }
-
-  private void pipelinesWithAHotKeyStartRollCalls() {
-    shareKeyAfterRollCallsHaveEnded(/* pipelines= */ 3);
-    expectCommitAfterReads(1);
-  }
-
-  /** The last command reads before it commits only if roll calls have found the silent group. */
-  private void shareKeyAfterRollCallsHaveEnded(int pipelines) {
-    cluster.resume();
-    cluster.pass(2_000);
-    cluster.pausedGroup = SILENT_GROUP;
-    String sharedKey = cluster.keyIn(1);
-    IntStream.range(0, pipelines).forEach(_ -> sendPipeline(sharedKey, /* length= */ 3));
-    var _ = cluster.awaitCommits();
-    cluster.pass(NOTICE_MILLIS);
-    send(cluster.keyIn(1), cluster.keyIn(SILENT_GROUP));
-  }
-
-  private void aSingleCommandDoesNotMakeLongPipelinesWait() {
-    cluster.pass(NOTICE_MILLIS);
-    String sharedKey = cluster.keyIn(1);
-    sendPipeline(sharedKey, /* length= */ 64);
-    send(sharedKey);
     expectCommitAfterReads(0);
   }
 
@@ -120,18 +99,17 @@ public final class SilentGroupRuns {
   }
 
   private void aBatchThatHoldsUpNobodyIsNotInterrupted() {
-    cluster.latencyMillis = NOTICE_MILLIS;
-    send(cluster.keyIn(SILENT_GROUP), cluster.keyIn(3));
-    cluster.pass(10);
-    cluster.latencyMillis = 0;
+    cluster.pausedGroup = SILENT_GROUP;
+    send(cluster.keyIn(1), cluster.keyIn(SILENT_GROUP));
     cluster.pass(NOTICE_MILLIS);
+    cluster.resume();
     expectCommitAfterReads(0);
   }
 
   private void anInterruptedReadDoesNotAbortTheCommit() {
     List<Command> steps = new ArrayList<>();
     cluster.onCommand = (step, _) -> steps.add(step);
-    cluster.pausesOnlyRollCalls = false;
+    cluster.pausedGroup = SILENT_GROUP;
     String hotKey = cluster.keyIn(1);
     for (int i = 0; i < 2; i++) {
       cluster.send(
@@ -147,8 +125,7 @@ public final class SilentGroupRuns {
 
   private void aBatchInTheQueueIsInterruptedToo() {
     // After a slow answer, the queue holds writes for as long as it may while many are in flight.
-    cluster.resume();
-    cluster.pausesOnlyRollCalls = false;
+
     cluster.pausedGroup = 3;
     send(cluster.keyIn(3));
     cluster.pass(NOTICE_MILLIS);
@@ -168,14 +145,12 @@ public final class SilentGroupRuns {
   private void aBlockedClientKeepsItsTurn() {
     String list = cluster.keyIn(1);
     List<String> served = new ArrayList<>();
-    cluster.resume();
     cluster.send(
         List.of("BLPOP " + list + " " + cluster.keyIn(SILENT_GROUP) + " 0"),
         _ -> served.add("first"));
     cluster.pass(20);
-    cluster.pausesOnlyRollCalls = false;
     cluster.pausedGroup = SILENT_GROUP;
-    cluster.pass(NOTICE_MILLIS);
+    leaveWriteUnanswered();
     cluster.send(List.of("RPUSH " + list + " x"), _ -> {});
     cluster.pass(20);
     cluster.send(List.of("BLPOP " + list + " 0"), _ -> served.add("second"));
@@ -183,17 +158,6 @@ public final class SilentGroupRuns {
     cluster.resume();
     cluster.pass(NOTICE_MILLIS);
     require(served.equals(List.of("first")), "the element went to " + served);
-  }
-
-  private void aGroupThatIsAlwaysSlowIsNotSilent() {
-    for (int round = 0; round < 8; round++) {
-      cluster.pass(NOTICE_MILLIS);
-      cluster.resume();
-      cluster.pausedGroup = SILENT_GROUP;
-    }
-    cluster.pass(NOTICE_MILLIS);
-    send(cluster.keyIn(1), cluster.keyIn(SILENT_GROUP));
-    expectCommitAfterReads(0);
   }
 
   private void send(String... keys) {

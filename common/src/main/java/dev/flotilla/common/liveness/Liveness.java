@@ -1,0 +1,66 @@
+package dev.flotilla.common.liveness;
+
+import dev.flotilla.common.liveness.GroupLiveness.State;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.function.LongSupplier;
+
+/** The {@link GroupLiveness} of all groups, by their ids. Thread-safe. */
+public final class Liveness {
+  private final LongSupplier nanoTime;
+  private final long createdNanos;
+
+  /** The array is replaced when it grows, so that readers need no lock. */
+  @SuppressWarnings("VolatileArrayField")
+  private volatile GroupLiveness[] groups = new GroupLiveness[0];
+
+  public Liveness(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+    this.createdNanos = nanoTime.getAsLong();
+  }
+
+  public GroupLiveness of(int group) {
+    GroupLiveness[] known = groups;
+    return group < known.length ? known[group] : add(group);
+  }
+
+  private synchronized GroupLiveness add(int group) {
+    GroupLiveness[] grown = Arrays.copyOf(groups, Math.max(groups.length, group + 1));
+    for (int id = groups.length; id < grown.length; id++) {
+      grown[id] = new GroupLiveness(nanoTime, createdNanos);
+    }
+    groups = grown;
+    return grown[group];
+  }
+
+  public boolean isLive(int group) {
+    return of(group).state() == State.LIVE;
+  }
+
+  /** Returns the worst state among some groups. */
+  public State worstOf(BitSet some) {
+    long now = nanoTime();
+    State worst = State.LIVE;
+    for (int group = some.nextSetBit(0); group >= 0; group = some.nextSetBit(group + 1)) {
+      State state = of(group).stateAt(now);
+      worst = state.compareTo(worst) > 0 ? state : worst;
+    }
+    return worst;
+  }
+
+  /** Returns the groups that are late or down. */
+  public BitSet lateGroups() {
+    long now = nanoTime();
+    GroupLiveness[] known = groups;
+    BitSet late = new BitSet(0);
+    for (int group = 0; group < known.length; group++) {
+      late.set(group, known[group].stateAt(now) != State.LIVE);
+    }
+    return late;
+  }
+
+  /** Reads the clock by which silence is measured. */
+  public long nanoTime() {
+    return nanoTime.getAsLong();
+  }
+}
