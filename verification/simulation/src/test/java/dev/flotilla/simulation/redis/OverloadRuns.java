@@ -16,8 +16,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Runs in which Redis's clients overload a cluster whose work costs time. Each throws a {@link
- * Violation} if a bound is exceeded. Every command increments a new key, so its effect can be seen.
+ * Runs in which Redis's clients overload a cluster whose work costs time. Each prints its figures,
+ * and throws a {@link Violation} if a bound is exceeded. Every command increments a new key, so its
+ * effect can be seen.
  */
 public final class OverloadRuns {
   private static final long SECOND = 1_000 * MILLI;
@@ -74,6 +75,7 @@ public final class OverloadRuns {
     long inTime =
         impatient.stream().filter(c -> c.succeeded() && c.latencyNanos < TIMEOUT_NANOS).count();
     long percent = 100 * inTime / (10 * capacity);
+    System.out.println("  the goodput: " + percent + " % of the capacity");
     require(percent >= 55, "the goodput is " + percent + " % of the capacity");
     requireLatency("the patient program", patient, 100, 1_000);
     requireLatency("the program that closes", closing, 100, 2_000);
@@ -159,6 +161,7 @@ public final class OverloadRuns {
     run.cluster.runFor(2 * SECOND);
     entries = run.cluster.world.leaderStatus(1).lastIndex() - entries;
 
+    System.out.println("  pipelines beside the bystander: " + beside);
     requireLatency("the bystander", bystander, 75, 70);
     require(beside >= 10, "the bulk load has sent only " + beside + " pipelines");
     long entriesEach = entries / (pipelines[0] - before);
@@ -244,6 +247,9 @@ public final class OverloadRuns {
     }
     long[] sorted = sent.stream().mapToLong(call -> call.latencyNanos).sorted().toArray();
     long millis = sorted[(sorted.length - 1) * percentile / 100] / MILLI;
+    System.out.printf(
+        "  p50 and p99 of %s: %d and %d ms%n",
+        who, sorted[sorted.length / 2] / MILLI, sorted[(sorted.length - 1) * 99 / 100] / MILLI);
     require(millis <= maxMillis, "p%d of %s is %d ms".formatted(percentile, who, millis));
   }
 
