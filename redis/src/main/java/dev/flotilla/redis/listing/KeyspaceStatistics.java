@@ -47,10 +47,18 @@ public final class KeyspaceStatistics {
   }
 
   /**
-   * Reads the groups' counters, or joins the round that is running. The future completes normally,
-   * on any thread, when that round has ended or has taken too long.
+   * Reads the groups' counters in a round that starts after this call, and that callers share. The
+   * future completes normally, on any thread, when that round has ended or has taken too long.
    */
   public CompletableFuture<Void> refresh() {
+    CompletableFuture<Void> running;
+    synchronized (this) {
+      running = refreshing;
+    }
+    return running == null ? startOrJoinRound() : running.thenCompose(_ -> startOrJoinRound());
+  }
+
+  private CompletableFuture<Void> startOrJoinRound() {
     CompletableFuture<Void> done = new CompletableFuture<>();
     synchronized (this) {
       if (refreshing != null) {

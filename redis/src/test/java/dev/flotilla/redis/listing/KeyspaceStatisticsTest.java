@@ -58,6 +58,19 @@ class KeyspaceStatisticsTest {
   }
 
   @Test
+  void aRefreshSeesAWriteThatFollowsTheReadsOfTheRunningOne() {
+    refresh();
+    redis.groups.roundTrip = Duration.ofMillis(10);
+    var _ = statistics.refresh();
+    redis.advance(Duration.ofMillis(15));
+    redis.groups.put(1, redis.groups.keyIn(1, "k"), "1");
+
+    refresh();
+
+    assertThat(statistics.databases()).extracting(DatabaseCount::getKeys).containsExactly(1L);
+  }
+
+  @Test
   void theNumberOfExpiredKeysNeverFalls() {
     assertThat(statistics.expiredKeys()).isEmpty();
     redis.pipeline("SET a 1 PX 5", "SET b 1 PX 5");
