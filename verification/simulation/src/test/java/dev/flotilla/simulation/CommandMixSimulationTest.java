@@ -5,12 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenario.Feature;
+import dev.flotilla.simulation.redis.LeftoverRuns;
+import dev.flotilla.simulation.redis.MarkRuns;
+import dev.flotilla.simulation.redis.RangeLockRuns;
 import java.util.List;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
@@ -18,7 +22,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Two balancers answer each mix of commands as one Redis would. {@code
  * -Dsimulation.mixes=REDIS_LISTINGS,REDIS_WATCHES} selects mixes, {@code -Dsimulation.runs=BUSY}
- * selects kinds of runs, and every 50 of {@code -Dsimulation.seeds} add a seed.
+ * selects kinds of runs, and every 50 of {@code -Dsimulation.seeds} add a seed, counting from
+ * {@code -Dsimulation.from}.
  */
 @Tag("slow")
 class CommandMixSimulationTest {
@@ -65,13 +70,29 @@ class CommandMixSimulationTest {
         : Stream.of(names.split(",", -1)).map(Run::valueOf);
   }
 
+  @Test
+  void rangeLocksKeepTheirRulesWhenStepsAreLate() {
+    RangeLockRuns.checkEachRule();
+  }
+
+  @Test
+  void marksAreBoundedAndLast() {
+    MarkRuns.checkEachRule();
+  }
+
+  @Test
+  void whatIsLeftBehindHasNoEffect() {
+    LeftoverRuns.checkEachRule();
+  }
+
   @ParameterizedTest
   @MethodSource("mixes")
   void theRepliesAreThoseOfOneRedis(Feature mix) {
     assertThat(
             runs()
                 .flatMap(run ->
-                    LongStream.rangeClosed(1, Math.max(1, SimulationTest.SEEDS / 50))
+                    LongStream.range(0, Math.max(1, SimulationTest.SEEDS / 50))
+                        .map(i -> SimulationTest.FIRST_SEED + i)
                         .mapToObj(run.scenarios())
                         .map(scenario -> Simulation.run(ContendedRuns.ofMix(mix, scenario)))
                         .filter(result -> !result.passed())

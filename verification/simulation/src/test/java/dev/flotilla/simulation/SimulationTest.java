@@ -33,7 +33,7 @@ class SimulationTest {
       EnumSet.of(CoverageMark.SNAPSHOT_INSTALLED_OVER_LONGER_LOG);
 
   /** CI derives the first seed from the commit. */
-  private static final long FIRST_SEED = Long.getLong("simulation.from", 1);
+  static final long FIRST_SEED = Long.getLong("simulation.from", 1);
 
   @BeforeAll
   static void silenceTheNodes() {

@@ -39,6 +39,7 @@ import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.simulation.check.QuotaChecks;
+import dev.flotilla.simulation.check.StateAudits;
 import dev.flotilla.simulation.model.MvccRequests;
 import dev.flotilla.simulation.redis.RedisWorkload;
 import dev.flotilla.simulation.workload.TxnWorkload;
@@ -275,6 +276,10 @@ final class RestoreCheck {
       // Audit the stored Redis data, and check it like a read that ran while the cut was taken.
       redis.checkRestored(
           machines.headMap(Topology.KEYSPACE).values(), cut.beganNanos(), cut.endedNanos());
+      for (ByteString key : redis.watchedKeys()) {
+        StateMachine group = machines.get(state.slots().groupOf(Slots.of(key)));
+        StateAudits.requireNoOldMark(Objects.requireNonNull(group), key, logs.maxRevisionOrIndex());
+      }
       for (Command commit : redis.largeCommitsAfter(cut.endedNanos())) {
         int primary = state.slots().groupOf(commit.getCommit().getAttempt().getAnchorSlot());
         requireRefused(Objects.requireNonNull(machines.get(primary)), commit);

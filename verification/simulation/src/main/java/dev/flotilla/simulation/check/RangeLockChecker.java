@@ -91,7 +91,7 @@ final class RangeLockChecker {
     });
   }
 
-  /** Checks that a flush gets no lock on a database that has a range lock. */
+  /** Checks that the databases, which a flush has locked, have no range lock in the group. */
   void checkFlushLock(AppliedStep step, int databases) {
     for (Lock lock : locks.values()) {
       for (KeyPattern pattern : lock.patterns) {

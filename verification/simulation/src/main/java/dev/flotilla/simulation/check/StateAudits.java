@@ -1,9 +1,12 @@
 package dev.flotilla.simulation.check;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.common.range.KeyPatterns;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.StateAudit;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.ListUnfinished;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
@@ -58,6 +61,24 @@ public final class StateAudits {
     StateAudit audit = ((KvStateMachine) unwrapped).audit();
     if (!audit.indexesMatch() || audit.stateHash() != unwrapped.stateHash()) {
       throw new Violation("no part outlives its key", where + ": " + audit);
+    }
+  }
+
+  /**
+   * Checks that a restored group does not vouch for a key's absence since an earlier revision. The
+   * key's creation may be among the lost writes.
+   */
+  public static void requireNoOldMark(StateMachine group, ByteString key, long oldRevision) {
+    Query.Builder query = Query.newBuilder();
+    Command.Builder read = query.getSnapshotBuilder().getPartBuilder().addOpsBuilder();
+    read.getReadBuilder().setKey(key).setWithAbsentSince(true);
+    byte[] answer = group.query(query.build().toByteArray(), group.clockMillis());
+    CommandResult result =
+        Protobufs.parse(QueryResult.parser(), answer).getEvaluated().getResults(0);
+    if (result.getStatus() == Status.STATUS_NOT_FOUND && result.getAbsentSince() <= oldRevision) {
+      throw new Violation(
+          "a restore breaks the watches of absent keys",
+          key.toStringUtf8() + " counts as absent since " + result.getAbsentSince());
     }
   }
 

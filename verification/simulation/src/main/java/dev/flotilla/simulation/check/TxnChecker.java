@@ -206,11 +206,7 @@ public final class TxnChecker {
         switch (command.getOpCase()) {
           case PREPARE -> checkPrepare(step, command.getPrepare());
           case PREPARE_FLUSH -> checkFlushLock(step, command.getPrepareFlush());
-          case RANGE_STEP ->
-              ranges.checkStep(
-                  step,
-                  servedSlots(step),
-                  Stream.concat(lockedKeys.keySet().stream(), intents.undecidedKeys()));
+          case RANGE_STEP -> checkRangeStep(step);
           case LARGE_STEP -> intents.checkStep(step, command.getLargeStep());
           case COMMIT -> checkCommit(step, command.getCommit());
           case RESOLVE -> checkResolve(step, command.getResolve());
@@ -323,6 +319,15 @@ public final class TxnChecker {
       slotOwnership.recordRevision(step.group(), lockId.slot, lock.number);
       marks.hitIf(released.contains(lockId), CoverageMark.LATE_PREPARE_LOCKED_AGAIN);
     }
+  }
+
+  private void checkRangeStep(AppliedStep step) {
+    BitSet served = servedSlots(step);
+    ranges.checkStep(
+        step, served, Stream.concat(lockedKeys.keySet().stream(), intents.undecidedKeys()));
+    flushLocks.values().stream()
+        .filter(scope -> scope.slots.intersects(served))
+        .forEach(scope -> ranges.checkFlushLock(step, scope.databases));
   }
 
   private BitSet servedSlots(AppliedStep step) {

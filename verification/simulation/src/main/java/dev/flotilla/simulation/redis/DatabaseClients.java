@@ -41,6 +41,9 @@ final class DatabaseClients {
   /** Keys that were set before this time may expire early, because a clock was ahead. */
   private long clocksRightNanos;
 
+  /** A deadline that is set while the clocks are behind is late by that much afterwards. */
+  private boolean hasClockBeenBehind;
+
   DatabaseClients(World world, SplittableRandom random, List<SimulatedRedisPort> ports) {
     this.world = world;
     this.random = random;
@@ -60,6 +63,8 @@ final class DatabaseClients {
     if (world.hosts().stream().anyMatch(host -> host.clock().wallOffsetMillis() > 0)) {
       clocksRightNanos = now() + CLOCK_RECOVERY_NANOS;
     }
+    hasClockBeenBehind |=
+        world.hosts().stream().anyMatch(host -> host.clock().wallOffsetMillis() < 0);
     // Deadlines prove nothing while a clock is ahead, and would use up the databases.
     if (inFlight >= MAX_IN_FLIGHT || (mix == CommandMix.DEADLINES && now() < clocksRightNanos)) {
       return;
@@ -112,18 +117,21 @@ final class DatabaseClients {
   private void watchOrChange(Database database, SimulatedRedisPort.Connection connection) {
     String key = DatabaseSteps.STRINGS.get(random.nextInt(2));
     if (random.nextBoolean() || !ports.stream().allMatch(SimulatedRedisPort::marksAbsentKeys)) {
-      send(database, connection, steps.createAndDelete(key));
+      send(database, connection, steps.createAndDelete(key, steps.anyString()));
       return;
     }
-    List<RedisStep> both = steps.watchAndExec(key);
-    send(
-        database,
+    inFlight++;
+    database.history.watch(
         connection,
-        both.subList(0, 1),
+        key,
+        List.of(),
         watch -> {
-          if (watch.reply != null) {
-            after(
-                random.nextLong(30 * MILLIS), () -> send(database, connection, both.subList(1, 2)));
+          if (watch == null) {
+            inFlight--;
+          } else {
+            Runnable exec =
+                () -> database.history.exec(watch, List.of(steps.set()), () -> inFlight--);
+            world.timeline().after(random.nextLong(30 * MILLIS), exec);
           }
         });
   }
@@ -153,7 +161,11 @@ final class DatabaseClients {
     String key = steps.anyString();
     String option = "PXAT " + (HostClock.wallMillisAt(now()) + DEADLINE_MILLIS);
     RedisStep set = setWithExpiry(database, key, option, DEADLINE_MILLIS * MILLIS);
-    send(database, connection, List.of(set, DatabaseSteps.readAll()));
+    List<RedisStep> pipeline = new ArrayList<>(List.of(set, DatabaseSteps.readAll()));
+    if (!hasClockBeenBehind && hasRangeLocks(connection.port())) {
+      pipeline.addFirst(steps.expiresBefore(HostClock.wallMillisAt(now()) + 2 * DEADLINE_MILLIS));
+    }
+    send(database, connection, pipeline);
   }
 
   private RedisStep setWithExpiry(Database database, String key, String option, long ttlNanos) {

@@ -34,6 +34,8 @@ final class DatabaseSteps {
   private static final String RANDOM_KEY_SCRIPT = "return^redis.call('RANDOMKEY')^and^1^or^0";
   private static final String FLUSH_SCRIPT =
       "redis.call('FLUSHDB')^return^redis.call('SET',KEYS[1],ARGV[1])";
+  private static final String DEADLINE_SCRIPT =
+      "return^redis.call('PEXPIRETIME',KEYS[1])<tonumber(ARGV[1])";
   private static final String PUSH_SCRIPT = "return^redis.call('RPUSH',ARGV[1],ARGV[2])";
 
   private final SplittableRandom random;
@@ -53,7 +55,11 @@ final class DatabaseSteps {
   }
 
   RedisStep set() {
-    return generator.set(anyString());
+    return set(anyString());
+  }
+
+  RedisStep set(String key) {
+    return generator.set(key);
   }
 
   static RedisStep readAll() {
@@ -61,7 +67,7 @@ final class DatabaseSteps {
         "MGET " + String.join(" ", STRINGS), model -> STRINGS.stream().map(model::get).toList());
   }
 
-  private static RedisStep delete(String key) {
+  static RedisStep delete(String key) {
     return write("DEL " + key, model -> model.delete(key));
   }
 
@@ -140,31 +146,14 @@ final class DatabaseSteps {
   }
 
   /** Returns steps that mostly leave a key absent, after it has existed. */
-  List<RedisStep> createAndDelete(String key) {
+  List<RedisStep> createAndDelete(String key, String otherKey) {
     List<RedisStep> both = List.of(generator.set(key), delete(key));
     return switch (random.nextInt(4)) {
       case 0 -> List.of(multi(both));
       case 1 -> List.of(both.get(random.nextInt(2)));
-      case 2 -> List.of(multi(List.of(both.getFirst(), set())), both.getLast());
+      case 2 -> List.of(multi(List.of(both.getFirst(), set(otherKey))), both.getLast());
       default -> both;
     };
-  }
-
-  /** Returns a WATCH, and a MULTI that may succeed only if the key was not written since. */
-  List<RedisStep> watchAndExec(String key) {
-    String watch = "watch " + value();
-    RedisStep exec = multi(List.of(set()));
-    return List.of(
-        write(
-            "WATCH " + key,
-            model -> {
-              model.unchanged().put(watch, key);
-              return "OK";
-            }),
-        new RedisStep(
-            RedisStep.Kind.WRITE,
-            exec.lines(),
-            model -> model.unchanged().remove(watch) == null ? null : exec.effect().apply(model)));
   }
 
   /** Returns a SET with an option such as PX, and the expiry of that value. */
@@ -181,6 +170,12 @@ final class DatabaseSteps {
         write(
             "the expiry of " + value,
             model -> model.unchanged().containsKey(value) ? model.delete(key) : 0));
+  }
+
+  /** Returns a script that must find a key's deadline before the given time, if it has one. */
+  RedisStep expiresBefore(long wallMillis) {
+    return read(
+        String.join(" ", "EVAL", DEADLINE_SCRIPT, "1", anyString(), "" + wallMillis), _ -> 1);
   }
 
   RedisStep persist(String key, boolean mayList) {

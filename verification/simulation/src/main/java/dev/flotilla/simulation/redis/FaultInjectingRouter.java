@@ -30,6 +30,7 @@ import java.util.function.LongSupplier;
  * @param hurried the stored keys whose writes time out while they are on their way
  * @param onLargeStep observes each request of a large transaction, which uses two-phase locking
  *     under a lease
+ * @param onFailedMark runs when the mark of a watched key may not have been stored
  * @param wanRtt supplies {@link #wanRttNanos}
  */
 record FaultInjectingRouter(
@@ -39,6 +40,7 @@ record FaultInjectingRouter(
     Set<ByteString> unavailable,
     Set<ByteString> hurried,
     Consumer<StepRequest> onLargeStep,
+    Runnable onFailedMark,
     LongSupplier wanRtt)
     implements KvService {
   private static final int MAX_SHORT_TIMEOUT_NANOS = 10_000_000;
@@ -79,9 +81,17 @@ record FaultInjectingRouter(
   @Override
   public CompletableFuture<KvAnswer> executeCombined(
       KvRequest.Write write, CallOptions options, Consumer<Runnable> sender) {
-    return writesAny(write, unavailable)
-        ? execute(write, options)
-        : router.executeCombined(write, optionsOf(write, options), sender);
+    CompletableFuture<KvAnswer> answer =
+        writesAny(write, unavailable)
+            ? execute(write, options)
+            : router.executeCombined(write, optionsOf(write, options), sender);
+    return !write.message().hasMarkAbsent()
+        ? answer
+        : answer.whenComplete((result, _) -> {
+          if (result instanceof KvAnswer.Failed) {
+            onFailedMark.run();
+          }
+        });
   }
 
   /**

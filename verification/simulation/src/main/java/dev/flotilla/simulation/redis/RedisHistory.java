@@ -1,12 +1,14 @@
 package dev.flotilla.simulation.redis;
 
 import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends steps (commands, MULTIs and scripts) on a few keys, and records their replies. Clients
@@ -17,6 +19,17 @@ final class RedisHistory {
 
   /** The limit on steps that are in flight or have an unknown outcome. */
   private static final int MAX_PENDING = 9;
+
+  /** A mark lasts ten minutes, so within a run only a jump of the clocks can end it. */
+  private static final long MARK_ENDING_JUMP_MILLIS = 540_000;
+
+  /**
+   * A WATCH that has succeeded.
+   *
+   * @param name its entry in {@link RedisModel#unchanged}
+   * @param mayLackMark whether its balancer has failed to store a mark meanwhile
+   */
+  record Watch(SimulatedRedisPort.Connection connection, String name, boolean mayLackMark) {}
 
   private final World world;
   private final List<SentStep> steps = new ArrayList<>();
@@ -69,6 +82,63 @@ final class RedisHistory {
         });
   }
 
+  /** Sends a WATCH followed by other steps, and passes on the watch, or null if it has failed. */
+  void watch(
+      SimulatedRedisPort.Connection connection,
+      String key,
+      List<RedisStep> following,
+      Consumer<@Nullable Watch> done) {
+    String name = "watch " + steps.size();
+    RedisStep step =
+        RedisStep.write(
+            "WATCH " + key,
+            model -> {
+              model.unchanged().put(name, key);
+              return "OK";
+            });
+    long failedMarks = connection.port().failedMarks;
+    send(
+        connection,
+        Stream.concat(Stream.of(step), following.stream()).toList(),
+        sent -> {
+          // No EXEC follows a WATCH without a reply, so its outcome does not matter.
+          sent.getFirst().refused = sent.getFirst().reply == null;
+          boolean mayLackMark = connection.port().failedMarks != failedMarks;
+          done.accept(sent.getFirst().refused ? null : new Watch(connection, name, mayLackMark));
+        });
+  }
+
+  /**
+   * Sends a MULTI, which must be aborted exactly if the watched key has been written since. Only a
+   * mark that is missing or has expired excuses another abort.
+   */
+  void exec(Watch watch, List<RedisStep> commands, Runnable done) {
+    RedisStep multi = RedisStepGenerator.multi(commands);
+    RedisStep step =
+        new RedisStep(
+            RedisStep.Kind.WRITE,
+            multi.lines(),
+            model ->
+                model.unchanged().remove(watch.name) == null ? null : multi.effect().apply(model));
+    send(
+        watch.connection,
+        List.of(step),
+        sent -> {
+          if ("null".equals(sent.getFirst().reply)) {
+            world.coverage().hit(CoverageMark.REDIS_WATCH_BROKEN);
+            sent.getFirst().refused = watch.mayLackMark || mayMarksHaveExpired();
+          }
+          done.run();
+        });
+  }
+
+  private boolean mayMarksHaveExpired() {
+    long limitMillis = HostClock.wallMillisAt(now()) + MARK_ENDING_JUMP_MILLIS;
+    return world.hosts().stream()
+        .flatMap(host -> world.groups().stream().map(host::stateMachine))
+        .anyMatch(machine -> machine != null && machine.clockMillis() > limitMillis);
+  }
+
   private void recordReply(SentStep step, String reply) {
     if (reply.startsWith("-TIMEOUT")) {
       world.coverage().hit(CoverageMark.REDIS_TIMEOUT);
@@ -76,9 +146,6 @@ final class RedisHistory {
     } else if (Stream.of("-TRYAGAIN", "-LOADING", "-EXECABORT", "-OOM")
         .anyMatch(reply::startsWith)) {
       world.coverage().hit(CoverageMark.REDIS_REFUSED);
-      step.refused = true;
-    } else if (reply.equals("null") && step.step.lines().getLast().equals("EXEC")) {
-      world.coverage().hit(CoverageMark.REDIS_WATCH_BROKEN);
       step.refused = true;
     } else {
       step.reply = RedisText.withSortedListings(reply);

@@ -62,6 +62,7 @@ public final class RedisWorkload {
   private final FieldExpiryClients fieldExpiryClients;
   private final BurstClients bursts;
   private final DatabaseClients databaseClients;
+  private final WatchClients watchClients;
   private SimulatedRedisPort.JobMode jobMode = SimulatedRedisPort.JobMode.ORDINARY;
   private Supplier<List<TxnChecker.DecidedCommit>> decidedCommits = List::of;
   private int connections;
@@ -98,6 +99,8 @@ public final class RedisWorkload {
         new FieldExpiryClients(world, world.randomStream(26_107, /* sequence= */ 0), ports);
     this.databaseClients =
         new DatabaseClients(world, world.randomStream(26_109, /* sequence= */ 0), ports);
+    this.watchClients =
+        new WatchClients(world, world.randomStream(26_110, /* sequence= */ 0), ports);
     this.bursts = new BurstClients(world, world.randomStream(26_108, /* sequence= */ 0), ports);
   }
 
@@ -184,6 +187,16 @@ public final class RedisWorkload {
   public void runDatabaseOperation(CommandMix mix) {
     refreshPorts();
     databaseClients.begin(mix);
+    if (mix == CommandMix.WATCHES) {
+      watchClients.begin();
+    }
+  }
+
+  /** Returns the stored names of keys that may have a mark. */
+  public List<ByteString> watchedKeys() {
+    return watchClients.watchedKeys().stream()
+        .map(key -> RedisKeys.of(0, ByteString.copyFromUtf8(key)))
+        .toList();
   }
 
   /** Makes one of the {@link FieldExpiryClients} send a command. */
@@ -295,33 +308,21 @@ public final class RedisWorkload {
     keySet.history.send(connection, pipeline, _ -> connections--);
   }
 
-  /**
-   * Sends WATCH and GET for a key, and then writes in a MULTI. If the EXEC succeeds, the key must
-   * still have had that value.
-   */
+  /** Sends WATCH and GET for a key, and then writes in a MULTI. */
   private void watchAndWrite(SimulatedRedisPort.Connection connection, RedisKeySet keySet) {
     String watched = generator.pick(keySet.strings);
-    RedisStep write =
-        RedisStepGenerator.multi(List.of(generator.set(generator.pick(keySet.strings))));
-    exchange(
+    RedisStep write = generator.set(generator.pick(keySet.strings));
+    connections++;
+    keySet.history.watch(
         connection,
-        List.of("WATCH " + watched, "GET " + watched),
-        read -> {
-          if (read.size() < 2
-              || read.stream().anyMatch(it -> it.startsWith("-"))
-              || keySet.history.isFull()) {
-            return;
+        watched,
+        List.of(RedisStepGenerator.get(watched)),
+        watch -> {
+          if (watch == null || keySet.history.isFull()) {
+            connections--;
+          } else {
+            keySet.history.exec(watch, List.of(write), () -> connections--);
           }
-
-          RedisStep exec =
-              new RedisStep(
-                  RedisStep.Kind.WRITE,
-                  write.lines(),
-                  model ->
-                      read.getLast().equals(String.valueOf(model.get(watched)))
-                          ? write.effect().apply(model)
-                          : "the watched key " + watched + " is no longer " + read.getLast());
-          send(connection, keySet, List.of(exec));
         });
   }
 
@@ -342,6 +343,7 @@ public final class RedisWorkload {
         && fieldExpiryClients.isIdle()
         && bursts.isIdle()
         && databaseClients.isIdle()
+        && watchClients.isIdle()
         && ports.stream().allMatch(SimulatedRedisPort::isIdle);
   }
 
@@ -414,6 +416,7 @@ public final class RedisWorkload {
   /** Checks the histories for linearizability, and returns the number of steps. */
   public int checkHistory() {
     return keySets.stream().mapToInt(keySet -> keySet.history.check()).sum()
-        + databaseClients.checkHistories();
+        + databaseClients.checkHistories()
+        + watchClients.checkHistories();
   }
 }

@@ -19,6 +19,7 @@ import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.redis.pubsub.EventFlags;
+import dev.flotilla.redis.pubsub.Roster;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
@@ -93,6 +94,9 @@ final class SimulatedRedisPort {
   long workerQueueNanos;
 
   long endedBatches;
+
+  /** How often the mark of a watched key may not have been stored. */
+  long failedMarks;
 
   /** Whether even small commands may run as large jobs. */
   final boolean prefersLargeJobs;
@@ -169,6 +173,7 @@ final class SimulatedRedisPort {
                 unwritableKeys,
                 hurriedKeys,
                 this::onLargeStep,
+                () -> failedMarks++,
                 () -> wanRttNanos),
             cache,
             RedisCommands.builder().build(),
@@ -279,6 +284,11 @@ final class SimulatedRedisPort {
       });
     }
     return isSet;
+  }
+
+  /** Tells this balancer which balancers are alive. */
+  void setRoster(Roster roster) {
+    engine.broker().setRoster(() -> roster);
   }
 
   /** Fails the pending pipelines after the balancer's process has ended. */

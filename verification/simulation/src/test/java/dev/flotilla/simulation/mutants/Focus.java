@@ -28,9 +28,12 @@ import dev.flotilla.simulation.redis.HotKeyPauseRuns;
 import dev.flotilla.simulation.redis.LargeJobQueueRuns;
 import dev.flotilla.simulation.redis.LargeValueRuns;
 import dev.flotilla.simulation.redis.LateFailureRuns;
+import dev.flotilla.simulation.redis.LeftoverRuns;
 import dev.flotilla.simulation.redis.LockWaitRuns;
+import dev.flotilla.simulation.redis.MarkRuns;
 import dev.flotilla.simulation.redis.OverloadRuns;
 import dev.flotilla.simulation.redis.PausedGroupRuns;
+import dev.flotilla.simulation.redis.RangeLockRuns;
 import dev.flotilla.simulation.redis.RedisWorkRuns;
 import dev.flotilla.simulation.redis.SharedQueueRuns;
 import dev.flotilla.simulation.redis.SharingRuns;
@@ -372,6 +375,16 @@ enum Focus {
   WATCHED_ABSENT_KEYS(
       new Script(
           seed -> ContendedRuns.ofMix(Scenario.Feature.REDIS_WATCHES, ContendedRuns.busy(seed)))),
+
+  MOVING_WATCHES(
+      new Script(seed ->
+          ContendedRuns.ofMix(Scenario.Feature.REDIS_WATCHES, ContendedRuns.movesOfLocks(seed)))),
+  CUT_WATCHES(
+      new Script(
+          seed -> ContendedRuns.ofMix(Scenario.Feature.REDIS_WATCHES, ContendedRuns.cuts(seed)))),
+  LEFTOVERS(new Bounds(_ -> LeftoverRuns.checkEachRule())),
+  MARK_RULES(new Bounds(MarkRuns::checkOneRule)),
+  RANGE_LOCK_RULES(new Bounds(RangeLockRuns::checkOneRule)),
 
   /** Keys get deadlines after the clocks were ahead. */
   DEADLINES_AFTER_A_JUMP(

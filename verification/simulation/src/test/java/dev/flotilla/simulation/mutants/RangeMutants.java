@@ -64,7 +64,71 @@ final class RangeMutants {
             .in(Focus.EXPIRING_LISTINGS),
         of("range-restored", "a restored group keeps a range lock")
             .edit("KvRestore", "new RangeSteps(state, records).endAll();", "")
-            .in(Focus.CUT_LISTINGS));
+            .in(Focus.CUT_LISTINGS),
+        of("range-passes-flush-locks", "a lock is granted in a database that a flush has locked")
+            .edit("RangeSteps", "instanceof KeyLock flush)", "instanceof KeyLock flush && false)")
+            .in(Focus.FLUSHES_IN_SCRIPTS),
+        scripted("range-not-taken-by-keys", "a plain KEYS reads its groups at different instants")
+            .edit(
+                "DatabaseListing",
+                "return query.takesLock",
+                "return query.takesLock && query.isDatabaseSize()"),
+        scripted("range-not-taken-by-dbsize", "DBSIZE counts its groups at different instants")
+            .edit(
+                "DatabaseListing",
+                "return query.takesLock",
+                "return query.takesLock && !query.isDatabaseSize()"),
+        scripted("range-snapshot-unread", "the later pages of a listing show later writes")
+            .edit("DatabaseListing", ".withAsOf(snapshot)", ""),
+        scripted("range-kept-for-all-pages", "a long listing delays writers until its end")
+            .edit("LockedListings", "usesSnapshot = true;", "usesSnapshot = false;"),
+        scripted("range-loss-ignored", "a plain listing replies although its lock has ended")
+            .edit("LockedListings", "isValid ? listed : retry(losses + 1)", "listed"),
+        scripted(
+                "range-outlasts-silent-group", "a holder renews its leases while a group is silent")
+            .edit(
+                "RangeLock",
+                ".thenAcceptBoth( holderSteps, (isHeld, steps) -> onRenewed(isHeld, sentNanos));",
+                "; renewAfter(sentNanos);"),
+        scripted("range-not-renewed", "a slow listing loses its lock")
+            .edit("RangeLock", "needsRenewal = true;", ""),
+        scripted("range-taken-unprobed", "a listing locks the healthy groups while one is dead")
+            .edit(
+                "RangeLock",
+                "send( targets, lock -> StepRequest.of(",
+                "send(List.of(), lock -> StepRequest.of("),
+        scripted("range-drains-for-ever", "a lock that waits in one group stays in the others")
+            .edit("RangeLock", "now() - lockedNanos < MAX_DRAIN_NANOS + allowanceNanos()", "true"),
+        scripted("range-not-shared", "each waiting listing takes a lock of its own")
+            .edit("LockedListings", "waiting.put(query, listing);", ""),
+        scripted("range-shared-too-late", "a listing gets the result of one that has already read")
+            .edit("LockedListings", "failure -> { waiting.remove(query, this);", "failure -> {"),
+        scripted("range-deadlocks-with-intent", "a younger attempt waits for an older one's range")
+            .edit("IntentSteps", "range.priority().isOlderThan(priorityOf(step))", "false"),
+        scripted("range-awaits-older-intent", "a lock waits for the intent of an older attempt")
+            .edit(
+                "RangeSteps", "return !isOlder && !isOld(nowMillis);", "return !isOld(nowMillis);"),
+        scripted("range-without-pause", "the next lock follows one that has refused a writer")
+            .edit("RangeLockQueue", "haveRefused.add(holder);", ""),
+        scripted("range-pause-short", "plain listings delay writers for half of the time")
+            .edit("RangeLock", "SNAPSHOT_PAUSE_FACTOR = 9;", "SNAPSHOT_PAUSE_FACTOR = 1;"),
+        scripted("range-starves-flush", "new locks overtake a flush that waits")
+            .edit("RangeLockQueue", "FLUSH(1_000)", "FLUSH(0)"),
+        scripted("range-starves-handover", "new locks overtake a freeze that waits")
+            .edit("RangeLockQueue", "HANDOVER(250)", "HANDOVER(0)"),
+        scripted("range-ends-before-pins", "an export pins its groups at different instants")
+            .edit(
+                "PinCall",
+                "List<CompletableFuture<GroupAnswer>> sent =",
+                "lock.release(); List<CompletableFuture<GroupAnswer>> sent =")
+            .edit("PinCall", "wasHeld && statuses", "statuses")
+            .edit("PinTable", "if (lock == null) {", "if (false) {")
+            .edit(
+                "PinTable", "take(pin, lock.lockedAtMillis())", "take(pin, state.clockMillis())"));
+  }
+
+  private static Mutant scripted(String name, String what) {
+    return of(name, what).in(Focus.RANGE_LOCK_RULES).within(17);
   }
 
   private static Mutant of(String name, String what) {

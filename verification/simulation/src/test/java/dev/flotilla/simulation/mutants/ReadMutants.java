@@ -60,6 +60,10 @@ final class ReadMutants {
                 "a deadline is not translated for a group whose time is ahead")
             .in(Focus.DEADLINES_AFTER_A_JUMP)
             .edit("LeaderClock", "level >= Levels.V0_8 ? publishedAheadMillis : 0", "0"),
+        Mutant.of("expiry-reported-ahead", "H57", "a reported deadline includes the time ahead")
+            .in(Focus.DEADLINES_AFTER_A_JUMP)
+            .within(10)
+            .edit("TimeAhead", "Math.max(1, groupMillis - aheadMillis)", "groupMillis"),
         Mutant.of("time-by-the-wall-clock", "H5", "timeouts and leases follow the wall clock")
             .in(Focus.LEASES)
             .edit(

@@ -36,6 +36,13 @@ final class RedisMutants {
                 Focus.TIMED_OUT_WRITES,
                 "a cached read passes a late write")
             .edit("ReadPath", "context.timedOutWrites.containsAny(reads.keys()) ||", ""),
+        of("redis-closed-client-pops", Focus.LEFTOVERS, "a client that has left takes an element")
+            .within(1)
+            .edit("CommandDispatcher", "database = 0; unblock(null);", "database = 0;")
+            .edit("Job", "delayed)) || (source.isClosed() && mayBlock())", "delayed))"),
+        of("redis-dead-balancer-counted", Focus.LEFTOVERS, "a dead balancer's subscribers count")
+            .within(1)
+            .edit("Roster", "!alive.contains(balancer)", "false"),
         of("redis-waiters-stay-out", Focus.BLOCKED_CLIENTS, "a batch commits without its waiters")
             .edit("BatchWaiters", "if (missing.isEmpty()) {", "if (missing.size() >= 0) {"),
         of("redis-waiters-run-once", Focus.BLOCKED_CLIENTS, "waiters run only before the push")

@@ -22,7 +22,14 @@ class SpinModelsIT {
   private static final Pattern RULE = Pattern.compile("(?m)^  ([A-Z]+(_[A-Z]+){2,}),$");
 
   static List<String> models() {
-    return List.of("flush.pml", "range.pml", "cache.pml", "marks.pml");
+    return List.of(
+        "flush.pml",
+        "range.pml",
+        "cache.pml",
+        "marks.pml",
+        "deadlock.pml",
+        "turns.pml",
+        "order.pml");
   }
 
   private static String source(String model) throws IOException {

@@ -9,6 +9,7 @@ import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.WriteBackEngine;
+import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.client.v1.ErrorCode;
@@ -25,7 +26,6 @@ import dev.flotilla.raft.snapshot.SnapshotExchange;
 import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.simulation.world.ClusterPlan;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.RunObserver;
 import dev.flotilla.simulation.world.RunObserver.ReadArrival;
 import dev.flotilla.simulation.world.Topology;
@@ -45,6 +45,7 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -82,7 +83,9 @@ final class CountingCluster {
 
   private final Map<Cost, Long> counts = new EnumMap<>(Cost.class);
   private final List<StateMachine> machines = new ArrayList<>();
+  private final Map<Integer, KvEngine> stores = new TreeMap<>();
   private final List<Integer> groups;
+  private final SplittableRandom random;
   final World world;
   final SimulatedRedisPort port;
   private final List<SimulatedRedisPort.Connection> links;
@@ -93,18 +96,30 @@ final class CountingCluster {
     world = new World(seed, plan(), this::openMachine, _ -> new PeerMessageCounter());
     world.hosts().forEach(this::start);
     groups.forEach(this::placeLeader);
-    RouterProcess balancer = world.balancers().getFirst().process();
-    balancer.router().learnLevel(Levels.NEWEST);
-    port =
-        new SimulatedRedisPort(
-            world,
-            balancer,
-            KvSettings.DEFAULT.maxValueBytes(),
-            ValueSizes.INLINE,
-            false,
-            SimulatedRedisPort.JobMode.ORDINARY_WITHOUT_FAULTS,
-            new SplittableRandom(seed));
+    world.balancers().getFirst().router().learnLevel(Levels.NEWEST);
+    random = new SplittableRandom(seed);
+    port = newPort();
     links = Stream.generate(() -> port.connectLongLived(false)).limit(connections).toList();
+  }
+
+  /** Returns a Redis server that shares only the router with the others. */
+  SimulatedRedisPort newPort() {
+    return new SimulatedRedisPort(
+        world,
+        world.balancers().getFirst().process(),
+        KvSettings.DEFAULT.maxValueBytes(),
+        ValueSizes.INLINE,
+        false,
+        SimulatedRedisPort.JobMode.ORDINARY_WITHOUT_FAULTS,
+        random);
+  }
+
+  /** Counts some of the records that one replica of the group has stored for a slot. */
+  long countRecords(int group, int slot, Predicate<byte[]> isCounted) {
+    var _ = settleAndCount();
+    List<byte[]> keys = new ArrayList<>();
+    stores.get(group).scan(new byte[0], (key, _) -> keys.add(key));
+    return keys.stream().filter(key -> KeyCodec.slotOf(key) == slot).filter(isCounted).count();
   }
 
   /** Divides the operations among the connections, and returns all replies. */
@@ -173,6 +188,7 @@ final class CountingCluster {
 
   private StateMachine openMachine(Host host, int group, String directory) {
     KvEngine store = counting(Cost.STORED_RECORDS, new InMemoryEngine(host.disk(), directory));
+    stores.put(group, store);
     KvEngine cache =
         new WriteBackEngine(store, Runnable::run, CACHE_BYTES, KvStateMachine.SCANNED_PREFIX);
     KvOptions options =

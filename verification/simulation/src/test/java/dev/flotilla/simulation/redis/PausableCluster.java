@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.ObjIntConsumer;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
@@ -51,6 +52,9 @@ final class PausableCluster {
   /** Sees each command and its group before it is sent or held back. */
   ObjIntConsumer<Command> onCommand = (_, _) -> {};
 
+  /** Gives the time for which a request is delayed before it is sent. */
+  ToLongFunction<Request> delayMillis = _ -> 0;
+
   private final SlotTable slots;
   private final List<Runnable> heldBack = new ArrayList<>();
   private int keys;
@@ -78,6 +82,7 @@ final class PausableCluster {
     reads += request.hasQuery() && !isRollCall ? 1 : 0;
     Consumer<Reply> delayed =
         reply -> base.port.process.after(latencyMillis * MILLI, () -> onReply.accept(reply));
+    long lateMillis = delayMillis.applyAsLong(request.build());
     if (request.getGroup() == fullGroup && request.hasCommand()) {
       delayed.accept(
           Reply.newBuilder()
@@ -86,6 +91,8 @@ final class PausableCluster {
               .build());
     } else if (request.getGroup() == pausedGroup && (isRollCall || !pausesOnlyRollCalls)) {
       heldBack.add(() -> send.accept(delayed));
+    } else if (lateMillis > 0) {
+      base.port.process.after(lateMillis * MILLI, () -> send.accept(delayed));
     } else {
       send.accept(delayed);
     }
@@ -122,7 +129,11 @@ final class PausableCluster {
 
   /** Returns a key that has not been used yet. */
   String keyIn(int group) {
-    return Stream.generate(() -> "key" + ++keys)
+    return keyIn("key", group);
+  }
+
+  String keyIn(String prefix, int group) {
+    return Stream.generate(() -> prefix + ++keys)
         .filter(key -> slots.groupOf(Slots.of(ByteString.copyFromUtf8("redis/0/" + key))) == group)
         .findFirst()
         .orElseThrow();

@@ -5,7 +5,8 @@
  * and a backup may be restored.
  *
  * An EXEC that succeeds must not follow a creation. One that fails must follow a creation, a lost
- * mark or a restore. Defining WITHOUT as the name of a rule removes that rule.
+ * mark or a restore. The group has room for two marks, and loses only its oldest. Defining WITHOUT
+ * as the name of a rule removes that rule.
  */
 mtype = {
   NO_RULE,
@@ -23,6 +24,8 @@ mtype = {
   COMMIT_CHECKS_NUMBER,
   SWEEP_SPARES_MARK,
   MARK_MOVES_WITH_SLOT,
+  FULL_TABLE_EVICTS,
+  OLDEST_MARK_GOES_FIRST,
   RESTORE_DROPS_MARK,
   RESTORE_RAISES_REVISION,
   /* The key's record. A hidden one has expired or was flushed, but is still stored. */
@@ -40,6 +43,8 @@ mtype record = HIDDEN, txn = IDLE;
 byte revision = 1, mark;              /* a mark's number, or 0 */
 mtype savedRecord = HIDDEN;           /* the backup */
 byte savedRevision = 1, savedMark;
+byte otherMarks;
+bool isOldest;                        /* of the key's mark */
 byte stepsLeft = 5;
 
 byte watched;                         /* the number that the client holds */
@@ -49,7 +54,25 @@ bool created, mayFail;                /* what has happened since its WATCH */
 #define ABSENT_SINCE (mark != 0 -> mark : (RULE(MISSING_MARK_MEANS_REVISION) -> NEXT : 1))
 #define UNTOUCHED (record != LIVE && ABSENT_SINCE <= watched)
 
+inline makeRoom() {
+  if
+  :: otherMarks + (mark != 0) < 2 || !RULE(FULL_TABLE_EVICTS) -> skip
+  :: else ->
+     if
+     :: mark != 0 && (isOldest || !RULE(OLDEST_MARK_GOES_FIRST)) ->
+        mark = 0; mayFail = mayFail || isOldest
+     :: else -> otherMarks--; isOldest = true
+     fi
+  fi;
+  assert(otherMarks + (mark != 0) < 2)
+}
+
 inline storeMark() {
+  if
+  :: mark == 0 -> makeRoom()
+  :: else -> skip
+  fi;
+  isOldest = otherMarks == 0;
   if
   :: mark != 0 && RULE(RENEWAL_KEEPS_NUMBER) -> skip
   :: else -> mark = (RULE(MARK_HAS_NEW_NUMBER) -> NEXT : 1)
@@ -83,10 +106,11 @@ active proctype others() {
       :: txn == COMMITTED -> txn = IDLE; record = LIVE; revision++; dropMark(RESOLVE_DROPS_MARK)
       :: revision++ /* another key of the slot */
       :: txn == IDLE && record != LIVE -> storeMark()
-      :: mark != 0 -> mark = 0; mayFail = true /* eviction or expiry */
+      :: true -> makeRoom(); otherMarks++ /* a mark of another key */
+      :: mark != 0 -> mark = 0; mayFail = true /* its expiry */
       :: mark = (RULE(MARK_MOVES_WITH_SLOT) -> mark : 0)
       :: txn == IDLE -> savedRecord = record; savedRevision = revision; savedMark = mark
-      :: txn = IDLE; record = savedRecord; mark = savedMark; mayFail = true;
+      :: txn = IDLE; record = savedRecord; mark = savedMark; otherMarks = 0; mayFail = true;
          revision = (RULE(RESTORE_RAISES_REVISION) -> NEXT : savedRevision);
          dropMark(RESTORE_DROPS_MARK)
       fi;
