@@ -2,6 +2,7 @@ package dev.flotilla.kv;
 
 import static java.util.Objects.requireNonNull;
 
+import java.util.function.Function;
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.kv.record.DataRecord;
@@ -60,7 +61,7 @@ final class ChangeHistory {
   private static final int SWEPT_AT_ONCE = SWEPT | EVICTED;
 
   /**
-   * Marks a change whose stored value is an id in {@link LargeValues}. The bit can be shared with
+   * Marks a change whose stored value is an id in {@link LargeValues}, or a longer version of {@link PagedVersions}. The bit can be shared with
    * {@link #EXPIRED} because an expiry never has a value.
    */
   private static final int LARGE = EXPIRED;
@@ -76,6 +77,7 @@ final class ChangeHistory {
   private final ChangeBuffer changes = new ChangeBuffer();
   private final int maxBytes;
   private final LargeValues largeValues;
+  final PagedVersions pagedVersions;
 
   /** The index of the entry being applied, or of the last one applied. */
   private long index;
@@ -95,7 +97,9 @@ final class ChangeHistory {
   /** The revision of the last change, for a note that may follow it. */
   private long lastRevision;
 
-  ChangeHistory(int maxBytes, LargeValues largeValues) {
+  /** Creates a history that reads the pages of strings from the given store. */
+  ChangeHistory(int maxBytes, LargeValues largeValues, Function<byte[], byte @Nullable []> store) {
+    this.pagedVersions = new PagedVersions(largeValues, store);
     this.largeValues = largeValues;
     this.maxBytes = Integer.highestOneBit(maxBytes);
   }
@@ -105,6 +109,7 @@ final class ChangeHistory {
    * Clears the history if the index has jumped ahead, as after installing a snapshot.
    */
   void reset(long appliedIndex) {
+    pagedVersions.clear();
     changes.truncateFrom(appliedIndex + 1);
     if (appliedIndex > index) {
       changes.truncateFrom(0);
@@ -166,23 +171,27 @@ final class ChangeHistory {
 
   /** Records a write of a string that never expires. */
   void put(byte[] recordKey, long revision, ByteString value) {
-    put(recordKey, revision, ValueType.VALUE_TYPE_STRING, value, 0, 0);
+    put(recordKey, revision, ValueType.VALUE_TYPE_STRING_VALUE, value, 0, 0);
   }
 
   /** Records a write. Watchers never see the value of a collection. */
   void put(byte[] recordKey, DataRecord record, long clockMillis) {
-    ByteString value = record.isCollection() ? ByteString.EMPTY : record.value();
-    put(recordKey, record.revision(), record.type(), value, record.keyExpiryMillis(), clockMillis);
+    ByteString value =
+        record.isPaged()
+            ? pagedVersions.remember(recordKey, record)
+            : record.isCollection() ? ByteString.EMPTY : record.value();
+    int tag = record.type().getNumber() | (record.isPaged() ? LARGE : 0);
+    put(recordKey, record.revision(), tag, value, record.keyExpiryMillis(), clockMillis);
   }
 
   private void put(
       byte[] recordKey,
       long revision,
-      ValueType type,
+      int valueTag,
       ByteString value,
       long expiresAtMillis,
       long clockMillis) {
-    int tag = type.getNumber() | pendingFlags;
+    int tag = valueTag | pendingFlags;
     ByteString stored = value;
     if (maxBytes > 0 && LargeValues.isLarge(value, maxBytes)) {
       ByteBuffer valueId = ByteBuffer.allocate(Long.BYTES).putLong(largeValues.add(value));
@@ -349,9 +358,12 @@ final class ChangeHistory {
   private @Nullable ByteString valueAt(long position) {
     ByteString stored =
         requireNonNull(changes.value(position, hasFlag(position, EXPIRES) ? EXPIRY_BYTES : 0));
-    return hasFlag(position, LARGE)
+    if (!hasFlag(position, LARGE)) {
+      return stored;
+    }
+    return stored.size() == Long.BYTES
         ? largeValues.get(stored.asReadOnlyByteBuffer().getLong())
-        : stored;
+        : pagedVersions.valueOf(stored);
   }
 
   /** Returns the event at a position, or null if its requested value is no longer retained. */

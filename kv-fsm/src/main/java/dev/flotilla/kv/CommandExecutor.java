@@ -1,5 +1,7 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.kv.record.PagedStrings;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.common.operation.TxnLimits;
@@ -292,8 +294,9 @@ final class CommandExecutor {
     if (problem != null) {
       return new Refused(problem);
     }
-    if ((command.getPut().getKeepParts() || command.getPut().getEditsCount() > 0)
-        && !command.getPut().hasUpload()) {
+    Put put = command.getPut();
+    if ((put.getKeepParts() || put.getEditsCount() > 0 || PagedStrings.isPagedBy(put))
+        && !put.hasUpload()) {
       return new Refused("only a transaction can keep or edit parts");
     }
     int slot = Slots.of(key.toByteArray());

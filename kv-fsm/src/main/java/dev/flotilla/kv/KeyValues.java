@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.kv.record.PagedStrings;
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.kv.operation.Evaluation;
@@ -121,6 +122,13 @@ final class KeyValues implements TxnGroup {
   @Override
   public void withNote(byte[] recordKey, ByteString note, Runnable store) {
     state.watchHistory().withNote(recordKey, note, store);
+  }
+
+  @Override
+  public ByteString readPage(ByteString key, DataRecord string, long number) {
+    return string.lazyRecord() == null
+        ? string.page(number)
+        : PagedStrings.pageOf(state.largeValues().read(key, string), number);
   }
 
   private void store(int slot, byte[] key, KeyState before, @Nullable KeyWrite write) {

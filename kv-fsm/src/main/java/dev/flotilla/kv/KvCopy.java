@@ -173,7 +173,7 @@ public final class KvCopy {
         KeyCodec.dataKey(slot, range.start()),
         end == null ? KeyCodec.afterData(slot) : KeyCodec.dataKey(slot, end),
         (key, value) -> {
-          DataRecord record = DataRecord.parse(value);
+          DataRecord record = DataRecord.parse(key, value, engine::get);
           return tombstone.covers(key, record) || visitor.test(KeyCodec.userKey(key), record);
         });
   }

@@ -39,6 +39,7 @@ final class KvState extends MovableState implements QuotaGroup {
   private final long[] slotRevisions = new long[Slots.COUNT];
 
   private final ChangeHistory watchHistory;
+  private final LargeValues largeValues;
 
   private final SessionFilter sessionFilter;
 
@@ -72,7 +73,8 @@ final class KvState extends MovableState implements QuotaGroup {
     reservations = new ReservationTable(shared.tryReserveBytes(), shared.releaseBytes());
     databaseCounters = new DatabaseCounters(engine, this, locks.flushes());
     invalidationLog = new InvalidationLog(memory.invalidations());
-    watchHistory = new ChangeHistory(memory.historyBytes(), shared.largeValues());
+    watchHistory = new ChangeHistory(memory.historyBytes(), shared.largeValues(), this::get);
+    largeValues = shared.largeValues();
     pins = new PinTable(engine, this);
     quotas = new QuotaLedger(this, this, memory.accessTimeBytes());
     load();
@@ -229,6 +231,7 @@ final class KvState extends MovableState implements QuotaGroup {
             locks,
             summaries,
             quotas.andThen(databaseCounters).andThen(fieldExpiryIndex).andThen(nameSnapshots),
+            watchHistory.pagedVersions,
             watchHistory::expire,
             (key, record) ->
                 watchHistory.removeFlushed(
@@ -238,6 +241,10 @@ final class KvState extends MovableState implements QuotaGroup {
             invalidationLog,
             this::storePendingTombstone);
     return records;
+  }
+
+  LargeValues largeValues() {
+    return largeValues;
   }
 
   NameSnapshots nameSnapshots() {

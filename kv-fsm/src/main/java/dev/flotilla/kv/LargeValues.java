@@ -1,5 +1,7 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.kv.state.RecordHash;
+import dev.flotilla.kv.record.DataRecord;
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.operation.ValueLimits;
 import java.util.Arrays;
@@ -11,13 +13,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * A process-wide FIFO cache for the large values of recent writes. A single large value would evict
  * everything else from a group's {@link ChangeHistory}, or not fit at all. All histories therefore
- * keep such values here, in a budget that does not grow with the number of groups. Thread-safe.
+ * keep such values here, in a budget that does not grow with the number of groups. A second budget of that
+ * size holds the large strings of which pages were read last. Thread-safe.
  */
 public final class LargeValues {
   /** The minimum budget, which retains a value while two more of the maximum size are written. */
   private static final long MIN_BYTES = 3L * ValueLimits.MAX_BYTES;
 
   private static final int MIN_LARGE_BYTES = 4 << 10;
+  /** A smaller value counts as this large, which covers its entry. */
+  private static final int MIN_ENTRY_BYTES = 256;
+
   private static final int MIN_SHARED_PAGE_BYTES = 16 << 10;
 
   /** Wraps a value in a reference that may be cleared when the process runs short of memory. */
@@ -31,6 +37,8 @@ public final class LargeValues {
   /** An encoded page of events, which depends only on the query and the replica's applied index. */
   private record Page(Object owner, long index, byte[] query, byte[] result) {}
 
+  private record Version(ByteString key, long changeRevision, RecordHash hash) {}
+
   private volatile @Nullable Page lastPage;
 
   private final long maxBytes;
@@ -38,6 +46,8 @@ public final class LargeValues {
   private final SequencedMap<Long, CachedValue> values = new LinkedHashMap<>();
   private long bytes;
   private long lastId;
+  private final SequencedMap<Version, CachedValue> reads = new LinkedHashMap<>();
+  private long readBytes;
 
   /** Creates a cache with strong references, in which only newer values evict a value. */
   LargeValues(long maxBytes) {
@@ -74,12 +84,37 @@ public final class LargeValues {
 
   /** Adds a value and returns its id. */
   synchronized long add(ByteString value) {
-    values.put(++lastId, new CachedValue(references.wrap(value), value.size()));
-    bytes += value.size();
-    while (bytes > maxBytes) {
-      bytes -= values.pollFirstEntry().getValue().bytes;
-    }
+    bytes = put(values, bytes, ++lastId, value);
     return lastId;
+  }
+
+  /** Returns the value of a stored string, which is loaded unless it was read recently. */
+  ByteString read(ByteString key, DataRecord string) {
+    Version version = new Version(key, string.changeRevision(), string.hash());
+    ByteString value;
+    synchronized (this) {
+      CachedValue cached = reads.get(version);
+      value = cached == null ? null : cached.value.get();
+    }
+    if (value == null) {
+      value = string.value();
+      synchronized (this) {
+        readBytes = put(reads, readBytes, version, value);
+      }
+    }
+    return value;
+  }
+
+  /** Adds an entry to a map of the given size, evicts the oldest, and returns the new size. */
+  private <K> long put(SequencedMap<K, CachedValue> map, long oldBytes, K key, ByteString value) {
+    CachedValue entry =
+        new CachedValue(references.wrap(value), Math.max(value.size(), MIN_ENTRY_BYTES));
+    CachedValue replaced = map.putLast(key, entry);
+    long newBytes = oldBytes + entry.bytes - (replaced == null ? 0 : replaced.bytes);
+    while (newBytes > maxBytes) {
+      newBytes -= map.pollFirstEntry().getValue().bytes;
+    }
+    return newBytes;
   }
 
   /** Returns the value with the given id, or null if it has been evicted. */

@@ -102,7 +102,7 @@ final class PinnedKeys {
     if (stored == null || !served.get(slot)) {
       return null;
     }
-    DataRecord record = DataRecord.parse(stored);
+    DataRecord record = DataRecord.parse(key, stored, snapshot::get);
     return record.isLive(atMillis)
             && !tombstones.getOrDefault(slot, Tombstone.NONE).covers(key, record)
         ? record

@@ -140,7 +140,7 @@ final class SlotListing {
     }
     readRecords++;
     readBytes += recordKey.length + value.length;
-    DataRecord record = DataRecord.parse(value);
+    DataRecord record = DataRecord.parse(recordKey, value, engine::get);
     if (record.isLive(records.ranges().timeOf(name, nowMillis))
         && !records.flushes().isFlushed(recordKey, record)) {
       boolean withValue = KeyListing.showsValue(query.getList(), record);

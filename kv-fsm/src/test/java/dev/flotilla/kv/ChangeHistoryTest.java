@@ -100,7 +100,7 @@ class ChangeHistoryTest {
             Event::getEvicted)
         .containsExactly(tuple("1", 0L, 0L, false), tuple("2", expiresAt, 60_000L, false));
 
-    ChangeHistory history = new ChangeHistory(1_024, new LargeValues(0));
+    ChangeHistory history = new ChangeHistory(1_024, new LargeValues(0), _ -> null);
     history.begin(1);
     history.put(
         KeyCodec.dataKey(0, ByteString.copyFromUtf8("large")),
@@ -132,7 +132,7 @@ class ChangeHistoryTest {
 
   @Test
   void aChangeLargerThanTheHistoryIsReportedAsMissed() {
-    ChangeHistory small = new ChangeHistory(1_024, new LargeValues(0));
+    ChangeHistory small = new ChangeHistory(1_024, new LargeValues(0), _ -> null);
     byte[] key = KeyCodec.dataKey(0, ByteString.copyFromUtf8("k"));
     small.begin(1);
     small.put(key, 1, ByteString.copyFrom(new byte[1_024]));
@@ -148,7 +148,7 @@ class ChangeHistoryTest {
 
   @Test
   void aLargeValueIsReadableFromAHistorySmallerThanTheValue() {
-    ChangeHistory small = new ChangeHistory(256 << 10, new LargeValues(0));
+    ChangeHistory small = new ChangeHistory(256 << 10, new LargeValues(0), _ -> null);
     ByteString value = ByteString.copyFrom(new byte[1_000_000]);
     small.begin(1);
     small.put(KeyCodec.dataKey(0, ByteString.copyFromUtf8("k")), 1, value);
@@ -161,7 +161,7 @@ class ChangeHistoryTest {
 
   @Test
   void theSmallestHistoryKeepsAnEntryWithSeveralMediumValues() {
-    ChangeHistory smallest = new ChangeHistory(32 << 10, new LargeValues(0));
+    ChangeHistory smallest = new ChangeHistory(32 << 10, new LargeValues(0), _ -> null);
     smallest.begin(1);
     for (String key : List.of("a", "b", "c")) {
       ByteString value = ByteString.copyFrom(new byte[12_000]);
@@ -189,7 +189,7 @@ class ChangeHistoryTest {
 
   @Test
   void largeValuesDisplaceOnlyEachOtherAndOnlyTheirReadersMissThem() {
-    ChangeHistory small = new ChangeHistory(1_024, new LargeValues(0));
+    ChangeHistory small = new ChangeHistory(1_024, new LargeValues(0), _ -> null);
     ByteString largest = ByteString.copyFrom(new byte[ValueLimits.MAX_BYTES]);
     for (int index = 1; index <= 5; index++) {
       small.begin(index);
@@ -216,7 +216,7 @@ class ChangeHistoryTest {
 
   @Test
   void aResetClearsTheCompactionCausedByAnOversizedChange() {
-    ChangeHistory small = new ChangeHistory(1_024, new LargeValues(0));
+    ChangeHistory small = new ChangeHistory(1_024, new LargeValues(0), _ -> null);
     small.begin(1);
     small.put(
         KeyCodec.dataKey(0, ByteString.copyFromUtf8("k")), 1, ByteString.copyFrom(new byte[1_024]));

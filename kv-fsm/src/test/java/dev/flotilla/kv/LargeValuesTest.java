@@ -107,6 +107,29 @@ final class LargeValuesTest {
   }
 
   @Test
+  void readsOfPagesLoadAValueOnce() {
+    Command.Builder read = TxnSteps.read("k1").toBuilder();
+    read.getReadBuilder().setAnyType(true).setOmitValue(true).setStringPages(true).addParts(2);
+    for (int i = 0; i < 10; i++) {
+      assertThat(replica.query(TxnSteps.snapshot(read.build())).getEvaluated().getResults(0))
+          .matches(result -> result.getParts(0).getContent().size() == 16 << 10);
+    }
+    assertThat(bytesRead).isLessThan(2L * LARGE.length());
+  }
+
+  @Test
+  void aPatchReadsOnlyItsPageAfterTheFirst() {
+    Command.Builder patch = Command.newBuilder();
+    patch.getPutBuilder().setKey(Commands.utf8("k1")).setPatchedBytes(LARGE.length());
+    patch.getPutBuilder().addPatchesBuilder().setContent(Commands.utf8("w"));
+    apply(txn(patch.build()));
+    restart();
+    apply(txn(patch.build()), Commands.touch("k1", 1_000, Commands.ALWAYS, false));
+    assertNoValueWasRead(KEYS);
+    assertThat(replica.value("k1")).isEqualTo("w" + LARGE.substring(1));
+  }
+
+  @Test
   void aDeleteReadsNoValue() {
     apply(forAll(key -> delete("absent" + key))); // misses make the engine read ahead
 

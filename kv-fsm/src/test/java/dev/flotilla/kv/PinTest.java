@@ -96,6 +96,22 @@ final class PinTest {
     return group.query(Query.newBuilder().setReadPin(read).build());
   }
 
+  @Test
+  void aPinKeepsThePagesOfAString() {
+    Command.Builder patch = Command.newBuilder();
+    patch.getPutBuilder().setKey(utf8(PREFIX + "a")).setPatchedBytes(20_000);
+    patch.getPutBuilder().addPatchesBuilder().setContent(utf8("old"));
+    group.apply(TxnSteps.txn(patch.build()));
+    assertThat(take(1)).isEqualTo(Status.STATUS_OK);
+    patch.getPutBuilder().getPatchesBuilder(0).setContent(utf8("new"));
+    group.apply(TxnSteps.txn(patch.build()));
+
+    String value = "old" + "\0".repeat(19_997);
+    assertThat(list(ReadPin.Kind.KIND_KEYS_BY_SLOT, 1)).containsExactly(PREFIX + "a=" + value);
+    QueryResult one = query(read(ReadPin.Kind.KIND_KEY, 1).setKey(utf8(PREFIX + "a")));
+    assertThat(one.getEvaluated().getValue()).isEqualTo(utf8(value));
+  }
+
   private boolean hasPin(long id) {
     return query(read(ReadPin.Kind.KIND_KEYS_IN_ORDER, id)).getStatus() == Status.STATUS_OK;
   }

@@ -46,6 +46,19 @@ class RecordFormatTest {
   }
 
   @Test
+  void aPagedStringIsPinned() {
+    byte[] record = HEX.parseHex("03" + "05010000" + "01" + "0402" + "00004002");
+    byte[] key = KeyCodec.dataKey(1, ByteString.copyFromUtf8("k"));
+    String secondPage = "000150" + "0000000000000004" + "0002" + "0000000000000001";
+
+    DataRecord string =
+        DataRecord.parse(key, record, part -> hex(part).equals(secondPage) ? HEX.parseHex("0278") : null);
+
+    assertThat(string.value().toStringUtf8()).isEqualTo("\0".repeat(16_384) + "x\0");
+    assertThat(string.withExpiry(5, 0).bytes()).isEqualTo(record);
+  }
+
+  @Test
   void records() {
     assertThat(hex(RecordFormat.slotRecord(300))).isEqualTo("02ac02");
     assertThat(

@@ -44,7 +44,8 @@ public enum CommandOperation implements Operation<Command> {
 
     @Override
     public int level(Command command) {
-      return command.getPut().hasUpload() ? Levels.V0_8 : super.level(command);
+      boolean isNew = command.getPut().hasUpload() || command.getPut().getPatchedBytes() != 0;
+      return isNew ? Levels.V0_8 : super.level(command);
     }
 
     @Override
@@ -57,6 +58,9 @@ public enum CommandOperation implements Operation<Command> {
       int bytes = 0;
       for (int i = 0; i < command.getPut().getEditsCount(); i++) {
         bytes += bytesOf(command.getPut().getEdits(i));
+      }
+      for (int i = 0; i < command.getPut().getPatchesCount(); i++) {
+        bytes += TxnLimits.PART_OVERHEAD_BYTES + command.getPut().getPatches(i).getContent().size();
       }
       return bytes;
     }
@@ -160,6 +164,11 @@ public enum CommandOperation implements Operation<Command> {
     @Override
     public boolean returnsValue(Command command) {
       return true;
+    }
+
+    @Override
+    public int level(Command command) {
+      return command.getRead().getStringPages() ? Levels.V0_8 : super.level(command);
     }
 
     @Override

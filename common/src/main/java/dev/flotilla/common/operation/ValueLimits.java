@@ -23,5 +23,8 @@ public final class ValueLimits {
           .setMessage("the value is too long")
           .build();
 
+  /** The unit in which a string is read and stored once a patch has changed a part of it. */
+  public static final int STRING_PAGE_BYTES = 16 << 10;
+
   private ValueLimits() {}
 }

@@ -122,7 +122,7 @@ public final class IntentResolution {
     }
     if (entry.write() instanceof PendingWrite.Expiry) {
       // Changing the expiry rewrites the whole record.
-      bytesLeft -= Objects.requireNonNull(records.data(recordKey)).valueBytes();
+      bytesLeft -= Objects.requireNonNull(records.data(recordKey)).storedValueBytes();
     }
     recordsLeft--;
     bytesLeft -= stored.bytes();

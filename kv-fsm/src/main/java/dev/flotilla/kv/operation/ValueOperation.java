@@ -1,5 +1,8 @@
 package dev.flotilla.kv.operation;
 
+import dev.flotilla.proto.kv.v1.Patch;
+import dev.flotilla.kv.record.PagedStrings;
+import com.google.protobuf.ByteString;
 import dev.flotilla.common.expiry.FieldExpiry;
 import dev.flotilla.common.expiry.TimeAhead;
 import dev.flotilla.common.operation.CommandOperation;
@@ -16,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The operations that put or delete a key's whole value. A put of a Redis collection may also keep
- * or edit the key's parts.
+ * or edit the key's parts, and one of a string may patch the stored value.
  */
 enum ValueOperation implements KeyOperation {
   PUT {
@@ -44,6 +47,11 @@ enum ValueOperation implements KeyOperation {
     }
 
     @Override
+    public int maxValueBytes(Command command) {
+      return Math.max(command.getPut().getValue().size(), command.getPut().getPatchedBytes());
+    }
+
+    @Override
     public void fingerprint(Command command, CommandFingerprint fingerprint) {
       Put put = command.getPut();
       fingerprint
@@ -64,6 +72,12 @@ enum ValueOperation implements KeyOperation {
       if (put.hasUpload()) {
         fingerprint.add(false).add(put.getUpload());
       }
+      if (isPatch(put)) {
+        fingerprint.add(put.getPatchedBytes()).add(put.getPatchesCount());
+        for (Patch patch : put.getPatchesList()) {
+          fingerprint.add(patch.getOffset()).add(patch.getContent());
+        }
+      }
     }
 
     @Override
@@ -73,10 +87,14 @@ enum ValueOperation implements KeyOperation {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
       }
       DataRecord current = key.live();
-      boolean keepsParts = put.getKeepParts() && !put.hasUpload();
-      if (keepsParts && current != null && current.type() != put.getType()) {
+      boolean keepsParts = (put.getKeepParts() && !put.hasUpload()) || isPatch(put);
+      if (keepsParts
+          && current != null
+          && (current.type() != put.getType()
+              || (isPatch(put) && current.valueBytes() > put.getPatchedBytes()))) {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
       }
+      ByteString value = isPatch(put) ? PagedStrings.storedValue(current, put) : put.getValue();
       long aheadMillis = put.getUnixTime() ? command.getAheadMillis() : 0;
       long expiresAtMillis =
           put.getKeepTtl() && current != null
@@ -86,9 +104,7 @@ enum ValueOperation implements KeyOperation {
       FieldExpiry fields = aheadMillis == 0 ? null : FieldExpiry.of(put.getType(), put.getValue());
       DataRecord record =
           key.withValue(
-              fields == null
-                  ? put.getValue()
-                  : fields.shiftedBy(aheadMillis).replaceIn(put.getValue()),
+              fields == null ? value : fields.shiftedBy(aheadMillis).replaceIn(value),
               put.getType(),
               keepsParts,
               expiresAtMillis,
@@ -135,6 +151,10 @@ enum ValueOperation implements KeyOperation {
   /** The limit on an imported key's revision keeps a slot's later revisions from overflowing. */
   private static final long MAX_RESTORED_REVISION = (1L << 53) - 1;
 
+  private static boolean isPatch(Put put) {
+    return put.getPatchedBytes() != 0 || put.getPatchesCount() > 0;
+  }
+
   private static boolean usesParts(Put put) {
     return put.getKeepParts() || put.getEditsCount() > 0;
   }
@@ -145,6 +165,12 @@ enum ValueOperation implements KeyOperation {
     }
     if (put.hasUpload() && !isValidUploadStep(put)) {
       return "a step of an upload keeps its parts, and adds a limited number of whole ones";
+    }
+    if (isPatch(put)
+        && (put.getTypeValue() != 0
+            || !put.getValue().isEmpty()
+            || !PagedStrings.areValidPatches(put))) {
+      return "patches take the place of a string's value, ascend, and end within its size";
     }
     if (put.getType() == ValueType.VALUE_TYPE_STRING) {
       return usesParts(put) ? "a string has no parts" : null;

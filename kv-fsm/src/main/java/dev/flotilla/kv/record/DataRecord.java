@@ -1,5 +1,9 @@
 package dev.flotilla.kv.record;
 
+import java.util.function.LongFunction;
+import java.util.function.Function;
+import java.util.Objects;
+import java.nio.ByteBuffer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.common.expiry.FieldExpiry;
@@ -12,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The stored record of a user key, which is either a string or a Redis collection. A collection may
- * have {@linkplain PartRecord parts}. Revisions come from a counter that a slot's keys share.
+ * have {@linkplain PartRecord parts}, and so does a {@linkplain PagedStrings paged string}. Revisions come from a counter that a slot's keys share.
  *
  * @param revision the slot's revision at the last write of the value
  * @param createRevision the slot's revision at the write that created the key
@@ -23,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param loadedBytes the encoded record, or only the metadata if the value is loaded lazily
  * @param valueOffset the offset of the value in the encoded record
  * @param lazyRecord the loader of the whole record if only its metadata has been read, or null
+ * @param pages reads the parts of a paged string, or is null if only the metadata is needed
  */
 public record DataRecord(
     long revision,
@@ -33,7 +38,8 @@ public record DataRecord(
     @Nullable PartsId parts,
     byte[] loadedBytes,
     int valueOffset,
-    @Nullable LazyRecord lazyRecord)
+    @Nullable LazyRecord lazyRecord,
+    @Nullable LongFunction<@Nullable ByteString> pages)
     implements RecordValue {
 
   /**
@@ -75,16 +81,45 @@ public record DataRecord(
         parts,
         bytes,
         reader.position(),
-        lazyRecord);
+        lazyRecord,
+        null);
+  }
+
+  /** Parses a record whose value will be read, which needs the store if the string is paged. */
+  public static DataRecord parse(
+      byte[] key, byte[] bytes, Function<byte[], byte @Nullable []> store) {
+    DataRecord record = parse(bytes);
+    PartsId id = record.parts;
+    if (id == null || record.isCollection()) {
+      return record;
+    }
+    return record.withPages(number -> {
+      byte[] part = store.apply(KeyCodec.part(KeyCodec.slotOf(key), id, number));
+      return part == null ? null : PartRecord.parse(part).content();
+    });
+  }
+
+  public DataRecord withPages(LongFunction<@Nullable ByteString> source) {
+    return new DataRecord(
+        revision,
+        createRevision,
+        changeRevision,
+        expiresAtMillis,
+        type,
+        parts,
+        loadedBytes,
+        valueOffset,
+        lazyRecord,
+        source);
   }
 
   public DataRecord withExpiry(long changeRevision, long expiresAtMillis) {
-    return of(revision, createRevision, changeRevision, expiresAtMillis, type, parts, value());
+    return of(revision, createRevision, changeRevision, expiresAtMillis, type, parts, storedValue());
   }
 
-  /** Returns a copy of a collection's record that refers to the given parts. */
+  /** Returns a copy of the record that refers to the given parts. */
   public DataRecord withParts(PartsId parts) {
-    return of(revision, createRevision, changeRevision, keyExpiryMillis(), type, parts, value());
+    return of(revision, createRevision, changeRevision, keyExpiryMillis(), type, parts, storedValue());
   }
 
   /**
@@ -132,9 +167,9 @@ public record DataRecord(
       ValueType type,
       @Nullable PartsId parts,
       ByteString value) {
-    boolean isCollection = type != ValueType.VALUE_TYPE_STRING;
+    boolean hasType = type != ValueType.VALUE_TYPE_STRING || parts != null;
     int size =
-        (isCollection ? 2 : 1)
+        (hasType ? 2 : 1)
             + RecordWriter.sizeOf(revision)
             + RecordWriter.sizeOf(createRevision)
             + RecordWriter.sizeOf(changeRevision - revision)
@@ -145,12 +180,12 @@ public record DataRecord(
     }
     RecordWriter writer =
         new RecordWriter(size)
-            .writeByte(isCollection ? RecordFormat.COLLECTION_VERSION : RecordFormat.VERSION)
+            .writeByte(hasType ? RecordFormat.COLLECTION_VERSION : RecordFormat.VERSION)
             .writeNumber(revision)
             .writeNumber(createRevision)
             .writeNumber(changeRevision - revision)
             .writeNumber(expiresAtMillis);
-    if (isCollection) {
+    if (hasType) {
       writer.writeByte(type.getNumber() << 1 | (parts == null ? 0 : 1));
     }
     if (parts != null) {
@@ -166,6 +201,7 @@ public record DataRecord(
         parts,
         bytes,
         bytes.length - value.size(),
+        null,
         null);
   }
 
@@ -191,6 +227,10 @@ public record DataRecord(
     return type != ValueType.VALUE_TYPE_STRING;
   }
 
+  public boolean isPaged() {
+    return parts != null && !isCollection();
+  }
+
   @Override
   public byte[] bytes() {
     return lazyRecord == null ? loadedBytes : lazyRecord.bytes();
@@ -203,6 +243,11 @@ public record DataRecord(
 
   @Override
   public int valueBytes() {
+    return isPaged() ? ByteBuffer.wrap(loadedBytes).getInt(valueOffset) : storedValueBytes();
+  }
+
+  /** Returns the size of the value without its parts. */
+  public int storedValueBytes() {
     // A RecordHash also holds the record's length.
     return (lazyRecord == null ? loadedBytes.length : lazyRecord.hash().bytes()) - valueOffset;
   }
@@ -214,6 +259,19 @@ public record DataRecord(
 
   /** The value may be loaded lazily, so call this before the stored record is replaced. */
   public ByteString value() {
-    return UnsafeByteOperations.unsafeWrap(bytes(), valueOffset, valueBytes());
+    return isPaged()
+        ? PagedStrings.join(valueBytes(), Objects.requireNonNull(pages))
+        : storedValue();
+  }
+
+  /** Returns a page of a string, which is empty beyond the string's end. */
+  public ByteString page(long number) {
+    return isPaged()
+        ? PagedStrings.page(valueBytes(), number, Objects.requireNonNull(pages))
+        : PagedStrings.pageOf(storedValue(), number);
+  }
+
+  private ByteString storedValue() {
+    return UnsafeByteOperations.unsafeWrap(bytes(), valueOffset, storedValueBytes());
   }
 }

@@ -249,7 +249,7 @@ public final class KeyCodec {
     return new PartsId(fields.getLong(), fields.getShort());
   }
 
-  static long partNumberOf(byte[] key) {
+  public static long partNumberOf(byte[] key) {
     return RecordKeys.getLong(key, PREFIX_BYTES + PARTS_ID_BYTES);
   }
 

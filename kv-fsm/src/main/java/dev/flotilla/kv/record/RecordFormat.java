@@ -18,6 +18,7 @@ import dev.flotilla.kv.state.StateDigest;
  * slot(2) 0x20 key                               data            revision createRevision changes expiresAt value…
  *                                                collection (version 3): revision createRevision changes expiresAt
  *                                                                type&lt;&lt;1|hasParts (1) [revision ordinal] value…
+ *                                                paged string: like a collection of type 0, with size(4) as its value
  * slot(2) 0x28 slot and hash of a key(8)         mark            absentSince expiresAt
  * slot(2) 0x30 attempt                           locks           number preparedAt
  *                                                                { length key  expiresAt  write }*
@@ -99,7 +100,7 @@ import dev.flotilla.kv.state.StateDigest;
  * Locks, decisions, fences, collections, parts and garbage records require level 5, and quotas
  * level 6. Level 7 adds all quota flags but the first, intents and their headers, quota scans, the
  * usage under 0x10 and 0x11, and due keys. Level 8 adds flush locks and tombstones, and level 9
- * range locks and {@linkplain MarkTable marks}.
+ * range locks, {@linkplain MarkTable marks} and {@linkplain PagedStrings paged strings}.
  *
  * <p><b>A slot is a range.</b> All records of a slot are in {@code [slot, slot + 1)}, so that a
  * slot can be migrated or dropped as one range. The slot table is not part of a slot. The expiry
@@ -117,7 +118,7 @@ import dev.flotilla.kv.state.StateDigest;
 public final class RecordFormat {
   public static final int VERSION = 2;
 
-  /** The format version of a collection's record. Strings keep every release's encoding. */
+  /** The format version of a record with a type. Other strings keep every release's encoding. */
   static final int COLLECTION_VERSION = 3;
 
   /** The maximum time to live, which keeps sums of times far from overflow. */

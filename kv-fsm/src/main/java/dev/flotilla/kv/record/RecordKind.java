@@ -78,7 +78,7 @@ public enum RecordKind {
 
     @Override
     public long countedBytes(byte[] key, RecordValue value) {
-      return (long) KeyCodec.userKeyBytes(key) + value.valueBytes();
+      return (long) KeyCodec.userKeyBytes(key) + ((DataRecord) value).storedValueBytes();
     }
 
     @Override

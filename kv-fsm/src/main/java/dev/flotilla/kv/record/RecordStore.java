@@ -1,5 +1,6 @@
 package dev.flotilla.kv.record;
 
+import java.util.function.Function;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordHash;
@@ -26,6 +27,11 @@ public final class RecordStore {
     void changed(ByteString key, long changeRevision);
   }
 
+  /** A listener that is called before a part is replaced. Null stands for an absent part. */
+  public interface PartListener {
+    void beforeReplace(byte[] key, @Nullable PartRecord before, @Nullable PartRecord after);
+  }
+
   private static final byte[] EMPTY = new byte[0];
 
   private final ReplicatedState state;
@@ -35,6 +41,8 @@ public final class RecordStore {
   private final PartStore parts;
   private final RecordSummaries summaries;
   private final KeyListener keyListener;
+  private final PartListener partListener;
+  private final Function<byte[], byte @Nullable []> readRecord;
   private final BiConsumer<byte[], DataRecord> onExpired;
   private final BiConsumer<byte[], DataRecord> onFlushed;
   private final KeyChanges changes;
@@ -58,6 +66,7 @@ public final class RecordStore {
       LockTable locks,
       RecordSummaries summaries,
       KeyListener keyListener,
+      PartListener partListener,
       BiConsumer<byte[], DataRecord> onExpired,
       BiConsumer<byte[], DataRecord> onFlushed,
       KeyChanges changes,
@@ -70,6 +79,8 @@ public final class RecordStore {
     this.locks = locks;
     this.summaries = summaries;
     this.keyListener = keyListener;
+    this.partListener = partListener;
+    this.readRecord = state::get;
     this.onExpired = onExpired;
     this.onFlushed = onFlushed;
     parts = new PartStore(state, this);
@@ -92,7 +103,7 @@ public final class RecordStore {
       return summary;
     }
     byte[] bytes = state.get(key);
-    return bytes == null ? null : DataRecord.parse(bytes);
+    return bytes == null ? null : DataRecord.parse(key, bytes, readRecord);
   }
 
   /** Hints that {@link #data} will be called for each of these keys. */
@@ -172,6 +183,8 @@ public final class RecordStore {
     if (kind == RecordKind.DATA) {
       beforeKeyChange.accept(KeyCodec.slotOf(key));
       keyListener.beforeReplace(key, (DataRecord) before, (DataRecord) after);
+    } else if (kind == RecordKind.PART) {
+      partListener.beforeReplace(key, (PartRecord) before, (PartRecord) after);
     }
     if (before != null) {
       state.adjustCounts(-kind.countedKeys(), -kind.countedBytes(key, before));

@@ -119,7 +119,7 @@ public final class RecordSummaries {
   }
 
   private static boolean isLarge(@Nullable RecordValue value) {
-    return value instanceof DataRecord && value.valueBytes() >= MIN_VALUE_BYTES;
+    return value instanceof DataRecord record && record.storedValueBytes() >= MIN_VALUE_BYTES;
   }
 
   private byte[] encode(DataRecord record) {

@@ -1,5 +1,9 @@
 package dev.flotilla.kv.txn;
 
+import dev.flotilla.common.operation.ValueLimits;
+import dev.flotilla.proto.kv.v1.Read;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.kv.record.PagedStrings;
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.common.operation.TxnLimits;
@@ -97,7 +101,7 @@ public final class SubTransaction {
         return cached;
       }
       DataRecord record = records.data(recordKey);
-      int bytes = record == null ? 0 : record.valueBytes();
+      int bytes = record == null ? 0 : record.storedValueBytes();
       if (cachedBytes + bytes <= MAX_CACHED_BYTES) {
         cachedBytes += bytes;
         cached = record;
@@ -113,7 +117,11 @@ public final class SubTransaction {
           write instanceof PendingWrite.None
               ? records.marks().absentSince(slot, name, revision)
               : revision + 1;
-      return new KeyState(write.applyTo(stored(), revision), revision, clockMillis(), absentSince);
+      DataRecord record = write.applyTo(stored(), revision);
+      if (record != null && record.isPaged()) {
+        record = record.withPages(parts(Objects.requireNonNull(record.parts()))::get);
+      }
+      return new KeyState(record, revision, clockMillis(), absentSince);
     }
 
     /** Returns the time at which the key is evaluated. The holder of an intent sees no expiry. */
@@ -134,8 +142,13 @@ public final class SubTransaction {
     }
 
     /** Buffers a write. Returns an error message if the write is invalid, and null otherwise. */
-    @Nullable String add(KeyWrite next, List<PartEdit> edits) {
+    @Nullable String add(KeyState before, KeyWrite next, Put put) {
       DataRecord record = next.record();
+      List<PartEdit> edits = put.getEditsList();
+      if (PagedStrings.isPagedBy(put)) {
+        edits = PagedStrings.edits(before.live(), put);
+        rewrittenBytes += (long) edits.size() * ValueLimits.STRING_PAGE_BYTES;
+      }
       if (record == null || record.parts() == null) {
         parts = null;
       }
@@ -143,14 +156,14 @@ public final class SubTransaction {
         write = PendingWrite.REMOVAL;
         return null;
       }
-      if (record.parts() == null && !edits.isEmpty()) {
+      if (record.parts() == null && (!edits.isEmpty() || PagedStrings.isPagedBy(put))) {
         // A key's first parts get an id that is never reused, because parts of an earlier value may
         // still await deletion.
         record = record.withParts(new PartsId(record.changeRevision(), ordinal));
       }
       // Only an expiry change notifies no watchers. Such a change rewrites the stored value.
       if (!next.notifiesWatchers()) {
-        rewrittenBytes += record.valueBytes();
+        rewrittenBytes += record.storedValueBytes();
       }
       for (int i = 0; i < edits.size() && rewrittenBytes <= TxnLimits.MAX_REWRITTEN_BYTES; i++) {
         EditedParts edited = parts(Objects.requireNonNull(record.parts()));
@@ -277,18 +290,23 @@ public final class SubTransaction {
       if (result.getStatus() != Status.STATUS_OK && result.getStatus() != Status.STATUS_NOT_FOUND) {
         return failure(i, result);
       }
-      PartsId id = state.stored() == null ? null : state.stored().parts();
+      Read read = command.getRead();
       all.addResults(
-          budget.add(
-              result,
-              command.getRead().getPartsList(),
-              number -> id == null ? null : key.parts(id).get(number)));
+          budget.add(result, read.getPartsList(), number -> readPart(read, key, state, number)));
       if (budget.isExceeded()) {
         return tooLarge(StepChecks.position(part, i), budget.bytes());
       }
     }
     CommandResult refusal = group.quotas().isAnyFull() ? checkQuotas(all) : null;
     return refusal == null ? all.build() : failure(refusal.getFailedOp(), refusal);
+  }
+
+  private @Nullable ByteString readPart(Read read, Key key, KeyState state, long number) {
+    DataRecord record = Objects.requireNonNull(state.stored());
+    if (record.isCollection()) {
+      return record.parts() == null ? null : key.parts(record.parts()).get(number);
+    }
+    return read.getStringPages() ? group.readPage(key.name, record, number) : null;
   }
 
   /**
@@ -359,7 +377,7 @@ public final class SubTransaction {
     Evaluation evaluation = operation.evaluate(command, state);
     KeyWrite write = evaluation.write();
     key.note = command.getNote().isEmpty() ? key.note : command.getNote();
-    String problem = write == null ? null : key.add(write, command.getPut().getEditsList());
+    String problem = write == null ? null : key.add(state, write, command.getPut());
     return problem == null ? evaluation.result().toProto() : StepChecks.invalid(problem);
   }
 
@@ -458,10 +476,11 @@ public final class SubTransaction {
     DataRecord after = write.applyTo(before.stored(), before.nextRevision());
     // A key that the transaction created and then deleted was never visible, and needs no event.
     boolean isEvent = after == null ? before.live() != null : write instanceof PendingWrite.Value;
-    group.store(recordKey, before, new KeyWrite(after, before.nextRevision(), isEvent));
+    // The parts come first, because the event of a paged string refers to its pages as they are.
     if (write instanceof PendingWrite.Value(DataRecord record, List<PartEdit> edits)
         && record.parts() != null) {
       records.parts().edit(KeyCodec.slotOf(recordKey), record.parts(), edits);
     }
+    group.store(recordKey, before, new KeyWrite(after, before.nextRevision(), isEvent));
   }
 }

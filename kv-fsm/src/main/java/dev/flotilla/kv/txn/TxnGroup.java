@@ -1,5 +1,6 @@
 package dev.flotilla.kv.txn;
 
+import dev.flotilla.kv.record.DataRecord;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.operation.KeyState;
 import dev.flotilla.kv.operation.KeyWrite;
@@ -43,6 +44,9 @@ public interface TxnGroup {
    * @param before the key's state when the write was evaluated
    */
   void store(byte[] recordKey, KeyState before, KeyWrite write);
+
+  /** Returns {@link DataRecord#page}, but avoids loading a large record for each of its pages. */
+  ByteString readPage(ByteString key, DataRecord string, long number);
 
   /** Runs {@code store}, which may leave the key unchanged, and passes the note to watchers. */
   void withNote(byte[] recordKey, ByteString note, Runnable store);

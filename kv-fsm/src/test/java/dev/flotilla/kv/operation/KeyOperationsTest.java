@@ -2,6 +2,7 @@ package dev.flotilla.kv.operation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
@@ -81,13 +82,14 @@ final class KeyOperationsTest {
 
   private static Object someValue(FieldDescriptor field) {
     return switch (field.getJavaType()) {
+      case INT -> 1;
       case LONG -> 1L;
       case BOOLEAN -> true;
       case BYTE_STRING -> ByteString.copyFromUtf8("x");
       case ENUM -> field.getEnumType().findValueByNumber(1);
       case MESSAGE ->
           field.isRepeated()
-              ? List.of(PartEdit.getDefaultInstance())
+              ? List.of(DynamicMessage.getDefaultInstance(field.getMessageType()))
               : Condition.newBuilder().setPresent(true).build();
       default -> throw new AssertionError("add a value for " + field.getFullName());
     };

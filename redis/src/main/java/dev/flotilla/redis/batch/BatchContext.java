@@ -106,6 +106,11 @@ public final class BatchContext {
 
   /** Returns whether the cluster's level lets WATCH mark absent keys. Called on any thread. */
   boolean hasMarks() {
+    return isAtLevel9();
+  }
+
+  /** Returns whether the groups accept the operations of release 0.8. Called on any thread. */
+  public boolean isAtLevel9() {
     return router.layout().level() >= Levels.V0_8;
   }
 

@@ -23,6 +23,8 @@ final class BatchKey {
    * @param edits the edits by part number; later versions share this map until the parts are
    *     dropped
    * @param copyOf the key that a large job has copied, to whose parts the edits apply, or null
+   * @param isPatched whether the edits are the changed pages of the stored string. The item's value
+   *     then has only the right size; see {@link PatchedString}
    * @param job the number of the job that wrote this version
    */
   record Version(
@@ -32,6 +34,7 @@ final class BatchKey {
       boolean partsDropped,
       @Nullable Map<Long, Edit> edits,
       @Nullable BatchKey copyOf,
+      boolean isPatched,
       int job) {}
 
   /**
@@ -95,6 +98,9 @@ final class BatchKey {
 
   /** The parts that were read, by number. Empty content means that the part does not exist. */
   Map<Long, ByteString> parts = Map.of();
+
+  /** Whether the parts to read are the pages of a string, if the key is one. */
+  boolean readsStringPages;
 
   /** The numbers of the parts to read next, or null if no read of the key is pending. */
   @Nullable Set<Long> pendingParts;
@@ -185,7 +191,7 @@ final class BatchKey {
 
   /** Returns whether the key may have parts after the run's writes. */
   boolean mayKeepParts() {
-    return version == null
+    return version == null || version.isPatched
         ? mayHaveParts
         : (mayHaveParts && !version.partsDropped)
             || (version.edits != null && !version.edits.isEmpty());
@@ -210,7 +216,16 @@ final class BatchKey {
 
   /** Returns whether the current value has been neither read nor overwritten. */
   boolean lacksValue() {
-    return (version == null || !version.valueChanged) && (!isRead() || omittedValueBytes > 0);
+    return keepsStoredValue() && (!isRead() || omittedValueBytes > 0);
+  }
+
+  /** Returns whether the current value is the stored one, apart from patches. */
+  boolean keepsStoredValue() {
+    return version == null || !version.valueChanged || version.isPatched;
+  }
+
+  boolean isPatched() {
+    return version != null && version.isPatched;
   }
 
   void resetRunState() {

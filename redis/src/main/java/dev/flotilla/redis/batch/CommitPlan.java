@@ -1,5 +1,6 @@
 package dev.flotilla.redis.batch;
 
+import dev.flotilla.common.operation.ValueLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -38,6 +39,7 @@ final class CommitPlan {
   private boolean writes;
   private boolean validates;
   private boolean checksAbsence;
+  private boolean patchesPages;
   private long bytes;
   private int edits;
 
@@ -69,6 +71,7 @@ final class CommitPlan {
       checksAbsence |= key.needsValidation && key.changeRevision == 0;
       bytes += CommandOperation.of(op).bytes(op);
       edits += op.getPut().getEditsCount();
+      patchesPages |= patchesPages(op);
       int priority = key.name.equals(contendedKey) ? Integer.MAX_VALUE : primaryPriority(key, op);
       if (priority > bestPriority) {
         primary = ops.size();
@@ -91,6 +94,11 @@ final class CommitPlan {
     if (freesSpace) {
       ops.replaceAll(op -> op.hasCheck() ? op : op.toBuilder().setMakesRoom(true).build());
     }
+  }
+
+  /** Returns whether a patch makes the group write pages, as it does only in a transaction. */
+  private static boolean patchesPages(Command op) {
+    return op.getPut().getPatchedBytes() > ValueLimits.STRING_PAGE_BYTES;
   }
 
   private static Command withNote(Command op, @Nullable ByteString note) {
@@ -166,7 +174,9 @@ final class CommitPlan {
     return answer instanceof KvAnswer.OpFailed failed
         && failed.cause() instanceof KvAnswer.Failed cause
         && cause.code() == KvAnswer.FailureCode.BAD_REQUEST
-        && (ops.get(failed.op()).hasTouch() || ops.get(failed.op()).getPut().getEditsCount() > 0);
+        && (ops.get(failed.op()).hasTouch()
+            || ops.get(failed.op()).getPut().getEditsCount() > 0
+            || patchesPages(ops.get(failed.op())));
   }
 
   long bytes() {
@@ -234,7 +244,7 @@ final class CommitPlan {
     for (BatchKey key : reads.keys()) {
       if (key.version != null) {
         Map<Long, BatchKey.Edit> edits = key.version.edits();
-        if (edits != null) {
+        if (edits != null && !key.isPatched()) {
           edits.forEach((number, edit) -> cachePart(context.pageCache, key, number, edit.after()));
         }
         context.notifyKeyWritten(key);
@@ -257,6 +267,7 @@ final class CommitPlan {
   boolean writesOnlyWholeUserKeys() {
     return writes
         && edits == 0
+        && !patchesPages
         && ops.stream()
             .allMatch(op ->
                 !op.getMakesRoom()
@@ -271,7 +282,7 @@ final class CommitPlan {
   /** Returns the plan as a plain write if it changes a single key without parts, or null. */
   @Nullable Command asSingleKeyWrite() {
     Command op = ops.size() == 1 ? ops.getFirst() : null;
-    if (op == null || op.hasCheck() || op.getMakesRoom()) {
+    if (op == null || op.hasCheck() || op.getMakesRoom() || patchesPages) {
       return null;
     }
     if (!op.hasPut() || (!op.getPut().getKeepParts() && op.getPut().getEditsCount() == 0)) {
@@ -333,6 +344,10 @@ final class CommitPlan {
             .setExpiresAtMillis(item.expiresAtMillis())
             .setTtlMillis(version.ttlMillis())
             .setKeepParts(item.type() != KeyType.STRING && !version.partsDropped());
+    if (version.isPatched()) {
+      PatchedString.addPatches(Objects.requireNonNull(version.edits()), put);
+      return put.clearValue().setPatchedBytes(item.value().size());
+    }
     Map<Long, BatchKey.Edit> edits = withEdits ? version.edits() : null;
     if (edits != null) {
       edits.forEach((number, edit) -> {

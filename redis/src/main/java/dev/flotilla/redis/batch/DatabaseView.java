@@ -1,5 +1,6 @@
 package dev.flotilla.redis.batch;
 
+import dev.flotilla.redis.view.StringPages;
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.expiry.TimeAhead;
 import dev.flotilla.common.operation.TxnLimits;
@@ -135,6 +136,7 @@ class DatabaseView implements KeyView {
     if (item == null || !hasValue) {
       return null;
     }
+    item = PatchedString.withValue(source, item);
     return source.aheadMillis == 0
         ? item
         : new Item(item.type(), item.value(), expiryOf(source, item));
@@ -149,6 +151,25 @@ class DatabaseView implements KeyView {
     return !key.lacksValue();
   }
 
+  @Override
+  public @Nullable StringPages stringPages(ByteString key) {
+    if (access == null || !workspace.context.isAtLevel9()) {
+      return null;
+    }
+    BatchKey source = open(key, /* write= */ false);
+    if (!source.keepsStoredValue()
+        || (source.stored != null && source.stored.type() != KeyType.STRING)) {
+      return null;
+    }
+    if (!source.isRead()) {
+      workspace.reads.requestShortValue(source);
+      workspace.recordKeyMiss();
+    }
+    Item item = readItem(source);
+    access.recordLookup(item != null);
+    return new PatchedString(workspace, access, source, item, () -> open(key, /* write= */ true));
+  }
+
   /** Like {@link #get}, but does not need the value. Both count a keyspace hit or miss. */
   @Override
   public @Nullable ItemSummary peek(ByteString key) {
@@ -160,7 +181,7 @@ class DatabaseView implements KeyView {
     if (item == null) {
       return null;
     }
-    int valueBytes = source.lacksValue() ? source.omittedValueBytes : item.value().size();
+    int valueBytes = source.lacksValue() && !source.isPatched() ? source.omittedValueBytes : item.value().size();
     return new ItemSummary(item.type(), valueBytes, expiryOf(source, item));
   }
 

@@ -78,11 +78,11 @@ final class LargeCommit {
     if (op.hasCheck()) {
       return;
     }
-    // Changing the expiry makes the group rewrite the value, even if the job did not read it.
+    // A new expiry or a patch may make the group rewrite the value, even if the job did not read it.
     long rewrittenBytes =
         CommandOperation.of(op).changesOnlyExpiry()
             ? key.omittedValueBytes + Objects.requireNonNull(key.stored).value().size()
-            : 0;
+            : op.getPut().getPatchedBytes();
     written.add(key);
     writes.add(
         new LargeAttempt.Write(
@@ -91,7 +91,7 @@ final class LargeCommit {
             () ->
                 run.withDiskAndQuotaExemptions(
                     CommitPlan.operationWithoutEdits(key, encodedEvents))));
-    if (op.hasPut() && version.edits() != null) {
+    if (op.hasPut() && version.edits() != null && !version.isPatched()) {
       Command template = template(key);
       version
           .edits()

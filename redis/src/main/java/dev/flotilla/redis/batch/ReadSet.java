@@ -1,5 +1,7 @@
 package dev.flotilla.redis.batch;
 
+import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.common.operation.ValueLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.cache.CachedRecord;
 import dev.flotilla.client.routing.cache.Lookup;
@@ -45,9 +47,6 @@ final class ReadSet {
 
   /** A string up to this size is prefetched with its key, even if no command needs the value. */
   static final int SHORT_STRING_BYTES = 1 << 10;
-
-  /** The prefetch limit for a script's declared keys, whose values it will probably need. */
-  private static final int SCRIPT_STRING_BYTES = 16 << 10;
 
   /** A dummy key that is read only to obtain a group's clock, even if it is absent. */
   private static final ByteString CLOCK_KEY = ByteString.copyFromUtf8("redis/clock");
@@ -179,6 +178,12 @@ final class ReadSet {
     key.maxStringBytes = Integer.MAX_VALUE;
   }
 
+  /** Requests the key, with the value of a string that has only one page. */
+  void requestShortValue(BatchKey key) {
+    request(key);
+    key.maxStringBytes = Math.max(key.maxStringBytes, ValueLimits.STRING_PAGE_BYTES);
+  }
+
   /** Requests the key's {@link BatchKey#absentSince}, which no cache has. */
   void requestAbsentSince(BatchKey key) {
     request(key);
@@ -205,7 +210,7 @@ final class ReadSet {
       } else if (!command.isBlindWrite()) {
         for (ByteString key : command.keys()) {
           if (key.size() <= RedisKeys.MAX_KEY_BYTES) {
-            requestFor(command.spec(), key(key));
+            requestFor(command, key(key));
           }
         }
       }
@@ -213,16 +218,19 @@ final class ReadSet {
   }
 
   /** Requests a declared key, with as much of its value as the command probably needs. */
-  private void requestFor(CommandSpec command, BatchKey key) {
+  private void requestFor(Invocation command, BatchKey key) {
     if (key.isOverwritten) {
       skippedKeys.add(key);
       return;
     }
     request(key);
-    if (command.has(CommandFlag.READS_STRINGS)) {
+    CommandSpec spec = command.spec();
+    boolean hasRange = spec.has(CommandFlag.USES_STRING_RANGE);
+    // A command that has only its key names no range.
+    if (spec.has(CommandFlag.READS_STRINGS) || (hasRange && command.arguments().size() == 2)) {
       requestValue(key);
-    } else if (command.has(CommandFlag.RUNS_SCRIPT)) {
-      key.maxStringBytes = Math.max(key.maxStringBytes, SCRIPT_STRING_BYTES);
+    } else if (hasRange || spec.has(CommandFlag.RUNS_SCRIPT)) {
+      requestShortValue(key);
     }
   }
 
@@ -269,6 +277,7 @@ final class ReadSet {
         BatchKey key = key(old.name);
         request(key);
         key.maxStringBytes = Math.max(key.maxStringBytes, old.maxStringBytes);
+        key.readsStringPages = old.readsStringPages;
         old.parts.keySet().forEach(part -> request(key, part));
       }
     }
@@ -404,7 +413,8 @@ final class ReadSet {
           Read.newBuilder()
               .setKey(key.name)
               .setAnyType(true)
-              .setWithAbsentSince(key.wantsAbsentSince);
+              .setWithAbsentSince(key.wantsAbsentSince)
+              .setStringPages(key.readsStringPages);
       if (key.isRead()) {
         read.setOmitValue(key.omittedValueBytes == 0 || key.omittedValueBytes > key.maxStringBytes);
       } else if (key.maxStringBytes != Integer.MAX_VALUE) {
@@ -491,8 +501,8 @@ final class ReadSet {
     if (key.parts.isEmpty()) {
       key.parts = new LinkedHashMap<>();
     }
-    // An absent key or a string (type 0) has no parts.
-    if (result.getStatus() != Status.STATUS_OK || result.getTypeValue() == 0) {
+    boolean isString = result.getType() == ValueType.VALUE_TYPE_STRING;
+    if (result.getStatus() != Status.STATUS_OK || (isString && !key.readsStringPages)) {
       pendingParts.forEach(number -> key.parts.put(number, ByteString.EMPTY));
       pendingParts.clear();
       return;
@@ -502,7 +512,7 @@ final class ReadSet {
       key.parts.put(part.getNumber(), part.getContent());
       bytes += part.getContent().size();
       pageBytes += part.getContent().size();
-      if (part.hasContent()) {
+      if (part.hasContent() && !isString) {
         cache.put(key.name, part.getNumber(), part.getContent());
       }
     }

@@ -187,6 +187,7 @@ final class WriteBuffer {
             /* partsDropped= */ true,
             /* edits= */ null,
             /* copyOf= */ null,
+            /* isPatched= */ false,
             job));
   }
 
@@ -203,6 +204,7 @@ final class WriteBuffer {
             /* partsDropped= */ true,
             edits,
             source.partsOwner(),
+            /* isPatched= */ false,
             job));
     grow(edits == null ? 0 : edits.size() * LARGE_EDIT_OVERHEAD_BYTES);
   }
@@ -212,8 +214,9 @@ final class WriteBuffer {
     BatchKey.Version old = key.version;
     set(
         key,
-        old == null
-            ? new BatchKey.Version(item, 0, valueChanged, key.stored == null, null, null, job)
+        old == null || (old.isPatched() && valueChanged)
+            ? new BatchKey.Version(
+                item, 0, valueChanged, key.stored == null, null, null, /* isPatched= */ false, job)
             : new BatchKey.Version(
                 item,
                 0,
@@ -221,7 +224,24 @@ final class WriteBuffer {
                 old.partsDropped(),
                 old.edits(),
                 old.copyOf(),
+                old.isPatched(),
                 job));
+  }
+
+  /** Starts a new version of a stored string, whose pages {@link #edit} then changes. */
+  void patch(BatchKey key, Item item) {
+    BatchKey.Version old = key.version;
+    set(
+        key,
+        new BatchKey.Version(
+            item,
+            /* ttlMillis= */ 0,
+            /* valueChanged= */ true,
+            /* partsDropped= */ key.stored == null,
+            old != null && old.isPatched() ? old.edits() : new LinkedHashMap<>(),
+            /* copyOf= */ null,
+            /* isPatched= */ true,
+            job));
   }
 
   /** Writes one part of the key, or deletes it if {@code after} is empty. */
@@ -241,13 +261,13 @@ final class WriteBuffer {
               dropped,
               edits,
               version == null ? null : version.copyOf(),
+              /* isPatched= */ false,
               job));
     }
     BatchKey.Edit old = edits.get(number);
     ByteString stored = old == null ? before : old.before();
-    edits.put(
-        number,
-        new BatchKey.Edit(dropped || memory != null ? ByteString.EMPTY : stored, after, job));
+    boolean sendsDiff = key.isPatched() || (!dropped && memory == null);
+    edits.put(number, new BatchKey.Edit(sendsDiff ? stored : ByteString.EMPTY, after, job));
     undos.add(new PartUndo(edits, number, old));
     int overhead = memory == null ? TxnLimits.PART_OVERHEAD_BYTES : LARGE_EDIT_OVERHEAD_BYTES;
     grow(after.size() - (old == null ? -overhead : old.after().size()));
@@ -264,7 +284,8 @@ final class WriteBuffer {
   }
 
   private static int sizeOf(BatchKey.@Nullable Version version) {
-    Item item = version == null || !version.valueChanged() ? null : version.item();
+    Item item =
+        version == null || !version.valueChanged() || version.isPatched() ? null : version.item();
     return item == null ? 0 : item.value().size();
   }
 

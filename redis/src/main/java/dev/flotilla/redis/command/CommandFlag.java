@@ -44,6 +44,8 @@ public enum CommandFlag implements CommandTrait {
   PLAIN_GET,
   /** The command needs the values of its string keys, so even large ones are prefetched. */
   READS_STRINGS,
+  /** The command reads or writes a range of a string, so only a short one is prefetched. */
+  USES_STRING_RANGE,
   /** The command writes, but is allowed on a full disk, like all without {@link #DENYOOM}. */
   ALLOWED_ON_FULL_DISK,
   /**

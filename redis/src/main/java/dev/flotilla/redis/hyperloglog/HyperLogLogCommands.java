@@ -80,7 +80,7 @@ public final class HyperLogLogCommands {
       changed |= sketch.add(element);
     }
     if (changed) {
-      StoredString.open(context, arguments.get(1))
+      StoredString.openRanges(context, arguments.get(1))
           .replace(old.withRegisters(sketch, old.isSparse()));
     }
     return Reply.flag(changed);
@@ -99,7 +99,7 @@ public final class HyperLogLogCommands {
     HyperLogLog union = new HyperLogLog();
     boolean allSparse = addKeys(context, arguments, union);
     ByteString key = arguments.get(1);
-    StoredString.open(context, key)
+    StoredString.openRanges(context, key)
         .replace(findOrEmpty(context, key).withRegisters(union, allSparse));
     return Reply.OK;
   }
@@ -143,7 +143,7 @@ public final class HyperLogLogCommands {
 
   private static boolean makeDense(CommandContext context, ByteString key, HyperLogLogString old) {
     if (old.isSparse()) {
-      StoredString.open(context, key)
+      StoredString.openRanges(context, key)
           .replace(old.withRegisters(old.decode(), /* mayBeSparse= */ false));
     }
     return old.isSparse();

@@ -3,7 +3,7 @@ package dev.flotilla.redis.string;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
-import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
+import static dev.flotilla.redis.command.CommandFlag.USES_STRING_RANGE;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
 
@@ -37,27 +37,27 @@ public final class BitCommands {
   public static void register(CommandTable.Builder api) {
     api.group(CommandGroup.BITMAP);
     api.define("GETBIT key offset", "Returns one bit of a string.")
-        .traits(READONLY, FAST, READS_STRINGS)
+        .traits(READONLY, FAST, USES_STRING_RANGE)
         .runs(BitCommands::getbit);
     api.define("SETBIT key offset value", "Sets or clears one bit, and returns the old one.")
-        .traits(WRITE, DENYOOM, READS_STRINGS, notifies(KeyEvent.SETBIT))
+        .traits(WRITE, DENYOOM, USES_STRING_RANGE, notifies(KeyEvent.SETBIT))
         .runs(BitCommands::setbit);
     api.define("BITCOUNT key [start end [BYTE | BIT]]", "Counts the bits that are set.")
-        .traits(READONLY, READS_STRINGS)
+        .traits(READONLY, USES_STRING_RANGE)
         .runs(BitCommands::bitcount);
     api.define(
             "BITPOS key bit [start [end [BYTE | BIT]]]",
             "Finds the first bit that is set, or the first that is clear.")
-        .traits(READONLY, READS_STRINGS)
+        .traits(READONLY, USES_STRING_RANGE)
         .runs(BitCommands::bitpos);
     api.define(
             "BITFIELD key [(GET encoding offset | SET encoding offset value | INCRBY encoding offset increment | OVERFLOW (WRAP | SAT | FAIL)) ...]",
             "Reads, writes and adds to integers of any width in a string.")
-        .traits(WRITE, DENYOOM, READS_STRINGS, notifies(KeyEvent.SETBIT))
+        .traits(WRITE, DENYOOM, USES_STRING_RANGE, notifies(KeyEvent.SETBIT))
         .runs((context, arguments) -> BitFields.run(context, arguments, /* readOnly= */ false));
     api.define(
             "BITFIELD_RO key [GET encoding offset ...]", "Reads integers of any width in a string.")
-        .traits(READONLY, FAST, READS_STRINGS)
+        .traits(READONLY, FAST, USES_STRING_RANGE)
         .runs((context, arguments) -> BitFields.run(context, arguments, /* readOnly= */ true));
   }
 
@@ -97,14 +97,14 @@ public final class BitCommands {
 
   private static Reply getbit(CommandContext context, List<ByteString> arguments) {
     long offset = offset(arguments.get(2), 1);
-    return Reply.flag(bit(StoredString.open(context, arguments.get(1)), offset));
+    return Reply.flag(bit(StoredString.openRanges(context, arguments.get(1)), offset));
   }
 
   private static Reply setbit(CommandContext context, List<ByteString> arguments) {
     long offset = offset(arguments.get(2), 1);
     boolean set =
         Arguments.integer(arguments.get(3), 0, 1, "ERR bit is not an integer or out of range") == 1;
-    StoredString string = StoredString.open(context, arguments.get(1));
+    StoredString string = StoredString.openRanges(context, arguments.get(1));
     boolean wasSet = bit(string, offset);
     if (set != wasSet || offset >= string.size() * 8L) {
       string.pad(offset >> 3, 1);
@@ -122,7 +122,7 @@ public final class BitCommands {
     long start = range.hasNext() ? range.integer() : 0;
     long end = range.hasNext() ? range.integer() : -1;
     int unit = unit(range);
-    StoredString value = StoredString.open(context, arguments.get(1));
+    StoredString value = StoredString.openRanges(context, arguments.get(1));
     if (!value.exists() || (start < 0 && start > end)) {
       return Reply.ZERO;
     }
@@ -152,7 +152,7 @@ public final class BitCommands {
     ByteString end = range.hasNext() ? range.next() : null;
     int unit = unit(range);
     long last = end == null ? -1 : Arguments.integer(end);
-    StoredString value = StoredString.open(context, arguments.get(1));
+    StoredString value = StoredString.openRanges(context, arguments.get(1));
     if (!value.exists()) {
       return Reply.integer(set ? -1 : 0);
     }

@@ -71,7 +71,7 @@ final class BitFields {
     if (readOnly && lastWritten >= 0) {
       throw new CommandError("ERR BITFIELD_RO only supports the GET subcommand");
     }
-    StoredString value = StoredString.open(context, arguments.get(1));
+    StoredString value = StoredString.openRanges(context, arguments.get(1));
     boolean changed = lastWritten >= value.size() * 8L;
     if (changed) {
       value.pad(lastWritten >> 3, 1);

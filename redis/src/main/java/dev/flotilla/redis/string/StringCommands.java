@@ -6,6 +6,7 @@ import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.PLAIN_GET;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
+import static dev.flotilla.redis.command.CommandFlag.USES_STRING_RANGE;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.CommandTrait.notifiesEvenIfUnchanged;
@@ -104,19 +105,19 @@ public final class StringCommands {
         .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.INCRBYFLOAT))
         .runs(StringCommands::incrbyfloat);
     api.define("APPEND key value", "Appends to a string.")
-        .traits(WRITE, DENYOOM, FAST, READS_STRINGS, notifiesEvenIfUnchanged(KeyEvent.APPEND))
+        .traits(WRITE, DENYOOM, FAST, USES_STRING_RANGE, notifiesEvenIfUnchanged(KeyEvent.APPEND))
         .runs(StringCommands::append);
     api.define("STRLEN key", "Returns the length of a string.")
         .traits(READONLY, FAST)
         .runs(StringCommands::strlen);
     api.define("GETRANGE key start end", "Returns a part of a string.")
-        .traits(READONLY, READS_STRINGS)
+        .traits(READONLY, USES_STRING_RANGE)
         .runs(StringCommands::getrange);
     api.define("SUBSTR key start end", "Returns a part of a string; the old name of GETRANGE.")
-        .traits(READONLY, READS_STRINGS)
+        .traits(READONLY, USES_STRING_RANGE)
         .runs(StringCommands::getrange);
     api.define("SETRANGE key offset value", "Overwrites a part of a string.")
-        .traits(WRITE, DENYOOM, READS_STRINGS, notifies(KeyEvent.SETRANGE))
+        .traits(WRITE, DENYOOM, USES_STRING_RANGE, notifies(KeyEvent.SETRANGE))
         .runs(StringCommands::setrange);
   }
 
@@ -265,7 +266,7 @@ public final class StringCommands {
   }
 
   private static Reply append(CommandContext context, List<ByteString> arguments) {
-    StoredString string = StoredString.open(context, arguments.get(1));
+    StoredString string = StoredString.openRanges(context, arguments.get(1));
     string.append(arguments.get(2));
     string.save();
     return Reply.integer(string.size());
@@ -282,7 +283,7 @@ public final class StringCommands {
   private static Reply getrange(CommandContext context, List<ByteString> arguments) {
     long start = Arguments.integer(arguments.get(2));
     long end = Arguments.integer(arguments.get(3));
-    StoredString value = StoredString.open(context, arguments.get(1));
+    StoredString value = StoredString.openRanges(context, arguments.get(1));
     long first = resolveIndex(start, value.size());
     long last = Math.min(resolveIndex(end, value.size()), value.size() - 1L);
     if (first > last || (start < 0 && start > end)) {
@@ -296,7 +297,7 @@ public final class StringCommands {
     if (offset < 0) {
       throw new CommandError("ERR offset is out of range");
     }
-    StoredString string = StoredString.open(context, arguments.get(1));
+    StoredString string = StoredString.openRanges(context, arguments.get(1));
     ByteString replacement = arguments.get(3);
     if (!replacement.isEmpty()) {
       string.pad(offset, replacement.size());

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.tree;
 
+import dev.flotilla.redis.view.StringPages;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.redis.view.CommandError;
@@ -14,8 +15,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Redis string that is opened for one command. It is either the key's value or a large string, of
- * which a command reads and writes only the chunks that it needs. An absent key is an empty string.
+ * A Redis string that is opened for one command. It is the key's whole value, the pages of that
+ * value that the command uses, or a large string, of which it uses only some chunks. An absent key is an empty string.
  * Changes are buffered until {@link #save}.
  */
 public final class StoredString {
@@ -34,9 +35,10 @@ public final class StoredString {
 
   private final KeyView view;
   private final ByteString key;
-  private final @Nullable Item item;
+  private @Nullable Item item;
   private ByteString inline = ByteString.EMPTY;
   private @Nullable StringChunks chunks;
+  private @Nullable StringEditor pages;
 
   private StoredString(KeyView view, ByteString key, @Nullable Item item) {
     this.view = view;
@@ -60,6 +62,17 @@ public final class StoredString {
       throw CommandError.wrongType();
     }
     return new StoredString(view, key, item);
+  }
+
+  /** Like {@link #open}, but for a command that reads or changes only parts of the string. */
+  public static StoredString openRanges(KeyView view, ByteString key) {
+    StringPages pages = view.stringPages(key);
+    if (pages == null) {
+      return open(view, key);
+    }
+    StoredString string = new StoredString(view, key, null);
+    string.pages = new StringEditor(pages);
+    return string;
   }
 
   /** Returns a key's whole string, or null if the key is absent. */
@@ -112,21 +125,21 @@ public final class StoredString {
   }
 
   public boolean exists() {
-    return item != null;
+    return pages != null ? pages.exists() : item != null;
   }
 
   public int size() {
-    return chunks == null ? inline.size() : chunks.size();
+    return pages != null ? pages.size() : chunks == null ? inline.size() : chunks.size();
   }
 
   /** Returns an upper estimate of the heap that the string takes when it is read whole. */
   public long heapBytes() {
-    return chunks == null ? inline.size() : chunks.heapBytes();
+    return chunks == null ? size() : chunks.heapBytes();
   }
 
   /** Returns whether some bytes were read as zeros, so that this run will be repeated. */
   public boolean hasMissingPages() {
-    return chunks != null && chunks.hasMissingPages();
+    return pages != null ? pages.hasMissingPages() : chunks != null && chunks.hasMissingPages();
   }
 
   /** Returns a range, which is cut off at the end of the string. */
@@ -134,6 +147,9 @@ public final class StoredString {
     int end = (int) Math.min(to, size());
     if (from >= end) {
       return ByteString.EMPTY;
+    }
+    if (pages != null) {
+      return pages.read((int) from, end);
     }
     return chunks == null ? inline.substring((int) from, end) : chunks.read((int) from, end);
   }
@@ -144,7 +160,7 @@ public final class StoredString {
     if (from < end && chunks != null) {
       chunks.scan((int) from, end, visitor);
     } else if (from < end) {
-      var _ = visitor.visit((int) from, inline.substring((int) from, end));
+      var _ = visitor.visit((int) from, read(from, end));
     }
   }
 
@@ -162,15 +178,27 @@ public final class StoredString {
     if (newSize <= size()) {
       return;
     }
-    if (chunks == null && newSize <= sizes.inlineBytes()) {
+    if (pages != null && newSize <= sizes.inlineBytes()) {
+      pages.grow(newSize);
+    } else if (chunks == null && newSize <= sizes.inlineBytes()) {
       inline = inline.concat(UnsafeByteOperations.unsafeWrap(new byte[newSize - inline.size()]));
     } else {
       chunks(newSize);
     }
   }
 
+  /** Reads the whole value instead of its pages, none of which may have been changed. */
+  private void leavePages() {
+    if (pages != null) {
+      pages = null;
+      item = view.get(key);
+      inline = item == null ? ByteString.EMPTY : item.value();
+    }
+  }
+
   /** Grows the string, which makes it a large one. */
   private StringChunks chunks(int newSize) {
+    leavePages();
     if (chunks == null) {
       chunks = StringChunks.replacing(view, key);
       chunks.grow(inline.size());
@@ -182,7 +210,9 @@ public final class StoredString {
 
   /** Overwrites a range, which must end within the string. */
   public void write(int offset, ByteString bytes) {
-    if (chunks != null) {
+    if (pages != null) {
+      pages.write(offset, bytes);
+    } else if (chunks != null) {
       chunks.write(offset, bytes);
     } else if (inline.size() > MAX_COPIED_BYTES) {
       inline =
@@ -198,7 +228,10 @@ public final class StoredString {
     ValueSizes sizes = view.valueSizes();
     int oldSize = size();
     long newSize = (long) oldSize + bytes.size();
-    if (chunks == null && newSize <= sizes.inlineBytes()) {
+    if (pages != null && newSize <= sizes.inlineBytes()) {
+      pages.grow((int) newSize);
+      pages.write(oldSize, bytes);
+    } else if (chunks == null && newSize <= sizes.inlineBytes()) {
       inline = inline.concat(bytes);
     } else if (!bytes.isEmpty()) {
       requireWithin(sizes, newSize);
@@ -208,6 +241,10 @@ public final class StoredString {
 
   /** Writes the changes, and keeps the key's expiry. An absent key is created. */
   public void save() {
+    if (pages != null) {
+      pages.save();
+      return;
+    }
     if (chunks == null) {
       view.update(key, KeyType.STRING, inline);
       return;
@@ -220,6 +257,13 @@ public final class StoredString {
 
   /** Replaces the whole string, and keeps the key's expiry. */
   public void replace(ByteString value) {
+    if (pages != null && value.size() >= size() && value.size() <= view.valueSizes().inlineBytes()) {
+      pages.grow(value.size());
+      pages.write(0, value);
+      pages.save();
+      return;
+    }
+    leavePages();
     if (chunks == null && value.size() <= view.valueSizes().inlineBytes()) {
       view.update(key, KeyType.STRING, value);
     } else {

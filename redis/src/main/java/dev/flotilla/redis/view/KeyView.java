@@ -39,6 +39,14 @@ public interface KeyView {
   }
 
   /**
+   * Opens an absent key or a {@link KeyType#STRING} for access to ranges. Returns null if the key
+   * must be read by {@link #get}, as when it has another type or the batch has written all of it.
+   */
+  default @Nullable StringPages stringPages(ByteString key) {
+    return null;
+  }
+
+  /**
    * Creates or replaces a key, discarding all its old parts, by a blind write. An expiration time
    * of 0 means none, and any other time up to {@link #now} deletes the key.
    */

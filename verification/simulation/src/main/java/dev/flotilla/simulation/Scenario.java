@@ -86,6 +86,8 @@ public record Scenario(
     HOT_KEYS,
     /** Some Redis values and messages are large, with sizes so small that they are cheap. */
     LARGE_VALUES,
+    /** Redis clients read and patch ranges of a string of several pages. */
+    PAGED_STRINGS,
     /**
      * Additional Redis clients use hash fields with a TTL, and the balancers delete the expired
      * fields.

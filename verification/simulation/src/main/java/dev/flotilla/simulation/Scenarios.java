@@ -84,7 +84,11 @@ public final class Scenarios {
     }
     if (profile == Profile.LARGE) {
       Scenario scenario = TxnScenarios.withLargeTransactions(generate(seed, Profile.REDIS));
-      return Math.floorMod(seed, 3) == 0 ? scenario.with(Scenario.Feature.LARGE_VALUES) : scenario;
+      return switch (Math.floorMod(seed, 6)) {
+        case 0, 3 -> scenario.with(Scenario.Feature.LARGE_VALUES);
+        case 1 -> scenario.with(Scenario.Feature.PAGED_STRINGS);
+        default -> scenario;
+      };
     }
     if (profile == Profile.JOBS) {
       return generate(seed, Profile.TRANSACTIONS).with(Scenario.Feature.JOBS);

@@ -192,11 +192,12 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
 
   KvSettings kvSettings() {
     boolean redis = scenario.features().contains(Scenario.Feature.REDIS);
+    boolean hasPagedStrings = scenario.features().contains(Scenario.Feature.PAGED_STRINGS);
     // The limits on key and value bytes, the session window, how long responses are kept, and how
     // long after that a late retry is still recognized.
     return new KvSettings(
         256,
-        redis ? RedisWorkload.MAX_VALUE_BYTES : 4 << 10,
+        redis ? RedisWorkload.maxValueBytes(hasPagedStrings) : 4 << 10,
         scenario.workload().sessionWindow(),
         HOUR_MILLIS,
         7 * 24 * HOUR_MILLIS);

@@ -151,6 +151,9 @@ public final class Simulation {
       if (redis != null && scenario.features().contains(Scenario.Feature.LARGE_VALUES)) {
         redis.useLargeValues();
       }
+      if (redis != null && scenario.features().contains(Scenario.Feature.PAGED_STRINGS)) {
+        redis.usePagedStrings();
+      }
       if (scenario.features().contains(Scenario.Feature.LARGE_TRANSACTIONS)) {
         elastic.addLargeTransactions(scenario.features().contains(Scenario.Feature.HOT_KEYS));
       }

@@ -43,6 +43,12 @@ public final class LargeRuns {
     return run.with(Feature.LARGE_VALUES).with(Feature.REDIS_SUBSCRIBERS);
   }
 
+  /** Patches of strings, in ordinary batches for odd seeds and in large jobs for the others. */
+  public static Scenario patches(long seed) {
+    Scenario run = seed % 2 == 0 ? busy(seed) : ContendedRuns.ofRedis(ContendedRuns.busy(seed));
+    return run.with(Feature.PAGED_STRINGS);
+  }
+
   /** Steps come late and twice, resolvers abort live attempts, and the disks fill up. */
   public static Scenario lateSteps(long seed) {
     return of(

@@ -3,6 +3,7 @@ package dev.flotilla.simulation.redis;
 import static dev.flotilla.simulation.redis.RedisStep.read;
 import static dev.flotilla.simulation.redis.RedisStep.write;
 
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.simulation.redis.RedisStep.Kind;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -111,15 +112,28 @@ final class RedisStepGenerator {
   }
 
   /** Generates a step that reads or writes ranges of a large string. */
-  RedisStep generateRanges(String key) {
+  RedisStep generateRanges(String key, int chunkBytes) {
     return random.nextBoolean()
-        ? rangeCommand(key)
-        : multi(Stream.generate(() -> rangeCommand(key)).limit(4).toList());
+        ? rangeCommand(key, chunkBytes)
+        : multi(Stream.generate(() -> rangeCommand(key, chunkBytes)).limit(4).toList());
+  }
+
+  /** Generates a step on a string of several pages, which is also read and written whole. */
+  RedisStep generatePatches(String key) {
+    int pageBytes = ValueLimits.STRING_PAGE_BYTES;
+    return switch (random.nextInt(10)) {
+      case 0 -> multi(List.of(rangeCommand(key, pageBytes), get(key)));
+      case 1 -> write("DEL " + key, model -> model.delete(key));
+      case 2 -> {
+        String text = ("w" + value()).repeat(random.nextInt(pageBytes / 4) + 2);
+        yield write("SET " + key + " " + text, model -> model.set(key, text));
+      }
+      default -> generateRanges(key, pageBytes);
+    };
   }
 
   /** The ranges begin around the boundaries of chunks, so that they overlap and cross them. */
-  private RedisStep rangeCommand(String key) {
-    int chunkBytes = RedisText.LARGE_VALUES.chunkBytes();
+  private RedisStep rangeCommand(String key, int chunkBytes) {
     int offset = chunkBytes * random.nextInt(1, 3) + random.nextInt(-30, 30);
     int kind = random.nextInt(8);
     if (kind < 2) {

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.redis;
 
+import dev.flotilla.common.operation.ValueLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.common.slot.Slots;
@@ -33,7 +34,7 @@ import java.util.stream.Stream;
  */
 public final class RedisWorkload {
   /** The maximum size of a stored value. The root page of a hash holds up to half this size. */
-  public static final int MAX_VALUE_BYTES = 16 << 10;
+  private static final int MAX_VALUE_BYTES = 16 << 10;
 
   /**
    * The limit on concurrent pipelines. New pipelines do not wait for earlier ones, because a few
@@ -68,6 +69,7 @@ public final class RedisWorkload {
   private int connections;
   private boolean bypassesCache;
   private boolean usesLargeValues;
+  private boolean usesPagedStrings;
   private boolean sendsOnlyBursts;
 
   public RedisWorkload(World world, SplittableRandom random) {
@@ -110,6 +112,15 @@ public final class RedisWorkload {
    */
   public void bypassCache() {
     bypassesCache = true;
+  }
+
+  /** Returns the groups' limit on a value, which a string of several pages needs to be higher. */
+  public static int maxValueBytes(boolean hasPagedStrings) {
+    return hasPagedStrings ? 4 * ValueLimits.STRING_PAGE_BYTES : MAX_VALUE_BYTES;
+  }
+
+  public void usePagedStrings() {
+    usesPagedStrings = true;
   }
 
   public void useLargeValues() {
@@ -260,7 +271,10 @@ public final class RedisWorkload {
 
   private RedisStep generateStep(RedisKeySet keySet) {
     if (usesLargeValues && random.nextInt(5) == 0) {
-      return generator.generateRanges(keySet.ranges);
+      return generator.generateRanges(keySet.ranges, RedisText.LARGE_VALUES.chunkBytes());
+    }
+    if (usesPagedStrings && random.nextInt(3) == 0) {
+      return generator.generatePatches(keySet.ranges);
     }
     return jobMode == SimulatedRedisPort.JobMode.LARGE && random.nextInt(5) == 0
         ? generator.generateLarge(keySet)
@@ -281,7 +295,7 @@ public final class RedisWorkload {
           new SimulatedRedisPort(
               world,
               process,
-              MAX_VALUE_BYTES,
+              maxValueBytes(usesPagedStrings),
               usesLargeValues ? RedisText.LARGE_VALUES : ValueSizes.INLINE,
               bypassesCache,
               jobMode,

@@ -419,6 +419,9 @@ enum Focus {
   /** Values and messages are in overflow pages. */
   LARGE_VALUES(new Script(LargeRuns::values)),
 
+  /** Strings of several pages are patched. */
+  PAGED_STRINGS(new Script(LargeRuns::patches)),
+
   REWRITTEN_LARGE_VALUE(new Bounds(LargeValueRuns::readUnderRewrites)),
   LARGE_MESSAGE(new Bounds(LargeValueRuns::messageExpires)),
 

@@ -130,6 +130,14 @@ final class RedisMutants {
                 Focus.LARGE_VALUES,
                 "a string loses its bytes when it gets large")
             .edit("StoredString", "chunks.write(0, inline);", ""),
+        of("patch-drops-other-pages", Focus.PAGED_STRINGS, "a first patch keeps only its own pages")
+            .edit("PagedStrings", "before.isPaged() ? 0 : before.valueBytes()", "true ? 0 : 0"),
+        of("patch-drops-its-page", Focus.PAGED_STRINGS, "a patch clears the rest of its page")
+            .edit("PagedStrings", "string.page(number).copyTo(page, 0);", ""),
+        of("patches-unread", Focus.PAGED_STRINGS, "a GET misses the patches of its own batch")
+            .edit("DatabaseView", "item = PatchedString.withValue(source, item);", ""),
+        of("patch-of-unread-page", Focus.PAGED_STRINGS, "a page that is not loaded counts as zeros")
+            .edit("PatchedString", "workspace.recordMiss();", ""),
         of("large-get-starves", Focus.REWRITTEN_LARGE_VALUE, "a large read does not lock its key")
             .edit("LockingReader", "RedisKeys.ALL_DATABASES.contains(key.name)", "false"),
         of("large-get-torn", Focus.REWRITTEN_LARGE_VALUE, "a large read mixes two versions")
