@@ -2,8 +2,8 @@ package dev.flotilla.kv;
 
 import static java.util.Objects.requireNonNull;
 
-import java.util.function.Function;
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.range.KeyBounds;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.Databases;
@@ -20,6 +20,7 @@ import dev.flotilla.proto.mvcc.v1.Status;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -61,8 +62,9 @@ final class ChangeHistory {
   private static final int SWEPT_AT_ONCE = SWEPT | EVICTED;
 
   /**
-   * Marks a change whose stored value is an id in {@link LargeValues}, or a longer version of {@link PagedVersions}. The bit can be shared with
-   * {@link #EXPIRED} because an expiry never has a value.
+   * Marks a change whose stored value is an id in {@link LargeValues}, or a longer version of
+   * {@link PagedVersions}. The bit can be shared with {@link #EXPIRED} because an expiry never has
+   * a value.
    */
   private static final int LARGE = EXPIRED;
 
@@ -311,7 +313,9 @@ final class ChangeHistory {
         key = watched.isEmpty() ? key : watched.start();
       }
       if (key.isEmpty()
-          || (matchesFilter(at, query) && (interval == null || interval.contains(key)))) {
+          || (matchesFilter(at, query)
+              && (interval == null || interval.contains(key))
+              && KeyBounds.admit(query.getBoundsList(), key))) {
         Event event = key.isEmpty() ? slotArrivalEventAt(at) : eventAt(at, key, query);
         if (event == null || (typeAt(at) != 0 && changes.hasValue(at) && !query.getKnowsTypes())) {
           return entry == query.getRevision()

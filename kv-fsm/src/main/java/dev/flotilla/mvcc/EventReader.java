@@ -1,5 +1,6 @@
 package dev.flotilla.mvcc;
 
+import dev.flotilla.common.range.KeyBounds;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.EventPage;
@@ -70,7 +71,8 @@ final class EventReader {
               return false;
             }
             VersionedStore.Change change = VersionedStore.Change.parse(key, record);
-            if (interval == null || interval.contains(change.key())) {
+            if ((interval == null || interval.contains(change.key()))
+                && KeyBounds.admit(query.getBoundsList(), change.key())) {
               changes.add(change);
               keyBytes += change.key().size();
             }

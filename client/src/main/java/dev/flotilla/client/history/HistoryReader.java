@@ -7,6 +7,7 @@ import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.client.routing.request.MvccService;
+import dev.flotilla.common.range.KeyBounds;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.EventPage;
@@ -137,9 +138,15 @@ public record HistoryReader(
     return read(filter.query(), from, keys, withPrevious);
   }
 
-  /** Like {@link #read}, but in short pages, for a reader that may be far behind. */
-  public CompletableFuture<Result> readPast(Cursor from, KeyInterval keys, boolean withPrevious) {
-    return read(filter.query().setMaxEvents(MAX_PAST_EVENTS), from, keys, withPrevious);
+  /**
+   * Like {@link #read}, but for readers of several intervals that may be far behind. The result may
+   * also have events of the keys between the intervals.
+   */
+  public CompletableFuture<Result> readPast(
+      Cursor from, List<KeyInterval> keys, boolean withPrevious, boolean inShortPages) {
+    ReadEvents.Builder query = filter.query().setMaxEvents(inShortPages ? MAX_PAST_EVENTS : 0);
+    query.addAllBounds(keys.size() > 1 ? KeyBounds.of(keys) : List.of());
+    return read(query, from, keys.stream().reduce(KeyInterval::span).orElseThrow(), withPrevious);
   }
 
   private CompletableFuture<Result> read(

@@ -31,15 +31,12 @@ import org.slf4j.LoggerFactory;
  * only on the watchers that match it.
  *
  * <p>A watcher that starts at an old revision or falls behind uses separate catch-up reads, so slow
- * watchers need no queue. The number of concurrent catch-up reads is limited.
+ * watchers need no queue. Watchers share these reads too ({@link CatchUpQueue}).
  *
  * <p>All methods except {@link #awaitRevision} must be called on the event loop.
  */
 public final class EventFeed {
   private static final Logger log = LoggerFactory.getLogger(EventFeed.class);
-
-  /** Maximum number of concurrent catch-up reads. Each holds a page of about 1 MiB. */
-  private static final int MAX_CATCH_UP_READS = 16;
 
   /** Enough for the most keys of a revision, if they are short, with their previous values. */
   private static final long MIN_REVISION_BYTES = 80 << 20;
@@ -72,7 +69,8 @@ public final class EventFeed {
   /** The live watchers: those that have caught up, and receive events directly from the feed. */
   private final IntervalIndex<WatcherSet> live;
 
-  private final Deque<Watcher> catchUpQueue = new ArrayDeque<>();
+  private final Deque<Watcher> resumed = new ArrayDeque<>();
+  private final CatchUpQueue behind = new CatchUpQueue();
   private final Set<Runnable> listeners = new LinkedHashSet<>();
 
   private final Set<Watcher> watchers = new LinkedHashSet<>();
@@ -80,7 +78,6 @@ public final class EventFeed {
   private final PeriodicTask feedTask;
 
   private int prevValueWatchers;
-  private int catchUpReads;
   private boolean catchingUp;
   private boolean reading;
 
@@ -182,6 +179,7 @@ public final class EventFeed {
       return;
     }
     removeLive(watcher);
+    behind.remove(watcher);
     watcher.state = Watcher.State.REMOVED;
     watchers.remove(watcher);
     prevValueWatchers -= watcher.wantsPrevValues ? 1 : 0;
@@ -191,7 +189,7 @@ public final class EventFeed {
   public void resume(Watcher watcher) {
     if (watcher.state == Watcher.State.PAUSED) {
       watcher.state = Watcher.State.QUEUED;
-      catchUpQueue.add(watcher);
+      resumed.add(watcher);
       scheduleCatchUp();
     }
   }
@@ -247,7 +245,7 @@ public final class EventFeed {
     } finally {
       if (!done) {
         catchingUp = false;
-        catchUpQueue.clear();
+        resumed.clear();
         List.copyOf(watchers).forEach(this::fail);
       }
     }
@@ -441,7 +439,7 @@ public final class EventFeed {
   // ---- watchers behind the feed ----
 
   private void scheduleCatchUp() {
-    if (!catchingUp && catchUpReads < MAX_CATCH_UP_READS && !catchUpQueue.isEmpty()) {
+    if (!catchingUp) {
       catchingUp = true;
       loop.execute(() -> runOrFailWatchers(this::catchUp));
     }
@@ -449,10 +447,8 @@ public final class EventFeed {
 
   private void catchUp() {
     long startNanos = loop.nanoTime();
-    while (catchUpReads < MAX_CATCH_UP_READS
-        && !catchUpQueue.isEmpty()
-        && loop.nanoTime() - startNanos < TIME_SLICE_NANOS) {
-      Watcher watcher = catchUpQueue.remove();
+    while (!resumed.isEmpty() && loop.nanoTime() - startNanos < TIME_SLICE_NANOS) {
+      Watcher watcher = resumed.remove();
       if (watcher.state == Watcher.State.QUEUED) {
         if (watcher.next >= nextRevision()) {
           addLive(watcher);
@@ -462,6 +458,9 @@ public final class EventFeed {
           watcher.state = Watcher.State.PAUSED;
         }
       }
+    }
+    for (CatchUpQueue.Read read; (read = behind.next()) != null; ) {
+      readForCatchUp(read);
     }
     if (loop.nanoTime() - startNanos >= TIME_SLICE_NANOS) {
       // A task would run before the loop has read its sockets again, but a timer does not.
@@ -475,40 +474,68 @@ public final class EventFeed {
     RecentEvents.Missed missed = recent.missedBy(watcher);
     if (missed == null) {
       watcher.state = Watcher.State.READING;
-      readForCatchUp(watcher);
+      behind.add(watcher);
     } else {
       watcher.state = Watcher.State.PAUSED;
       finishReading(watcher, missed.events(), missed.next());
     }
   }
 
-  private void readForCatchUp(Watcher watcher) {
+  private void readForCatchUp(CatchUpQueue.Read read) {
+    Watcher first = read.watchers().getFirst();
     // Short pages delay other requests less, but a distant replica's may not keep up with writes.
-    long lag = nextRevision() - watcher.next;
-    Cursor from = cursor.at(watcher.next);
-    var answer =
-        lag <= watcher.leastLag
-            ? history.readPast(from, watcher.interval, watcher.wantsPrevValues)
-            : history.read(from, watcher.interval, watcher.wantsPrevValues);
-    watcher.leastLag = Math.min(lag, watcher.leastLag);
-    catchUpReads++;
+    long lag = nextRevision() - first.next;
+    boolean inShortPages = lag <= first.leastLag;
+    first.leastLag = Math.min(lag, first.leastLag);
+    boolean withPrevious = read.watchers().stream().anyMatch(watcher -> watcher.wantsPrevValues);
+    CompletableFuture<HistoryReader.Result> answer;
+    try {
+      answer =
+          history.readPast(cursor.at(first.next), read.intervals(), withPrevious, inShortPages);
+    } catch (RuntimeException e) {
+      behind.finish(read);
+      throw e;
+    }
     whenRead(
         answer,
         result -> {
-          catchUpReads--;
-          if (watcher.state == Watcher.State.READING) {
-            watcher.state = Watcher.State.PAUSED;
-            if (result instanceof HistoryReader.Batch batch) {
-              finishReading(watcher, batch.events(), batch.cursor().next());
-            } else if (result instanceof HistoryReader.Compacted compacted) {
-              cancelCompacted(watcher, compacted.oldest().next());
-            } else {
-              loop.retry(() -> resume(watcher));
+          behind.finish(read);
+          for (Watcher watcher : read.watchers()) {
+            if (watcher.state == Watcher.State.READING) {
+              onCatchUpRead(watcher, result, /* isShared= */ read.intervals().size() > 1);
             }
           }
           scheduleCatchUp();
           notifyListeners();
         });
+  }
+
+  /**
+   * Passes a read's result to one of its watchers, unless the read has not reached its position.
+   */
+  private void onCatchUpRead(Watcher watcher, HistoryReader.Result result, boolean isShared) {
+    if (result instanceof HistoryReader.Batch batch) {
+      if (watcher.next <= batch.cursor().next()) {
+        List<Event> events = RecentEvents.matchingEvents(watcher, batch.events());
+        stopReading(watcher, CatchUpQueue.isBusy(events));
+        finishReading(watcher, events, batch.cursor().next());
+      }
+    } else if (!(result instanceof HistoryReader.Compacted compacted)) {
+      stopReading(watcher, watcher.isBusy);
+      loop.retry(() -> resume(watcher));
+    } else if (watcher.next < compacted.oldest().next() && isShared) {
+      // The cause may be a revision that is too large only with the keys of another watcher.
+      stopReading(watcher, /* isBusy= */ true);
+      resume(watcher);
+    } else if (watcher.next < compacted.oldest().next()) {
+      cancelCompacted(watcher, compacted.oldest().next());
+    }
+  }
+
+  private void stopReading(Watcher watcher, boolean isBusy) {
+    behind.remove(watcher);
+    watcher.isBusy = isBusy;
+    watcher.state = Watcher.State.PAUSED;
   }
 
   private void finishReading(Watcher watcher, List<Event> events, long next) {

@@ -118,7 +118,7 @@ final class RecentEvents {
    * Returns the watcher's undelivered events. A "moved in" event marks the arrival of migrated
    * slots, and concerns all watchers.
    */
-  private static List<Event> matchingEvents(Watcher watcher, List<Event> events) {
+  static List<Event> matchingEvents(Watcher watcher, List<Event> events) {
     return events.stream()
         .filter(event -> event.getKv().getModRevision() >= watcher.next)
         .filter(event -> event.hasMovedIn() || watcher.interval.contains(event.getKv().getKey()))

@@ -14,7 +14,7 @@ public abstract class Watcher {
     LIVE,
     /** Is behind the feed, and waits for a catch-up read of the events that it has missed. */
     QUEUED,
-    /** Has a catch-up read in flight. */
+    /** Is in the {@link CatchUpQueue}. */
     READING,
     /** Cannot accept events now. */
     PAUSED,
@@ -31,6 +31,9 @@ public abstract class Watcher {
 
   /** The fewest revisions by which a catch-up read was behind the feed, since this was live. */
   long leastLag = Long.MAX_VALUE;
+
+  /** Whether this watcher's last catch-up read was one that others should not share. */
+  boolean isBusy;
 
   State state = State.PAUSED;
 

@@ -397,6 +397,52 @@ final class EventFeedTest {
     assertThat(since).as("the write, and the next long poll").hasSize(2);
   }
 
+  private long pastReads() {
+    return keyspace.requests().stream()
+        .filter(request ->
+            request instanceof MvccRequest.Read read && read.query().getEvents().getMaxEvents() > 0)
+        .count();
+  }
+
+  /** Writes 12,000 changes, which take two reads, between keys that sort around them. */
+  private long writeBusyKeysAndThenQuietOnes() {
+    long first = write(put("start", "v"));
+    for (int step = 0; step < 120; step++) {
+      write(
+          IntStream.range(0, 100)
+              .mapToObj(i -> put("5busy" + i, "v"))
+              .toArray(RequestOp.Builder[]::new));
+    }
+    write(
+        IntStream.range(0, 100).mapToObj(i -> put(i + "q", "v")).toArray(RequestOp.Builder[]::new));
+    return first;
+  }
+
+  @Test
+  void resumedWatchersOfQuietKeysShareTheirReads() {
+    long first = writeBusyKeysAndThenQuietOnes();
+    List<Recorder> watchers =
+        IntStream.range(0, 100).mapToObj(i -> watch(key(i + "q"), i % 2 == 0, first + i)).toList();
+    world.pass(SECOND);
+
+    assertThat(watchers).allMatch(watcher -> watcher.seen.size() == 1 && watcher.isCaughtUp());
+    assertThat(pastReads()).isBetween(2L, 4L);
+  }
+
+  @Test
+  void resumedWatchersOfBusyKeysShareTheirReadsButHoldUpNoOthers() {
+    long first = writeBusyKeysAndThenQuietOnes();
+    KeyInterval busyKeys = KeyInterval.ofPrefix(utf8("5busy"));
+    List<Recorder> busy = Stream.generate(() -> watch(busyKeys, false, first)).limit(10).toList();
+    Recorder quiet = watch(key("7q"), false, first);
+    runUntilMoreThan(0, quiet);
+    assertThat(busy.getFirst().seen).hasSizeLessThan(2_000);
+
+    world.pass(SECOND);
+    assertThat(busy).allMatch(watcher -> watcher.seen.size() == 12_000);
+    assertThat(pastReads()).isLessThan(130);
+  }
+
   @Test
   void aRevisionThatSpansSeveralPagesIsDeliveredCompletely() {
     Recorder live = watch(everything(), false, 0);
