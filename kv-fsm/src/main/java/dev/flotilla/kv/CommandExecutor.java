@@ -1,7 +1,5 @@
 package dev.flotilla.kv;
 
-import dev.flotilla.proto.kv.v1.Put;
-import dev.flotilla.kv.record.PagedStrings;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.common.operation.TxnLimits;
@@ -21,6 +19,7 @@ import dev.flotilla.kv.operation.TxnAnswer;
 import dev.flotilla.kv.quota.QuotaSteps;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
+import dev.flotilla.kv.record.PagedStrings;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.state.ExecutedCommand;
 import dev.flotilla.kv.state.Messages;
@@ -34,6 +33,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Format1Commands;
 import dev.flotilla.proto.kv.v1.MoveCommand;
+import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.QuotaCommand;
 import dev.flotilla.proto.kv.v1.RaiseRevisions;
 import dev.flotilla.proto.kv.v1.RaiseValueLimit;

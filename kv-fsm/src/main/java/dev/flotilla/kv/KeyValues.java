@@ -1,6 +1,5 @@
 package dev.flotilla.kv;
 
-import dev.flotilla.kv.record.PagedStrings;
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.kv.operation.Evaluation;
@@ -14,6 +13,7 @@ import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.DataRecord.PartsId;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.MarkTable;
+import dev.flotilla.kv.record.PagedStrings;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.txn.ReservationTable;
 import dev.flotilla.kv.txn.StepChecks;

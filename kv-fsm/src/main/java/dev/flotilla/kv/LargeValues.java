@@ -1,9 +1,9 @@
 package dev.flotilla.kv;
 
-import dev.flotilla.kv.state.RecordHash;
-import dev.flotilla.kv.record.DataRecord;
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.operation.ValueLimits;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.state.RecordHash;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
@@ -13,14 +13,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * A process-wide FIFO cache for the large values of recent writes. A single large value would evict
  * everything else from a group's {@link ChangeHistory}, or not fit at all. All histories therefore
- * keep such values here, in a budget that does not grow with the number of groups. A second budget of that
- * size holds the large strings of which pages were read last. Thread-safe.
+ * keep such values here, in a budget that does not grow with the number of groups. A second budget
+ * of that size holds the large strings of which pages were read last. Thread-safe.
  */
 public final class LargeValues {
   /** The minimum budget, which retains a value while two more of the maximum size are written. */
   private static final long MIN_BYTES = 3L * ValueLimits.MAX_BYTES;
 
   private static final int MIN_LARGE_BYTES = 4 << 10;
+
   /** A smaller value counts as this large, which covers its entry. */
   private static final int MIN_ENTRY_BYTES = 256;
 

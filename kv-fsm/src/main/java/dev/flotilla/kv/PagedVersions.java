@@ -127,7 +127,8 @@ final class PagedVersions implements RecordStore.PartListener {
       undone.put(number, head.concat(undo.substring(UNDO_HEADER_BYTES)).concat(tail));
     }
     return PagedStrings.join(
-        size, number -> undone.containsKey(number) ? undone.get(number) : storedPage(prefix, number));
+        size,
+        number -> undone.containsKey(number) ? undone.get(number) : storedPage(prefix, number));
   }
 
   private ByteString storedPage(ByteString prefix, long number) {

@@ -123,7 +123,8 @@ final class PagedStringsTest {
             replica.apply(txn(patch));
           } else {
             Attempt attempt = TxnSteps.attempt(step, "anchor");
-            replica.apply(TxnSteps.resolve(attempt, replica.apply(TxnSteps.prepare(attempt, patch))));
+            replica.apply(
+                TxnSteps.resolve(attempt, replica.apply(TxnSteps.prepare(attempt, patch))));
           }
           value = patched(value, size, offset, text);
         }

@@ -52,7 +52,8 @@ class RecordFormatTest {
     String secondPage = "000150" + "0000000000000004" + "0002" + "0000000000000001";
 
     DataRecord string =
-        DataRecord.parse(key, record, part -> hex(part).equals(secondPage) ? HEX.parseHex("0278") : null);
+        DataRecord.parse(
+            key, record, part -> hex(part).equals(secondPage) ? HEX.parseHex("0278") : null);
 
     assertThat(string.value().toStringUtf8()).isEqualTo("\0".repeat(16_384) + "x\0");
     assertThat(string.withExpiry(5, 0).bytes()).isEqualTo(record);

@@ -101,6 +101,11 @@ public enum CommandOperation implements Operation<Command> {
     }
 
     @Override
+    public int level(Command command) {
+      return command.getAdd().getStrict() ? Levels.V0_8 : super.level(command);
+    }
+
+    @Override
     boolean revealsState(Command command) {
       return true; // The result contains the counter's new value.
     }

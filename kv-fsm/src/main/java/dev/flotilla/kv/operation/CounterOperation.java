@@ -36,6 +36,9 @@ enum CounterOperation implements KeyOperation {
       if (add.hasCondition()) {
         fingerprint.add(add.getCondition());
       }
+      if (add.getStrict()) {
+        fingerprint.add(true);
+      }
     }
 
     @Override
@@ -58,6 +61,11 @@ enum CounterOperation implements KeyOperation {
         return Evaluation.unchanged(key, Code.NOT_A_NUMBER, 0);
       }
       long before = counter.getAsLong();
+      if (add.getStrict()
+          && current != null
+          && !DecimalCounter.toBytes(before).equals(current.value())) {
+        return Evaluation.unchanged(key, Code.NOT_A_NUMBER, 0);
+      }
       OptionalLong boundedSum = DecimalCounter.sum(before, add);
       if (boundedSum.isEmpty()) {
         return Evaluation.unchanged(key, Code.OUT_OF_BOUNDS, before);

@@ -1,7 +1,5 @@
 package dev.flotilla.kv.operation;
 
-import dev.flotilla.proto.kv.v1.Patch;
-import dev.flotilla.kv.record.PagedStrings;
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.expiry.FieldExpiry;
 import dev.flotilla.common.expiry.TimeAhead;
@@ -9,9 +7,11 @@ import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.kv.operation.KeyResult.Code;
 import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.PagedStrings;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.PartEdit;
+import dev.flotilla.proto.kv.v1.Patch;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Splice;
 import dev.flotilla.proto.kv.v1.ValueType;

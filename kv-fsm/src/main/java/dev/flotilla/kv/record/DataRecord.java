@@ -1,9 +1,5 @@
 package dev.flotilla.kv.record;
 
-import java.util.function.LongFunction;
-import java.util.function.Function;
-import java.util.Objects;
-import java.nio.ByteBuffer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.common.expiry.FieldExpiry;
@@ -12,11 +8,16 @@ import dev.flotilla.kv.state.RecordHash;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.ValueType;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The stored record of a user key, which is either a string or a Redis collection. A collection may
- * have {@linkplain PartRecord parts}, and so does a {@linkplain PagedStrings paged string}. Revisions come from a counter that a slot's keys share.
+ * have {@linkplain PartRecord parts}, and so does a {@linkplain PagedStrings paged string}.
+ * Revisions come from a counter that a slot's keys share.
  *
  * @param revision the slot's revision at the last write of the value
  * @param createRevision the slot's revision at the write that created the key
@@ -114,12 +115,14 @@ public record DataRecord(
   }
 
   public DataRecord withExpiry(long changeRevision, long expiresAtMillis) {
-    return of(revision, createRevision, changeRevision, expiresAtMillis, type, parts, storedValue());
+    return of(
+        revision, createRevision, changeRevision, expiresAtMillis, type, parts, storedValue());
   }
 
   /** Returns a copy of the record that refers to the given parts. */
   public DataRecord withParts(PartsId parts) {
-    return of(revision, createRevision, changeRevision, keyExpiryMillis(), type, parts, storedValue());
+    return of(
+        revision, createRevision, changeRevision, keyExpiryMillis(), type, parts, storedValue());
   }
 
   /**

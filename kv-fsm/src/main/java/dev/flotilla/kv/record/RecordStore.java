@@ -1,6 +1,5 @@
 package dev.flotilla.kv.record;
 
-import java.util.function.Function;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordHash;
@@ -10,6 +9,7 @@ import dev.flotilla.proto.kv.v1.Attempt;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,10 +1,10 @@
 package dev.flotilla.kv.txn;
 
-import dev.flotilla.kv.record.DataRecord;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.operation.KeyState;
 import dev.flotilla.kv.operation.KeyWrite;
 import dev.flotilla.kv.quota.QuotaLedger;
+import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import org.jspecify.annotations.Nullable;

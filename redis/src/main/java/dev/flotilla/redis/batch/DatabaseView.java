@@ -1,6 +1,5 @@
 package dev.flotilla.redis.batch;
 
-import dev.flotilla.redis.view.StringPages;
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.expiry.TimeAhead;
 import dev.flotilla.common.operation.TxnLimits;
@@ -19,6 +18,7 @@ import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.NeedsMoreTime;
 import dev.flotilla.redis.view.RedisLimit;
 import dev.flotilla.redis.view.StaleRead;
+import dev.flotilla.redis.view.StringPages;
 import dev.flotilla.redis.view.ValueSizes;
 import java.util.List;
 import java.util.Map;
@@ -181,7 +181,8 @@ class DatabaseView implements KeyView {
     if (item == null) {
       return null;
     }
-    int valueBytes = source.lacksValue() && !source.isPatched() ? source.omittedValueBytes : item.value().size();
+    int valueBytes =
+        source.lacksValue() && !source.isPatched() ? source.omittedValueBytes : item.value().size();
     return new ItemSummary(item.type(), valueBytes, expiryOf(source, item));
   }
 

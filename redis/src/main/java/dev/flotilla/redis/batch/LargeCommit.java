@@ -78,7 +78,8 @@ final class LargeCommit {
     if (op.hasCheck()) {
       return;
     }
-    // A new expiry or a patch may make the group rewrite the value, even if the job did not read it.
+    // A new expiry or a patch may make the group rewrite the value, even if the job did not read
+    // it.
     long rewrittenBytes =
         CommandOperation.of(op).changesOnlyExpiry()
             ? key.omittedValueBytes + Objects.requireNonNull(key.stored).value().size()

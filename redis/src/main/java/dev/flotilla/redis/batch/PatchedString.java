@@ -148,24 +148,25 @@ final class PatchedString implements StringPages {
 
   /** Adds a patch for each run of changed bytes in the edited pages. */
   static void addPatches(Map<Long, BatchKey.Edit> edits, Put.Builder put) {
-    new TreeMap<>(edits).forEach((number, edit) -> {
-      byte[] after = edit.after().toByteArray();
-      byte[] before = new byte[after.length];
-      edit.before().copyTo(before, 0);
-      int end = after.length;
-      int at = 0;
-      for (int same; (same = Arrays.mismatch(before, at, end, after, at, end)) >= 0; ) {
-        int first = at + same;
-        int last = first;
-        // Fewer unchanged bytes than a patch's overhead do not end the run.
-        for (at = first; at < end && at - last <= TxnLimits.PART_OVERHEAD_BYTES; at++) {
-          last = before[at] == after[at] ? last : at;
-        }
-        put.addPatches(
-            Patch.newBuilder()
-                .setOffset(Math.toIntExact(number * STRING_PAGE_BYTES + first))
-                .setContent(ByteString.copyFrom(after, first, last + 1 - first)));
-      }
-    });
+    new TreeMap<>(edits)
+        .forEach((number, edit) -> {
+          byte[] after = edit.after().toByteArray();
+          byte[] before = new byte[after.length];
+          edit.before().copyTo(before, 0);
+          int end = after.length;
+          int at = 0;
+          for (int same; (same = Arrays.mismatch(before, at, end, after, at, end)) >= 0; ) {
+            int first = at + same;
+            int last = first;
+            // Fewer unchanged bytes than a patch's overhead do not end the run.
+            for (at = first; at < end && at - last <= TxnLimits.PART_OVERHEAD_BYTES; at++) {
+              last = before[at] == after[at] ? last : at;
+            }
+            put.addPatches(
+                Patch.newBuilder()
+                    .setOffset(Math.toIntExact(number * STRING_PAGE_BYTES + first))
+                    .setContent(ByteString.copyFrom(after, first, last + 1 - first)));
+          }
+        });
   }
 }

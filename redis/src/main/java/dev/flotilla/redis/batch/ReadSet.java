@@ -1,19 +1,19 @@
 package dev.flotilla.redis.batch;
 
-import dev.flotilla.proto.kv.v1.ValueType;
-import dev.flotilla.common.operation.ValueLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.cache.CachedRecord;
 import dev.flotilla.client.routing.cache.Lookup;
 import dev.flotilla.common.expiry.FieldExpiry;
 import dev.flotilla.common.expiry.TimeAhead;
 import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.StoredPart;
+import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.job.Invocation;

@@ -42,6 +42,10 @@ public enum CommandFlag implements CommandTrait {
   BLIND_WRITE,
   /** The command returns its only key's string, so the cache can reply without the handler. */
   PLAIN_GET,
+  /** The command adds its second argument, or else 1, to its key's integer, as INCRBY does. */
+  INCREMENTS,
+  /** The command subtracts in the same way. */
+  DECREMENTS,
   /** The command needs the values of its string keys, so even large ones are prefetched. */
   READS_STRINGS,
   /** The command reads or writes a range of a string, so only a short one is prefetched. */

@@ -175,7 +175,7 @@ public final class RedisEngine {
         environment,
         link,
         new ReadPath(cache, batchContext, events, newRandom()),
-        new DirectSets(batchContext, lanes, link),
+        new DirectSets(batchContext, lanes, link, cache),
         new WatchMarks(batchContext.router, loop),
         lanes,
         listing,

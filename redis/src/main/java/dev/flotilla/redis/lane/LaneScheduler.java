@@ -82,8 +82,8 @@ public final class LaneScheduler {
   }
 
   /**
-   * Takes over a SET that has failed in {@link DirectSets}. It keeps its ticket, or a group that
-   * fails quickly would let any number of SETs through its window to retry.
+   * Takes over a write that has failed in {@link DirectSets}. It keeps its ticket, or a group that
+   * fails quickly would let any number of writes through its window to retry.
    */
   void addFailed(Job job, Failed failure, BatchDeadline deadline, Ticket ticket) {
     LaneBatch batch = new LaneBatch(context, lanes, lanes.assign(job), List.of(job), deadline);

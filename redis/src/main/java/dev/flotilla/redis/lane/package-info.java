@@ -7,7 +7,7 @@
  * LaneBatch} from each idle lane, and starts it once it is admitted. If a batch takes too long, its
  * lane proceeds with the jobs that do not depend on it.
  *
- * <p>A single SET that needs no read bypasses the lanes ({@code DirectSets}). A {@link
+ * <p>A single SET or INCR usually bypasses the lanes ({@code DirectSets}). A {@link
  * dev.flotilla.redis.batch.LargeJob} leaves its lane, and waits in the {@code LargeJobQueue}.
  *
  * <p>Unless documented otherwise, all classes are confined to the {@linkplain

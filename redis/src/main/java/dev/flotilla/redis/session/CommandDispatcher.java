@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Routes each started command of one connection to where it runs, and records its reply in the
- * {@link CommandQueue}. Reads go to this event loop's cache, and a single plain SET goes directly
- * to its group's leader. Everything else is sent as a {@link Job} to the engine loop.
+ * {@link CommandQueue}. Reads go to this event loop's cache, and a single plain SET or INCR goes
+ * directly to its group's leader. Everything else is sent as a {@link Job} to the engine loop.
  */
 final class CommandDispatcher {
   /** Outlasts the trust in a cached script, with a margin for the differences between clocks. */

@@ -1,8 +1,10 @@
 package dev.flotilla.redis.string;
 
 import static dev.flotilla.redis.command.CommandFlag.BLIND_WRITE;
+import static dev.flotilla.redis.command.CommandFlag.DECREMENTS;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.INCREMENTS;
 import static dev.flotilla.redis.command.CommandFlag.PLAIN_GET;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
@@ -90,16 +92,16 @@ public final class StringCommands {
         .traits(WRITE, DENYOOM)
         .runs(StringCommands::msetnx);
     api.define("INCR key", "Adds one to an integer.")
-        .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.INCRBY))
+        .traits(WRITE, DENYOOM, FAST, INCREMENTS, notifies(KeyEvent.INCRBY))
         .runs((context, arguments) -> incrementBy(context, arguments.get(1), 1));
     api.define("DECR key", "Subtracts one from an integer.")
-        .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.INCRBY))
+        .traits(WRITE, DENYOOM, FAST, DECREMENTS, notifies(KeyEvent.INCRBY))
         .runs((context, arguments) -> incrementBy(context, arguments.get(1), -1));
     api.define("INCRBY key increment", "Adds to an integer.")
-        .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.INCRBY))
+        .traits(WRITE, DENYOOM, FAST, INCREMENTS, notifies(KeyEvent.INCRBY))
         .runs(StringCommands::incrby);
     api.define("DECRBY key decrement", "Subtracts from an integer.")
-        .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.INCRBY))
+        .traits(WRITE, DENYOOM, FAST, DECREMENTS, notifies(KeyEvent.INCRBY))
         .runs(StringCommands::decrby);
     api.define("INCRBYFLOAT key increment", "Adds to a floating-point number.")
         .traits(WRITE, DENYOOM, FAST, notifies(KeyEvent.INCRBYFLOAT))

@@ -1,6 +1,5 @@
 package dev.flotilla.redis.tree;
 
-import dev.flotilla.redis.view.StringPages;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.redis.view.CommandError;
@@ -9,6 +8,7 @@ import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.RedisLimit;
+import dev.flotilla.redis.view.StringPages;
 import dev.flotilla.redis.view.ValueSizes;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A Redis string that is opened for one command. It is the key's whole value, the pages of that
- * value that the command uses, or a large string, of which it uses only some chunks. An absent key is an empty string.
- * Changes are buffered until {@link #save}.
+ * value that the command uses, or a large string, of which it uses only some chunks. An absent key
+ * is an empty string. Changes are buffered until {@link #save}.
  */
 public final class StoredString {
   /**
@@ -257,7 +257,9 @@ public final class StoredString {
 
   /** Replaces the whole string, and keeps the key's expiry. */
   public void replace(ByteString value) {
-    if (pages != null && value.size() >= size() && value.size() <= view.valueSizes().inlineBytes()) {
+    if (pages != null
+        && value.size() >= size()
+        && value.size() <= view.valueSizes().inlineBytes()) {
       pages.grow(value.size());
       pages.write(0, value);
       pages.save();

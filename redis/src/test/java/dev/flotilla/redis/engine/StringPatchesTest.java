@@ -112,7 +112,8 @@ final class StringPatchesTest {
     SplittableRandom random = new SplittableRandom(seed);
     for (int step = 0; step < 150; step++) {
       List<String> lines =
-          new ArrayList<>(Stream.generate(() -> command(random)).limit(random.nextInt(1, 5)).toList());
+          new ArrayList<>(
+              Stream.generate(() -> command(random)).limit(random.nextInt(1, 5)).toList());
       if (random.nextInt(3) == 0) {
         lines.addFirst("MULTI");
         // A listing makes the MULTI a large job.
@@ -120,7 +121,8 @@ final class StringPatchesTest {
       }
       lines.add(random.nextInt(4) == 0 ? "MGET a b" : "STRLEN a");
       String[] sent = lines.toArray(String[]::new);
-      boolean isSame = clients.get(random.nextInt(2)).pipeline(sent).equals(reference.pipeline(sent));
+      boolean isSame =
+          clients.get(random.nextInt(2)).pipeline(sent).equals(reference.pipeline(sent));
       assertThat(isSame).as("step %d: %.300s", step, lines).isTrue();
     }
 
@@ -135,7 +137,10 @@ final class StringPatchesTest {
   private static String command(SplittableRandom random) {
     String key = random.nextBoolean() ? "a" : "b";
     int offset =
-        Math.max(0, List.of(0, 1_024, 16_384, 32_768, 65_536).get(random.nextInt(5)) + random.nextInt(-9, 9));
+        Math.max(
+            0,
+            List.of(0, 1_024, 16_384, 32_768, 65_536).get(random.nextInt(5))
+                + random.nextInt(-9, 9));
     String text = String.valueOf(random.nextInt(1_000)).repeat(random.nextInt(8) == 0 ? 2_000 : 3);
     return switch (random.nextInt(18)) {
       case 0, 1 -> "SETBIT %s %d %d".formatted(key, 8 * offset + 3, random.nextInt(2));
@@ -152,7 +157,9 @@ final class StringPatchesTest {
       case 14 -> "EXPIRETIME " + key;
       case 15 -> random.nextBoolean() ? "RENAME a b" : "COPY b a REPLACE";
       case 16 -> "EVAL \"redis.call('APPEND', ARGV[1], 'z') error('ends')\" 0 " + key;
-      default -> "EVAL \"return redis.call('SETRANGE', ARGV[1], ARGV[2], 's')\" 0 %s %d".formatted(key, offset);
+      default ->
+          "EVAL \"return redis.call('SETRANGE', ARGV[1], ARGV[2], 's')\" 0 %s %d"
+              .formatted(key, offset);
     };
   }
 }

@@ -1,8 +1,8 @@
 package dev.flotilla.simulation.redis;
 
-import dev.flotilla.common.operation.ValueLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.raft.fsm.StateMachine;

@@ -25,6 +25,7 @@ import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.redis.BatchingRuns;
 import dev.flotilla.simulation.redis.FlushedStreamRuns;
 import dev.flotilla.simulation.redis.HotKeyPauseRuns;
+import dev.flotilla.simulation.redis.IncrementRuns;
 import dev.flotilla.simulation.redis.LargeJobQueueRuns;
 import dev.flotilla.simulation.redis.LargeValueRuns;
 import dev.flotilla.simulation.redis.LateFailureRuns;
@@ -421,6 +422,9 @@ enum Focus {
 
   /** Strings of several pages are patched. */
   PAGED_STRINGS(new Script(LargeRuns::patches)),
+
+  INCREMENTS(new Bounds(IncrementRuns::repliesAreThoseOfRedis)),
+  HOT_COUNTER(new Bounds(IncrementRuns::aTransactionGetsItsTurn)),
 
   REWRITTEN_LARGE_VALUE(new Bounds(LargeValueRuns::readUnderRewrites)),
   LARGE_MESSAGE(new Bounds(LargeValueRuns::messageExpires)),

@@ -138,6 +138,12 @@ final class RedisMutants {
             .edit("DatabaseView", "item = PatchedString.withValue(source, item);", ""),
         of("patch-of-unread-page", Focus.PAGED_STRINGS, "a page that is not loaded counts as zeros")
             .edit("PatchedString", "workspace.recordMiss();", ""),
+        of("increment-is-lenient", Focus.INCREMENTS, "INCR accepts leading zeros")
+            .edit("DirectSets", ".setStrict(true)", ""),
+        of("increment-error-is-raw", Focus.INCREMENTS, "INCR passes on the group's own error")
+            .edit("DirectSets", "&& !isCausedByValue(failed)", ""),
+        of("increments-starve", Focus.HOT_COUNTER, "a hot counter ignores reservations")
+            .edit("DirectSets", "|| mayBeReserved(key)", ""),
         of("large-get-starves", Focus.REWRITTEN_LARGE_VALUE, "a large read does not lock its key")
             .edit("LockingReader", "RedisKeys.ALL_DATABASES.contains(key.name)", "false"),
         of("large-get-torn", Focus.REWRITTEN_LARGE_VALUE, "a large read mixes two versions")

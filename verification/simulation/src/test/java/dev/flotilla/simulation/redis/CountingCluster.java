@@ -91,6 +91,11 @@ final class CountingCluster {
   private final List<SimulatedRedisPort.Connection> links;
   private int unanswered;
 
+  /** The size of the values that all state machines have handed to their write-back caches. */
+  long writtenBytes;
+
+  private long peerBytes;
+
   CountingCluster(long seed, int groupCount, int connections) {
     groups = IntStream.rangeClosed(1, groupCount).boxed().toList();
     world = new World(seed, plan(), this::openMachine, _ -> new PeerMessageCounter());
@@ -145,6 +150,11 @@ final class CountingCluster {
         groups.stream().mapToLong(group -> world.leaderStatus(group).lastIndex()).sum());
     assertThat(counts).containsKeys(Cost.values());
     return new EnumMap<>(counts);
+  }
+
+  /** Returns the size of all Raft messages so far, which carry each log entry twice. */
+  long peerBytes() {
+    return peerBytes;
   }
 
   private ClusterPlan plan() {
@@ -202,7 +212,10 @@ final class CountingCluster {
     InvocationHandler counter =
         (_, method, arguments) -> {
           if (arguments != null && arguments[0] instanceof KvEngine.KvWrites writes) {
-            writes.replay((_, _) -> count(cost));
+            writes.replay((_, value) -> {
+              count(cost);
+              writtenBytes += cost == Cost.WRITTEN_RECORDS ? value.length : 0;
+            });
           }
           return method.invoke(engine, arguments);
         };
@@ -260,6 +273,7 @@ final class CountingCluster {
     @Override
     public void onSend(Host host, MessageBatch batch) {
       count(Cost.PEER_MESSAGES);
+      peerBytes += batch.getSerializedSize();
     }
 
     @Override

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.aggregator.ArgumentsAccessor;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,6 +36,7 @@ final class WriteCostTest {
   enum Load {
     SET,
     PIPELINE,
+    INCR,
     HSET,
     MULTI;
 
@@ -43,6 +45,9 @@ final class WriteCostTest {
       String hset = "HSET hash" + operation + " field " + pass;
       return switch (this) {
         case SET, PIPELINE -> strings(operation).map(key -> "SET " + key + " " + pass).toList();
+        // A counter that was just incremented is hot, and takes a lane.
+        case INCR ->
+            List.of((pass == 1 ? "SET counter%d 1" : "INCR counter%d").formatted(operation));
         case HSET -> List.of(hset);
         case MULTI -> List.of("MULTI", "INCR counter" + operation, hset, "EXEC");
       };
@@ -52,6 +57,7 @@ final class WriteCostTest {
       String hget = "HGET hash" + operation + " field";
       return switch (this) {
         case SET, PIPELINE -> strings(operation).map(key -> "GET " + key).toList();
+        case INCR -> List.of("GET counter" + operation);
         case HSET -> List.of(hget);
         case MULTI -> List.of("GET counter" + operation, hget);
       };
@@ -76,6 +82,7 @@ final class WriteCostTest {
           PIPELINE |      3 |           1 |   22.7 |   11.2 |   12.5 |    5.34 |     306 |    109
           PIPELINE |      3 |          64 |  0.507 |  0.189 |  0.228 |  0.0902 |     279 |    104
           PIPELINE |     12 |          64 |   1.32 |   1.76 |   0.43 |   0.503 |     341 |    104
+          INCR     |      3 |          64 |      0 |      0 |      0 |       0 |       0 |      0
           HSET     |      3 |           1 |   4.95 |   3.23 |    3.3 |     1.1 |    13.2 |   10.1
           HSET     |      3 |          64 |  0.438 |  0.645 |  0.194 |   0.099 |    7.61 |   7.37
           HSET     |     12 |           1 |   6.02 |   5.81 |    3.3 |     1.1 |    13.2 |   10.5
@@ -104,6 +111,33 @@ final class WriteCostTest {
                 cost, load, connections, describe(measured))
             .isPositive()
             .isLessThanOrEqualTo(row.getDouble(FIRST_BOUND_COLUMN + cost.ordinal())));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10_000, 100_000, 1_000_000})
+  void aBitCostsAtMostAPageAtEverySize(int stringBytes) {
+    int operations = 16;
+    CountingCluster cluster = new CountingCluster(SEED, 3, 1);
+    cluster.run(1, _ -> List.of("SET bits " + "x".repeat(stringBytes), "SETBIT bits 7 1"));
+    cluster.run(1, _ -> List.of("SETBIT bits 15 1"));
+    cluster.settleAndCount();
+    long logged = cluster.peerBytes();
+    long written = cluster.writtenBytes;
+
+    List<String> replies =
+        cluster.run(
+            operations, i -> List.of("SETBIT bits " + i * 8 * (stringBytes / operations) + " 1"));
+    cluster.settleAndCount();
+
+    assertThat(replies).containsOnly("0");
+    assertThat((cluster.peerBytes() - logged) / operations).isBetween(1L, 850L);
+    assertThat((cluster.writtenBytes - written) / operations).isBetween(1L, 3L * 17_500);
+  }
+
+  @Test
+  void directIncrementsReplyAsRedisAndStarveNoTransaction() {
+    IncrementRuns.repliesAreThoseOfRedis(SEED);
+    IncrementRuns.aTransactionGetsItsTurn(SEED);
   }
 
   @ParameterizedTest
