@@ -19,7 +19,6 @@ import dev.flotilla.kv.operation.TxnAnswer;
 import dev.flotilla.kv.quota.QuotaSteps;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
-import dev.flotilla.kv.record.PagedStrings;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.state.ExecutedCommand;
 import dev.flotilla.kv.state.Messages;
@@ -295,7 +294,7 @@ final class CommandExecutor {
       return new Refused(problem);
     }
     Put put = command.getPut();
-    if ((put.getKeepParts() || put.getEditsCount() > 0 || PagedStrings.isPagedBy(put))
+    if ((put.getKeepParts() || put.getEditsCount() > 0 || ValueLimits.writesPages(put))
         && !put.hasUpload()) {
       return new Refused("only a transaction can keep or edit parts");
     }

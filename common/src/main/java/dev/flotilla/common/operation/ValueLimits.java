@@ -2,6 +2,7 @@ package dev.flotilla.common.operation;
 
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.InvalidCause;
+import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Status;
 
 /** The possible range of a cluster's maximum value size. */
@@ -27,4 +28,9 @@ public final class ValueLimits {
   public static final int STRING_PAGE_BYTES = 16 << 10;
 
   private ValueLimits() {}
+
+  /** Returns whether the put patches a string of several pages, as only a transaction may. */
+  public static boolean writesPages(Put put) {
+    return put.getPatchedBytes() > STRING_PAGE_BYTES;
+  }
 }

@@ -7,7 +7,6 @@ import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.kv.operation.KeyResult.Code;
 import dev.flotilla.kv.record.DataRecord;
-import dev.flotilla.kv.record.PagedStrings;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.PartEdit;
@@ -94,7 +93,7 @@ enum ValueOperation implements KeyOperation {
               || (isPatch(put) && current.valueBytes() > put.getPatchedBytes()))) {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
       }
-      ByteString value = isPatch(put) ? PagedStrings.storedValue(current, put) : put.getValue();
+      ByteString value = isPatch(put) ? Patches.storedValue(current, put) : put.getValue();
       long aheadMillis = put.getUnixTime() ? command.getAheadMillis() : 0;
       long expiresAtMillis =
           put.getKeepTtl() && current != null
@@ -167,9 +166,7 @@ enum ValueOperation implements KeyOperation {
       return "a step of an upload keeps its parts, and adds a limited number of whole ones";
     }
     if (isPatch(put)
-        && (put.getTypeValue() != 0
-            || !put.getValue().isEmpty()
-            || !PagedStrings.areValidPatches(put))) {
+        && (put.getTypeValue() != 0 || !put.getValue().isEmpty() || !Patches.areValid(put))) {
       return "patches take the place of a string's value, ascend, and end within its size";
     }
     if (put.getType() == ValueType.VALUE_TYPE_STRING) {

@@ -7,7 +7,6 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Patch;
 import dev.flotilla.proto.kv.v1.Put;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,37 +25,6 @@ public final class PagedStrings {
       UnsafeByteOperations.unsafeWrap(new byte[STRING_PAGE_BYTES]);
 
   private PagedStrings() {}
-
-  /** Returns whether the put leaves a paged string. */
-  public static boolean isPagedBy(Put put) {
-    return put.getPatchedBytes() > STRING_PAGE_BYTES;
-  }
-
-  /** Returns whether the patches are ascending, do not overlap, and end within the string. */
-  public static boolean areValidPatches(Put put) {
-    long end = 0;
-    for (Patch patch : put.getPatchesList()) {
-      if (patch.getOffset() < end || patch.getContent().isEmpty()) {
-        return false;
-      }
-      end = (long) patch.getOffset() + patch.getContent().size();
-    }
-    return end <= put.getPatchedBytes();
-  }
-
-  /** Returns what the key's record stores after a put with patches. */
-  public static ByteString storedValue(@Nullable DataRecord before, Put put) {
-    if (isPagedBy(put)) {
-      return ByteString.copyFrom(
-          ByteBuffer.allocate(Integer.BYTES).putInt(put.getPatchedBytes()).flip());
-    }
-    byte[] value = new byte[put.getPatchedBytes()];
-    if (before != null) {
-      before.value().copyTo(value, 0);
-    }
-    put.getPatchesList().forEach(patch -> patch.getContent().copyTo(value, patch.getOffset()));
-    return UnsafeByteOperations.unsafeWrap(value);
-  }
 
   /** Returns the pages to store for a put that leaves a paged string. */
   public static List<PartEdit> edits(@Nullable DataRecord before, Put put) {

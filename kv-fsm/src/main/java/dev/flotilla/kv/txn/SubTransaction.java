@@ -145,7 +145,7 @@ public final class SubTransaction {
     @Nullable String add(KeyState before, KeyWrite next, Put put) {
       DataRecord record = next.record();
       List<PartEdit> edits = put.getEditsList();
-      if (PagedStrings.isPagedBy(put)) {
+      if (ValueLimits.writesPages(put)) {
         edits = PagedStrings.edits(before.live(), put);
         rewrittenBytes += (long) edits.size() * ValueLimits.STRING_PAGE_BYTES;
       }
@@ -156,7 +156,7 @@ public final class SubTransaction {
         write = PendingWrite.REMOVAL;
         return null;
       }
-      if (record.parts() == null && (!edits.isEmpty() || PagedStrings.isPagedBy(put))) {
+      if (record.parts() == null && (!edits.isEmpty() || ValueLimits.writesPages(put))) {
         // A key's first parts get an id that is never reused, because parts of an earlier value may
         // still await deletion.
         record = record.withParts(new PartsId(record.changeRevision(), ordinal));

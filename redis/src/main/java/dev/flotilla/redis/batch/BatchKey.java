@@ -24,7 +24,7 @@ final class BatchKey {
    *     dropped
    * @param copyOf the key that a large job has copied, to whose parts the edits apply, or null
    * @param isPatched whether the edits are the changed pages of the stored string. The item's value
-   *     then has only the right size; see {@link PatchedString}
+   *     then has only the right size; see {@code StringPatches}
    * @param job the number of the job that wrote this version
    */
   record Version(

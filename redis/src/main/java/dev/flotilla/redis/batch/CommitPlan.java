@@ -71,7 +71,7 @@ final class CommitPlan {
       checksAbsence |= key.needsValidation && key.changeRevision == 0;
       bytes += CommandOperation.of(op).bytes(op);
       edits += op.getPut().getEditsCount();
-      patchesPages |= patchesPages(op);
+      patchesPages |= ValueLimits.writesPages(op.getPut());
       int priority = key.name.equals(contendedKey) ? Integer.MAX_VALUE : primaryPriority(key, op);
       if (priority > bestPriority) {
         primary = ops.size();
@@ -94,11 +94,6 @@ final class CommitPlan {
     if (freesSpace) {
       ops.replaceAll(op -> op.hasCheck() ? op : op.toBuilder().setMakesRoom(true).build());
     }
-  }
-
-  /** Returns whether a patch makes the group write pages, as it does only in a transaction. */
-  private static boolean patchesPages(Command op) {
-    return op.getPut().getPatchedBytes() > ValueLimits.STRING_PAGE_BYTES;
   }
 
   private static Command withNote(Command op, @Nullable ByteString note) {
@@ -176,7 +171,7 @@ final class CommitPlan {
         && cause.code() == KvAnswer.FailureCode.BAD_REQUEST
         && (ops.get(failed.op()).hasTouch()
             || ops.get(failed.op()).getPut().getEditsCount() > 0
-            || patchesPages(ops.get(failed.op())));
+            || ValueLimits.writesPages(ops.get(failed.op()).getPut()));
   }
 
   long bytes() {
@@ -345,7 +340,7 @@ final class CommitPlan {
             .setTtlMillis(version.ttlMillis())
             .setKeepParts(item.type() != KeyType.STRING && !version.partsDropped());
     if (version.isPatched()) {
-      PatchedString.addPatches(Objects.requireNonNull(version.edits()), put);
+      StringPatches.addTo(Objects.requireNonNull(version.edits()), put);
       return put.clearValue().setPatchedBytes(item.value().size());
     }
     Map<Long, BatchKey.Edit> edits = withEdits ? version.edits() : null;

@@ -136,7 +136,7 @@ class DatabaseView implements KeyView {
     if (item == null || !hasValue) {
       return null;
     }
-    item = PatchedString.withValue(source, item);
+    item = StringPatches.withValue(source, item);
     return source.aheadMillis == 0
         ? item
         : new Item(item.type(), item.value(), expiryOf(source, item));

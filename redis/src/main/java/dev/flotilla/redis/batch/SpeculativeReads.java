@@ -73,7 +73,7 @@ public final class SpeculativeReads {
   /** Caches the state in which a commit has left the key, and whether it may have parts. */
   void remember(BatchKey key, long changeRevision) {
     Item current = key.current();
-    Item item = current == null ? null : PatchedString.withValue(key, current);
+    Item item = current == null ? null : StringPatches.withValue(key, current);
     if (item != null && item.type().storedType() == ValueType.UNRECOGNIZED) {
       forget(key.name);
       return;

@@ -135,7 +135,7 @@ final class RedisMutants {
         of("patch-drops-its-page", Focus.PAGED_STRINGS, "a patch clears the rest of its page")
             .edit("PagedStrings", "string.page(number).copyTo(page, 0);", ""),
         of("patches-unread", Focus.PAGED_STRINGS, "a GET misses the patches of its own batch")
-            .edit("DatabaseView", "item = PatchedString.withValue(source, item);", ""),
+            .edit("DatabaseView", "item = StringPatches.withValue(source, item);", ""),
         of("patch-of-unread-page", Focus.PAGED_STRINGS, "a page that is not loaded counts as zeros")
             .edit("PatchedString", "workspace.recordMiss();", ""),
         of("increment-is-lenient", Focus.INCREMENTS, "INCR accepts leading zeros")
