@@ -12,7 +12,6 @@ import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
-import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.Patch;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Query;
@@ -140,15 +139,27 @@ final class PagedStringsTest {
   }
 
   @Test
-  void laterOperationsOfATransactionSeeItsPatches() {
-    replica.apply(Commands.put(KEY, "x".repeat(SIZE)));
+  void aLockHoldsOnlyThePatchesAndTheirStringOutlastsItsExpiry() {
+    replica.apply(Commands.putFor(KEY, "x".repeat(SIZE), 1_000));
+    Attempt attempt = TxnSteps.attempt(1, "anchor");
+    CommandResult prepared = replica.apply(TxnSteps.prepare(attempt, patch(SIZE, 1, "a")));
+    long[] bytes = {0};
+    replica.engine.scan(new byte[0], (_, value) -> (bytes[0] += value.length) >= 0);
+    assertThat(bytes[0]).isLessThan(SIZE + 2_000);
 
-    CommandResult result =
-        replica.apply(
-            txn(Keep.KEEP_OUTCOME, patch(SIZE, 1, "a"), patch(SIZE, 2, "b"), TxnSteps.read(KEY)));
+    replica.tickAfter(2_000);
+    replica.apply(TxnSteps.resolve(attempt, prepared));
 
-    assertThat(result.getResults(2).getValue()).isEqualTo(utf8("xab" + "x".repeat(SIZE - 3)));
-    assertAllReadersSee("xab" + "x".repeat(SIZE - 3), 0);
+    assertAllReadersSee("xa" + "x".repeat(SIZE - 2), 0);
+  }
+
+  @Test
+  void aPatchTakesNothingFromAStringThatHasExpired() {
+    replica.apply(Commands.putFor(KEY, "x".repeat(SIZE), 1_000));
+    replica.waitMillis(1_000);
+    replica.apply(txn(patch(SIZE, 1, "a")));
+
+    assertAllReadersSee(patched("", SIZE, 1, "a"), 0);
   }
 
   @Test
@@ -195,6 +206,8 @@ final class PagedStringsTest {
                 overlapping.build(),
                 withValue.build(),
                 patch(SIZE, 0, "only a transaction writes pages"),
+                txn(patch(SIZE, 0, "a"), TxnSteps.read(KEY)),
+                txn(Commands.put(KEY, "v"), patch(SIZE, 0, "a")),
                 txn(patch(Integer.MAX_VALUE, 0, "a"))))
         .allMatch(result -> result.getStatus() == Status.STATUS_INVALID);
     assertThat(replica.machine.stats().keys()).isZero();

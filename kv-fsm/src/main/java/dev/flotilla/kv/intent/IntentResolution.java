@@ -123,6 +123,9 @@ public final class IntentResolution {
     if (entry.write() instanceof PendingWrite.Expiry) {
       // Changing the expiry rewrites the whole record.
       bytesLeft -= Objects.requireNonNull(records.data(recordKey)).storedValueBytes();
+    } else if (entry.write() instanceof PendingWrite.Value(DataRecord string, _)
+        && string.isPaged()) {
+      bytesLeft -= string.valueBytes();
     }
     recordsLeft--;
     bytesLeft -= stored.bytes();

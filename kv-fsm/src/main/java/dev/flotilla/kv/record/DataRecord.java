@@ -100,7 +100,7 @@ public record DataRecord(
     });
   }
 
-  public DataRecord withPages(LongFunction<@Nullable ByteString> source) {
+  private DataRecord withPages(LongFunction<@Nullable ByteString> source) {
     return new DataRecord(
         revision,
         createRevision,

@@ -5,11 +5,12 @@ import static dev.flotilla.common.operation.ValueLimits.STRING_PAGE_BYTES;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.proto.kv.v1.PartEdit;
-import dev.flotilla.proto.kv.v1.Patch;
 import dev.flotilla.proto.kv.v1.Put;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -26,41 +27,69 @@ public final class PagedStrings {
 
   private PagedStrings() {}
 
-  /** Returns the pages to store for a put that leaves a paged string. */
-  public static List<PartEdit> edits(@Nullable DataRecord before, Put put) {
-    Map<Integer, byte[]> patched = new TreeMap<>();
-    for (Patch patch : put.getPatchesList()) {
+  /**
+   * Returns a put's patches as a {@link PendingWrite} keeps them, with the offset as the number.
+   */
+  public static List<PartEdit> patchesOf(Put put) {
+    return put.getPatchesList().stream()
+        .map(patch ->
+            PartEdit.newBuilder()
+                .setNumber(patch.getOffset())
+                .setContent(patch.getContent())
+                .build())
+        .toList();
+  }
+
+  /**
+   * Returns the numbers of the pages that patches write, which are all if the string is not paged.
+   */
+  public static BitSet writtenPages(@Nullable DataRecord before, List<PartEdit> patches) {
+    BitSet pages = new BitSet();
+    int unpagedBytes = before == null || before.isPaged() ? 0 : before.valueBytes();
+    pages.set(0, Math.ceilDiv(unpagedBytes, STRING_PAGE_BYTES));
+    for (PartEdit patch : patches) {
+      int offset = (int) patch.getNumber();
+      int end = offset + patch.getContent().size();
+      pages.set(offset / STRING_PAGE_BYTES, Math.ceilDiv(end, STRING_PAGE_BYTES));
+    }
+    return pages;
+  }
+
+  /** Returns the pages to store when patches turn the stored record into the paged one. */
+  public static List<PartEdit> pagesAfter(
+      @Nullable DataRecord stored, DataRecord after, List<PartEdit> patches) {
+    // The stored string counts if it was live when the patches were evaluated, which may be long
+    // ago.
+    DataRecord before =
+        stored != null && stored.createRevision() == after.createRevision() ? stored : null;
+    Map<Integer, byte[]> pages = new TreeMap<>();
+    for (int number : writtenPages(before, patches).stream().toArray()) {
+      byte[] page = new byte[pageBytes(after.valueBytes(), number)];
+      if (before != null) {
+        before.page(number).copyTo(page, 0);
+      }
+      pages.put(number, page);
+    }
+    for (PartEdit patch : patches) {
       ByteString content = patch.getContent();
       for (int done = 0; done < content.size(); ) {
-        int at = patch.getOffset() + done;
+        int at = (int) patch.getNumber() + done;
         int length = Math.min(content.size() - done, STRING_PAGE_BYTES - at % STRING_PAGE_BYTES);
-        byte[] page =
-            patched.computeIfAbsent(
-                at / STRING_PAGE_BYTES, number -> copyOfPage(before, number, put));
-        content.substring(done, done + length).copyTo(page, at % STRING_PAGE_BYTES);
+        content
+            .substring(done, done + length)
+            .copyTo(
+                Objects.requireNonNull(pages.get(at / STRING_PAGE_BYTES)), at % STRING_PAGE_BYTES);
         done += length;
       }
     }
     List<PartEdit> edits = new ArrayList<>();
-    int unpagedBytes = before == null || before.isPaged() ? 0 : before.valueBytes();
-    for (int number = 0; number * STRING_PAGE_BYTES < unpagedBytes; number++) {
-      patched.computeIfAbsent(number, unpatched -> copyOfPage(before, unpatched, put));
-    }
-    patched.forEach((number, page) ->
+    pages.forEach((number, page) ->
         edits.add(
             PartEdit.newBuilder()
                 .setNumber(number)
                 .setContent(UnsafeByteOperations.unsafeWrap(page))
                 .build()));
     return edits;
-  }
-
-  private static byte[] copyOfPage(@Nullable DataRecord string, int number, Put put) {
-    byte[] page = new byte[pageBytes(put.getPatchedBytes(), number)];
-    if (string != null) {
-      string.page(number).copyTo(page, 0);
-    }
-    return page;
   }
 
   /** Returns the size of a page, which is 0 if the string has no page with that number. */

@@ -26,7 +26,8 @@ public sealed interface PendingWrite {
 
   /**
    * The transaction writes a new value. The edits of the key's parts are applied only at the
-   * commit, so that the lock record is no larger than the request that created it.
+   * commit, so that the lock record is no larger than the request that created it. The edits of a
+   * paged string are its {@linkplain PagedStrings#patchesOf patches}.
    */
   record Value(DataRecord record, List<PartEdit> edits) implements PendingWrite {
     @Override

@@ -82,6 +82,8 @@ public final class SubTransaction {
     final byte[] recordKey;
     final int ordinal = keys.size();
     PendingWrite write = PendingWrite.NONE;
+    int operations;
+    boolean isPatched;
 
     /** The most recent note (an opaque payload for watchers) among the writes to this key. */
     ByteString note = ByteString.EMPTY;
@@ -117,11 +119,7 @@ public final class SubTransaction {
           write instanceof PendingWrite.None
               ? records.marks().absentSince(slot, name, revision)
               : revision + 1;
-      DataRecord record = write.applyTo(stored(), revision);
-      if (record != null && record.isPaged()) {
-        record = record.withPages(parts(Objects.requireNonNull(record.parts()))::get);
-      }
-      return new KeyState(record, revision, clockMillis(), absentSince);
+      return new KeyState(write.applyTo(stored(), revision), revision, clockMillis(), absentSince);
     }
 
     /** Returns the time at which the key is evaluated. The holder of an intent sees no expiry. */
@@ -141,14 +139,22 @@ public final class SubTransaction {
       return parts;
     }
 
+    /** Buffers a put that patches pages, like {@link #add}. No page is read before the commit. */
+    @Nullable String patch(@Nullable DataRecord before, DataRecord after, Put put) {
+      List<PartEdit> patches = PagedStrings.patchesOf(put);
+      PartsId id =
+          Objects.requireNonNullElse(after.parts(), new PartsId(after.changeRevision(), ordinal));
+      write = new PendingWrite.Value(after.withParts(id), patches);
+      int pages = PagedStrings.writtenPages(before, patches).cardinality();
+      rewrittenBytes += (long) pages * ValueLimits.STRING_PAGE_BYTES;
+      return rewrittenBytes > TxnLimits.MAX_REWRITTEN_BYTES
+          ? TxnLimits.REWRITE_LIMIT_MESSAGE
+          : null;
+    }
+
     /** Buffers a write. Returns an error message if the write is invalid, and null otherwise. */
-    @Nullable String add(KeyState before, KeyWrite next, Put put) {
+    @Nullable String add(KeyWrite next, List<PartEdit> edits) {
       DataRecord record = next.record();
-      List<PartEdit> edits = put.getEditsList();
-      if (ValueLimits.writesPages(put)) {
-        edits = PagedStrings.edits(before.live(), put);
-        rewrittenBytes += (long) edits.size() * ValueLimits.STRING_PAGE_BYTES;
-      }
       if (record == null || record.parts() == null) {
         parts = null;
       }
@@ -156,7 +162,7 @@ public final class SubTransaction {
         write = PendingWrite.REMOVAL;
         return null;
       }
-      if (record.parts() == null && (!edits.isEmpty() || ValueLimits.writesPages(put))) {
+      if (record.parts() == null && !edits.isEmpty()) {
         // A key's first parts get an id that is never reused, because parts of an earlier value may
         // still await deletion.
         record = record.withParts(new PartsId(record.changeRevision(), ordinal));
@@ -226,7 +232,13 @@ public final class SubTransaction {
       if (refusal != null) {
         return failure(i, refusal);
       }
-      operationKeys.add(keys.computeIfAbsent(CommandOperation.of(command).key(command), Key::new));
+      Key key = keys.computeIfAbsent(CommandOperation.of(command).key(command), Key::new);
+      key.isPatched |= ValueLimits.writesPages(command.getPut());
+      if (++key.operations > 1 && key.isPatched) {
+        return failure(
+            i, StepChecks.invalid("a put that patches pages must have its key to itself"));
+      }
+      operationKeys.add(key);
     }
     List<byte[]> recordKeys = new ArrayList<>(keys.size());
     for (Key key : keys.values()) {
@@ -377,7 +389,12 @@ public final class SubTransaction {
     Evaluation evaluation = operation.evaluate(command, state);
     KeyWrite write = evaluation.write();
     key.note = command.getNote().isEmpty() ? key.note : command.getNote();
-    String problem = write == null ? null : key.add(state, write, command.getPut());
+    String problem = null;
+    if (write != null && ValueLimits.writesPages(command.getPut())) {
+      problem = key.patch(state.live(), Objects.requireNonNull(write.record()), command.getPut());
+    } else if (write != null) {
+      problem = key.add(write, command.getPut().getEditsList());
+    }
     return problem == null ? evaluation.result().toProto() : StepChecks.invalid(problem);
   }
 
@@ -479,7 +496,9 @@ public final class SubTransaction {
     // The parts come first, because the event of a paged string refers to its pages as they are.
     if (write instanceof PendingWrite.Value(DataRecord record, List<PartEdit> edits)
         && record.parts() != null) {
-      records.parts().edit(KeyCodec.slotOf(recordKey), record.parts(), edits);
+      List<PartEdit> pages =
+          record.isPaged() ? PagedStrings.pagesAfter(before.stored(), record, edits) : edits;
+      records.parts().edit(KeyCodec.slotOf(recordKey), record.parts(), pages);
     }
     group.store(recordKey, before, new KeyWrite(after, before.nextRevision(), isEvent));
   }

@@ -67,7 +67,7 @@ final class SubTransactionGrowth {
     // A collection is a B+tree, and each PartEdit changes one page. The effect on the size is
     // unknown without parsing the tree's root page, so assume growth.
     long added =
-        edits.stream().allMatch(PartEdit::getDelete)
+        after.isPaged() || edits.stream().allMatch(PartEdit::getDelete)
             ? QuotaLedger.addedBytes(recordKey, before, after)
             : Integer.MAX_VALUE;
     addedBytes.merge(prefix, added, Long::sum);

@@ -133,7 +133,7 @@ final class RedisMutants {
         of("patch-drops-other-pages", Focus.PAGED_STRINGS, "a first patch keeps only its own pages")
             .edit("PagedStrings", "before.isPaged() ? 0 : before.valueBytes()", "true ? 0 : 0"),
         of("patch-drops-its-page", Focus.PAGED_STRINGS, "a patch clears the rest of its page")
-            .edit("PagedStrings", "string.page(number).copyTo(page, 0);", ""),
+            .edit("PagedStrings", "before.page(number).copyTo(page, 0);", ""),
         of("patches-unread", Focus.PAGED_STRINGS, "a GET misses the patches of its own batch")
             .edit("DatabaseView", "item = StringPatches.withValue(source, item);", ""),
         of("patch-of-unread-page", Focus.PAGED_STRINGS, "a page that is not loaded counts as zeros")
