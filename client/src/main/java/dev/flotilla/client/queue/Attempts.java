@@ -2,10 +2,12 @@ package dev.flotilla.client.queue;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.common.range.RangeOrder;
 import dev.flotilla.proto.kv.v1.Command;
-import java.util.LinkedHashSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +18,7 @@ final class Attempts {
   private final WorkerMembership membership;
   private final QueueEvents events;
   private final Runnable onChange;
-  private final Set<Attempt> all = new LinkedHashSet<>();
+  private final List<Attempt> all = new ArrayList<>();
   private int busyThreads;
   private boolean runsOneAlone;
 
@@ -46,8 +48,10 @@ final class Attempts {
     return all.isEmpty();
   }
 
-  Set<JobKey> runningKeys() {
-    return all.stream().map(attempt -> attempt.job.key()).collect(Collectors.toSet());
+  Set<ByteString> runningKeys() {
+    return all.stream()
+        .map(attempt -> attempt.job.key().bytes())
+        .collect(Collectors.toCollection(() -> new TreeSet<>(RangeOrder.BYTES)));
   }
 
   /** Takes a thread for a job that is about to be claimed. */

@@ -1,5 +1,6 @@
 package dev.flotilla.client.queue;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,8 +43,8 @@ record Rescuer(
     }
     byWorker.forEach((worker, keys) -> {
       if (worker.equals(membership.name())) {
-        Set<JobKey> known = attempts.runningKeys();
-        keys.stream().filter(key -> !known.contains(key)).forEach(this::returnStray);
+        Set<ByteString> known = attempts.runningKeys();
+        keys.stream().filter(key -> !known.contains(key.bytes())).forEach(this::returnStray);
       } else if (!membership.contains(worker)) {
         // The list of members may be older than the worker.
         access.read(
@@ -62,7 +63,7 @@ record Rescuer(
     access.change(
         key,
         job ->
-            attempts.runningKeys().contains(key)
+            attempts.runningKeys().contains(key.bytes())
                 ? List.of()
                 : access.transitions.giveBack(job, membership.nowMillis()));
   }
