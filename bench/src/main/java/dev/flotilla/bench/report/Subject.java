@@ -11,6 +11,7 @@ public enum Subject {
   VALKEY("Valkey"),
   KVROCKS("Kvrocks"),
   MONGODB("MongoDB"),
+  DB_SCHEDULER("db-scheduler"),
   /** A fixed earlier commit of Flotilla, with which the current build is compared. */
   BASELINE("commit `1f050935`"),
   SMALL_DATA("300,000 keys"),

@@ -1,6 +1,7 @@
 package dev.flotilla.bench.runner;
 
 import dev.flotilla.bench.beyond.BeyondBenchmark;
+import dev.flotilla.bench.jobs.JobsBenchmark;
 import dev.flotilla.bench.redis.BystanderBenchmark;
 import dev.flotilla.bench.redis.MigrationBenchmark;
 import dev.flotilla.bench.redis.RedisBenchmark;
@@ -41,6 +42,7 @@ public final class RunnerMain {
             new ReleaseCommand(workspace.root(), ReleaseCommand.scriptRunner(workspace.root())))
         .addSubcommand(new BeyondBenchmark(workspace))
         .addSubcommand(new TransactionsBenchmark(workspace))
+        .addSubcommand(new JobsBenchmark(workspace))
         .addSubcommand(new RedisBenchmark(workspace))
         .addSubcommand(new BystanderBenchmark(workspace))
         .addSubcommand(new MigrationBenchmark(workspace))

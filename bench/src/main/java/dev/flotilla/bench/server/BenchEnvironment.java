@@ -1,6 +1,8 @@
 package dev.flotilla.bench.server;
 
 import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -118,6 +120,32 @@ public record BenchEnvironment(Path root, Path checkout, int basePort) {
       }
     }
     throw new IOException("bench/compare/" + name + " is not built; bench/run builds it");
+  }
+
+  /** Loads a separately built client into this JVM, and passes the addresses to its constructor. */
+  public <T> T connect(String name, String className, Class<T> type, List<String> addresses)
+      throws IOException {
+    Path target = buildDirectoryOf(name);
+    List<URL> classPath = new ArrayList<>(List.of(target.resolve("classes").toUri().toURL()));
+    try (Stream<Path> jars = Files.list(target.resolve("lib"))) {
+      for (Path jar : jars.toList()) {
+        classPath.add(jar.toUri().toURL());
+      }
+    }
+    try {
+      return new URLClassLoader(classPath.toArray(URL[]::new), type.getClassLoader())
+          .loadClass(className)
+          .asSubclass(type)
+          .getConstructor(List.class)
+          .newInstance(addresses);
+    } catch (ReflectiveOperationException e) {
+      throw new IOException(
+          "the client of "
+              + name
+              + " has not started: "
+              + (e.getCause() == null ? e : e.getCause()),
+          e);
+    }
   }
 
   /** Returns the Maven build directory of a separately built system. */

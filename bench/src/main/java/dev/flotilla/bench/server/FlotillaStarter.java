@@ -61,12 +61,7 @@ public record FlotillaStarter(int portOffset, List<String> options, Map<String, 
     Path data = processes.directory().resolve(DATA);
     List<String> command =
         environment.flotilla(
-            "up",
-            "--processes",
-            "--nodes-per-group=3",
-            "--base-port=" + port,
-            "--data-dir=" + data,
-            "--output=json");
+            "up", "--processes", "--base-port=" + port, "--data-dir=" + data, "--output=json");
     command.addAll(options);
     Process supervisor = processes.start(PROCESS_NAME, command, variables);
     Await.until(

@@ -37,6 +37,7 @@ public final class Testbed implements AutoCloseable {
     ETCD(0),
     RHEAKV(0),
     MONGODB(0),
+    POSTGRESQL(0),
     VALKEY(250),
     KVROCKS(260),
     SECOND_BALANCER(270),
@@ -98,6 +99,7 @@ public final class Testbed implements AutoCloseable {
       case ETCD -> new CompetitorServers.Etcd();
       case RHEAKV -> CompetitorServers.Java.RHEAKV;
       case MONGODB,
+          POSTGRESQL,
           VALKEY,
           KVROCKS,
           SECOND_BALANCER,

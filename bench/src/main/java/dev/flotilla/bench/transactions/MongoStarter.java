@@ -7,14 +7,11 @@ import dev.flotilla.bench.server.Processes;
 import dev.flotilla.bench.server.ServerStarter;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /**
  * Starts the processes of a sharded MongoDB. The addresses are those of the router, the
@@ -90,22 +87,6 @@ record MongoStarter(String mongod) implements ServerStarter {
    * runs in this JVM like the other clients.
    */
   static AccountStore connect(BenchEnvironment environment, Servers servers) throws IOException {
-    Path target = environment.buildDirectoryOf(PROJECT);
-    List<URL> classPath = new ArrayList<>(List.of(target.resolve("classes").toUri().toURL()));
-    try (Stream<Path> jars = Files.list(target.resolve("lib"))) {
-      for (Path jar : jars.toList()) {
-        classPath.add(jar.toUri().toURL());
-      }
-    }
-    try {
-      return new URLClassLoader(classPath.toArray(URL[]::new), AccountStore.class.getClassLoader())
-          .loadClass(CLIENT)
-          .asSubclass(AccountStore.class)
-          .getConstructor(List.class)
-          .newInstance(servers.addresses());
-    } catch (ReflectiveOperationException e) {
-      throw new IOException(
-          "MongoDB's client has not started: " + (e.getCause() == null ? e : e.getCause()), e);
-    }
+    return environment.connect(PROJECT, CLIENT, AccountStore.class, servers.addresses());
   }
 }

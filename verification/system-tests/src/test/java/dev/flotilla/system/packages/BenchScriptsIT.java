@@ -47,6 +47,7 @@ final class BenchScriptsIT {
           new Script("bench/run release --help", "Reruns these parts"),
           new Script("bench/run bystander --help", "Measures a small"),
           new Script("bench/run migration --help", "Migrates data from Redis"),
+          new Script("bench/run jobs --help", "Compares the Java client's job queue"),
           new Script("bench/run scale --help", "Measures what more groups"),
           new Script("bench/run beyond --help", "Loads ten times"));
 
