@@ -59,7 +59,7 @@ public final class JobsBenchmark extends Benchmark {
     }
   }
 
-  @Mixin private Timing timing = new Timing(/* rounds= */ 5, /* seconds= */ 3, /* warmup= */ 120);
+  @Mixin private Timing timing = new Timing(/* rounds= */ 5, /* seconds= */ 3, /* warmup= */ 320);
 
   @Option(
       names = "--only",

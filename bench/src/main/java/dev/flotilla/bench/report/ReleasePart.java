@@ -17,7 +17,7 @@ public enum ReleasePart {
       "Transactions",
       "transactions --only writes,transfers --rivals etcd --warmup 320 --rounds 5 --seconds 3",
       "transactions"),
-  JOBS("Jobs", "jobs --only throughput,start,idle --warmup 48 --rounds 3 --seconds 2", "jobs"),
+  JOBS("Jobs", "jobs --only throughput,start,idle --warmup 320 --rounds 5 --seconds 3", "jobs"),
 
   /** Measures random reads and writes of ten times more data than a node has memory. */
   BEYOND(
