@@ -9,7 +9,7 @@ import dev.flotilla.client.Worker;
 import java.util.List;
 
 /** Keeps orders and labels in Flotilla. The worker has its own client, as in another process. */
-final class FlotillaShop implements Shop {
+final class FlotillaShop implements ShopBackend {
   private final FlotillaClient front;
   private final FlotillaClient back;
   private final JobQueue<String> shipping;

@@ -146,14 +146,14 @@ public final class JobsBenchmark extends Benchmark {
   private void compareShops(Testbed testbed, TrialRunner runner, Deployment cluster)
       throws IOException, InterruptedException {
     List<Contestant> all = new ArrayList<>();
-    try (Shop flotilla = new FlotillaShop(cluster)) {
+    try (ShopBackend flotilla = new FlotillaShop(cluster)) {
       all.add(warmUp(testbed, Subject.FLOTILLA, cluster, flotilla, timing.warmup));
       if (!hasRival) {
         measureRounds(runner, all);
         return;
       }
       Deployment servers = testbed.start(Kind.POSTGRESQL, new PostgresStarter());
-      try (Shop other = PostgresStarter.connect(testbed.environment, servers.servers)) {
+      try (ShopBackend other = PostgresStarter.connect(testbed.environment, servers.servers)) {
         all.add(warmUp(testbed, Subject.DB_SCHEDULER, servers, other, timing.warmup / 4));
         measureRounds(runner, all);
       }
@@ -161,7 +161,7 @@ public final class JobsBenchmark extends Benchmark {
   }
 
   private static Contestant warmUp(
-      Testbed testbed, Subject subject, Deployment servers, Shop shop, double seconds)
+      Testbed testbed, Subject subject, Deployment servers, ShopBackend shop, double seconds)
       throws IOException, InterruptedException {
     ShopLoad load = new ShopLoad(shop);
     double perSecond = load.throughput(seconds).perSecond();

@@ -97,7 +97,7 @@ final class PostgresStarter implements ServerStarter {
     return command;
   }
 
-  static Shop connect(BenchEnvironment environment, Servers servers) throws IOException {
-    return environment.connect(PROJECT, CLIENT, Shop.class, servers.addresses());
+  static ShopBackend connect(BenchEnvironment environment, Servers servers) throws IOException {
+    return environment.connect(PROJECT, CLIENT, ShopBackend.class, servers.addresses());
   }
 }

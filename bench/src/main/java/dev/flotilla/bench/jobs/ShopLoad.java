@@ -14,16 +14,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.HdrHistogram.Histogram;
 
-/** The loads on one {@link Shop}. Each run has its own worker, and leaves no job behind. */
+/** The loads on one {@link ShopBackend}. Each run has its own worker, and leaves no job behind. */
 final class ShopLoad {
   private static final int MAX_UNFINISHED = 1_000;
   private static final long PAUSE_MILLIS = 20;
   private static final long TIMEOUT_SECONDS = 60;
 
-  private final Shop shop;
+  private final ShopBackend shop;
   private final AtomicLong orders = new AtomicLong();
 
-  ShopLoad(Shop shop) {
+  ShopLoad(ShopBackend shop) {
     this.shop = shop;
   }
 
@@ -31,7 +31,7 @@ final class ShopLoad {
   Reading throughput(double seconds) throws IOException, InterruptedException {
     Semaphore room = new Semaphore(MAX_UNFINISHED);
     long before = orders.get();
-    try (Shop.Shipping _ = shop.ship(Scale.CLIENTS, () -> {}, room::release);
+    try (ShopBackend.Shipping _ = shop.ship(Scale.CLIENTS, () -> {}, room::release);
         ExecutorService clients = Executors.newFixedThreadPool(Scale.CLIENTS)) {
       long startNanos = System.nanoTime();
       Callable<Boolean> client =
@@ -57,7 +57,7 @@ final class ShopLoad {
     Semaphore completed = new Semaphore(0);
     AtomicLong handlerNanos = new AtomicLong();
     Histogram nanos = new Histogram(3);
-    try (Shop.Shipping _ =
+    try (ShopBackend.Shipping _ =
         shop.ship(Scale.CLIENTS, () -> handlerNanos.set(System.nanoTime()), completed::release)) {
       long startNanos = System.nanoTime();
       while (System.nanoTime() - startNanos < seconds * 1e9) {

@@ -5,7 +5,7 @@ import com.github.kagkarlsson.scheduler.SchedulerClient;
 import com.github.kagkarlsson.scheduler.task.TaskDescriptor;
 import com.github.kagkarlsson.scheduler.task.helper.Tasks;
 import com.zaxxer.hikari.HikariDataSource;
-import dev.flotilla.bench.jobs.Shop;
+import dev.flotilla.bench.jobs.ShopBackend;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Keeps orders and labels in PostgreSQL, and runs the jobs with db-scheduler. */
-public final class DbSchedulerShop implements Shop {
+public final class DbSchedulerShop implements ShopBackend {
   private static final TaskDescriptor<Void> SHIPPING = TaskDescriptor.of("shipping");
   private static final int CONNECTIONS = 64;
 

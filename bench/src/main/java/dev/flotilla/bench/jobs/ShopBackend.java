@@ -3,7 +3,7 @@ package dev.flotilla.bench.jobs;
 import dev.flotilla.bench.testbed.Scale;
 
 /** The application of the jobs benchmark, on one of the compared systems. Thread-safe. */
-public interface Shop extends AutoCloseable {
+public interface ShopBackend extends AutoCloseable {
   /** The value of each order and label. */
   String BODY = "x".repeat(Scale.VALUE_BYTES);
 
