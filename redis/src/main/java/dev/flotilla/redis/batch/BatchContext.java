@@ -8,8 +8,10 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.common.expiry.FieldExpiry;
 import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.liveness.GroupLiveness;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.pubsub.NotificationSetting;
@@ -22,6 +24,7 @@ import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.redis.waiting.Waiters;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
 import java.util.function.ObjLongConsumer;
@@ -102,6 +105,26 @@ public final class BatchContext {
   /** Returns the sizes of values that the cluster allows now. Called on any thread. */
   public ValueSizes valueSizes() {
     return largeJobOptions.valueSizes().inCluster(maxValueBytes.getAsInt());
+  }
+
+  public boolean isDown(int group) {
+    return router.liveness().of(group).state() == GroupLiveness.State.DOWN;
+  }
+
+  public boolean hasDownGroup() {
+    return router.liveness().lateGroups().stream().anyMatch(this::isDown);
+  }
+
+  public boolean needsDownGroup(List<ByteString> keys) {
+    return hasDownGroup() && keys.stream().anyMatch(key -> isDown(groupOf(key)));
+  }
+
+  /**
+   * Returns whether the job is a blocked command that later commands on its keys must wait for,
+   * while it is delayed. Only an outage ends that, and a lock may be waiting for any group.
+   */
+  public boolean keepsTurn(Job job, boolean awaitsLock) {
+    return job.waiter != null && !(awaitsLock ? hasDownGroup() : needsDownGroup(job.keys));
   }
 
   /** Returns whether the cluster's level lets WATCH mark absent keys. Called on any thread. */

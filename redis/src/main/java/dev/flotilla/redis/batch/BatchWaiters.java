@@ -122,11 +122,9 @@ final class BatchWaiters implements Waiters.Batch {
     return leading.containsKey(waiter);
   }
 
-  /** After a split, a waiter that needs a second group stays out, since that group may be down. */
   @Override
   public boolean accepts(Waiter waiter) {
-    return first.waiterSplits == 0
-        || waiter.keys().stream().map(context::groupOf).distinct().count() == 1;
+    return !context.needsDownGroup(waiter.keys());
   }
 
   @Override

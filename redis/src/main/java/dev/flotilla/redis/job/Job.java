@@ -108,7 +108,7 @@ public final class Job implements Waiter.Run {
   /** How often a batch has run again to let blocked commands run before this job. */
   public int waiterRounds;
 
-  /** How often this job has been split off from the blocked commands of its batch. */
+  /** How often a failure has split this job off from the blocked commands of its batch. */
   public int waiterSplits;
 
   /**
@@ -117,8 +117,8 @@ public final class Job implements Waiter.Run {
    */
   public boolean isProbe;
 
-  /** Runs whenever the job is found to wait for a long-held lock. */
-  public Runnable onLocked = () -> {};
+  /** Runs whenever the job is found to wait for an outage, so that others should go first. */
+  public Runnable onOutage = () -> {};
 
   /** Whether the job was queued behind a batch that kept failing. */
   public volatile boolean delayed;
@@ -196,8 +196,8 @@ public final class Job implements Waiter.Run {
     return this;
   }
 
-  public Job whenLocked(Runnable action) {
-    onLocked = action;
+  public Job duringOutage(Runnable action) {
+    onOutage = action;
     return this;
   }
 

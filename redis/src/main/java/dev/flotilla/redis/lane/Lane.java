@@ -3,11 +3,14 @@ package dev.flotilla.redis.lane;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.cache.Lookup;
 import dev.flotilla.common.admission.Demand;
+import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.job.Assignment;
 import dev.flotilla.redis.job.Job;
+import dev.flotilla.redis.waiting.Waiter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -17,7 +20,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +35,10 @@ final class Lane implements Assignment.JobQueue {
     BLOCKING_JOBS,
     ALL_JOBS
   }
+
+  /** Sorts blocked commands before other jobs, which keep their order in a stable sort. */
+  static final Comparator<Job> WAITERS_FIRST =
+      Comparator.comparing(job -> job.waiter, Comparator.nullsLast(Waiter.BY_ARRIVAL));
 
   private static final int MAX_ARGUMENT_BYTES = 1 << 20;
   static final int MAX_KEYS = 4096;
@@ -141,6 +147,12 @@ final class Lane implements Assignment.JobQueue {
     return List.copyOf(taken);
   }
 
+  void moveWaitersToFront() {
+    List<Job> sorted = queue.stream().sorted(WAITERS_FIRST).toList();
+    queue.clear();
+    queue.addAll(sorted);
+  }
+
   void requeueDeferred() {
     while (!deferred.isEmpty()) {
       queue.addFirst(deferred.removeLast());
@@ -171,7 +183,7 @@ final class Lane implements Assignment.JobQueue {
    * added up to a {@linkplain Demand#units cost} of {@code maxUnits}, or more if it spans many
    * groups.
    */
-  List<Job> take(int maxJobs, int maxUnits, ToIntFunction<ByteString> groupOf) {
+  List<Job> take(int maxJobs, int maxUnits, BatchContext context) {
     lingerQueueSize = 0;
     List<Job> jobs = new ArrayList<>(Math.min(queue.size(), maxJobs));
     long bytes = 0;
@@ -182,14 +194,14 @@ final class Lane implements Assignment.JobQueue {
       Job job = queue.getFirst();
       Assignment blocker = blockerOf(job);
       if (blocker != null) {
-        defer(queue.removeFirst(), blocker);
+        defer(queue.removeFirst(), blocker, context);
         continue;
       }
       bytes += job.bytes;
       for (Assignment key : job.assignments) {
         if (key.countOnceFor(batchToken)) {
           keys++;
-          groups.set(groupOf.applyAsInt(key.key));
+          groups.set(context.groupOf(key.key));
         }
       }
       int bulkUnits = Math.max(maxUnits, MIN_UNITS_PER_GROUP * groups.cardinality());
@@ -240,13 +252,14 @@ final class Lane implements Assignment.JobQueue {
   }
 
   /**
-   * Defers a job. Jobs of other connections may overtake it, with two exceptions. First, blocking
-   * commands keep their order, unless a lock delays one. Second, a job with several keys must not
-   * starve because overtaking jobs always keep one of those keys busy. So {@code initialBlockers}
-   * tracks the keys that have been busy ever since the job was first deferred. Once each key has
-   * been free at some point, no job may overtake it on any of its keys.
+   * Defers a job. Jobs of other connections may overtake it, with three exceptions. First, a
+   * blocked command {@linkplain BatchContext#keepsTurn keeps its turn}. Second, new blocking
+   * commands keep their order, unless a lock or an outage delays one. Third, a job with several
+   * keys must not starve because overtaking jobs always keep one of those keys busy. So {@code
+   * initialBlockers} tracks the keys that have been busy ever since the job was first deferred.
+   * Once each key has been free at some point, no job may overtake it on any of its keys.
    */
-  private void defer(Job job, Assignment blocker) {
+  private void defer(Job job, Assignment blocker, BatchContext context) {
     barriers = deferred.isEmpty() ? new LinkedHashMap<>() : barriers;
     deferred.add(job);
     barriers.put(job.source.assignment, Barrier.ALL_JOBS);
@@ -254,10 +267,11 @@ final class Lane implements Assignment.JobQueue {
       List<Assignment> keys = Objects.requireNonNullElse(job.initialBlockers, job.assignments);
       job.initialBlockers =
           keys.stream().filter(key -> key.stalledJobs > 0 || barriers.containsKey(key)).toList();
-      if (job.initialBlockers.isEmpty()) {
+      boolean isLocked = job.assignments.stream().anyMatch(key -> key.lockedJobs > 0);
+      if (job.initialBlockers.isEmpty() || context.keepsTurn(job, isLocked)) {
         job.assignments.forEach(key -> barriers.put(key, Barrier.ALL_JOBS));
-      } else if (job.assignments.stream().anyMatch(key -> key.lockedJobs > 0)) {
-        job.onLocked.run();
+      } else if (isLocked || context.needsDownGroup(job.keys)) {
+        job.onOutage.run();
       } else if (job.mayBlock() && !job.isProbe) {
         job.assignments.forEach(key -> barriers.putIfAbsent(key, Barrier.BLOCKING_JOBS));
       }

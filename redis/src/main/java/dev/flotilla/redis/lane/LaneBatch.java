@@ -17,7 +17,6 @@ import dev.flotilla.redis.waiting.Waiter;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -26,7 +25,6 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,13 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class LaneBatch extends JobBatch {
   private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** How long after its stall a batch still waits for the groups that only its waiters need. */
-  private static final long WAITER_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
-
   private static final long MAX_IN_DOUBT_NANOS = TimeUnit.MINUTES.toNanos(1);
-
-  private static final Comparator<Job> WAITERS_FIRST =
-      Comparator.comparing(job -> job.waiter, Comparator.nullsLast(Waiter.BY_ARRIVAL));
 
   // Special values of awaitedGroup that do not identify a Raft group.
   private static final int UNKNOWN_GROUP = 0;
@@ -78,6 +70,9 @@ final class LaneBatch extends JobBatch {
 
   /** The value of {@link #awaitedGroup} when {@link #blocked} was computed. */
   private int blockedForGroup;
+
+  /** Whether some group was down when {@link #blocked} was computed. */
+  private boolean blockedInOutage;
 
   /** The batch's part of the work in flight, or null if it does not count. */
   @Nullable Ticket ticket;
@@ -186,39 +181,23 @@ final class LaneBatch extends JobBatch {
     List<Job> wanted = lanes.joinWaiters(waiters, lane());
     Set<Job> own = new LinkedHashSet<>(jobs);
     List<Job> others =
-        wanted.stream().filter(job -> !own.contains(job)).sorted(WAITERS_FIRST).toList();
+        wanted.stream().filter(job -> !own.contains(job)).sorted(Lane.WAITERS_FIRST).toList();
     List<Job> taken = lane().takeWoken(others);
     int found = wanted.size() - others.size() + taken.size();
-    boolean competes =
-        lane().activeBatches > activeBefore
-            || (found < wanted.size() && lane().activeBatches > (blocked == null ? 1 : 0));
+    boolean competes = lane().activeBatches > activeBefore || found < wanted.size();
     if (found == 0 && !competes) {
       return false;
     }
-    // The sort is stable, so the other jobs keep their order.
-    setJobs(Stream.concat(jobs.stream(), taken.stream()).sorted(WAITERS_FIRST).toList());
+    setJobs(Stream.concat(jobs.stream(), taken.stream()).sorted(Lane.WAITERS_FIRST).toList());
     if (competes) {
       boolean keepsFailing = deadline.isFailingPersistently(context.nanoTime());
       jobs.forEach(job -> job.delayed |= keepsFailing);
       keepOnly(0);
     }
-    return true;
-  }
-
-  /** Splits off the other jobs, if blocked commands have joined them that need further groups. */
-  private void leaveDistantWaiters() {
-    List<Job> others = jobs.stream().filter(job -> job.waiter == null).toList();
-    if (!others.isEmpty() && groupCount(others) < groupCount(jobs)) {
-      unaffected =
-          others.stream()
-              .map(job -> job.source)
-              .collect(Collectors.toCollection(LinkedHashSet::new));
-      interrupt();
+    if (found < wanted.size()) {
+      lane().moveWaitersToFront();
     }
-  }
-
-  private long groupCount(List<Job> some) {
-    return some.stream().flatMap(job -> job.keys.stream()).map(context::groupOf).distinct().count();
+    return true;
   }
 
   private void setJobs(List<Job> remaining) {
@@ -299,13 +278,27 @@ final class LaneBatch extends JobBatch {
   void checkForStall() {
     if (blocked == null
         ? context.nanoTime() - stallsAtNanos >= turnNanos
-        : blockedForGroup != awaitedGroup || !blockedForKey.equals(lockedKey)) {
+        : blockedForGroup != awaitedGroup
+            || !blockedForKey.equals(lockedKey)
+            || blockedInOutage != context.hasDownGroup()) {
       stall();
     }
-    if (!jobs.isEmpty()
-        && jobs.getFirst().waiter != null
-        && context.nanoTime() - stallsAtNanos >= WAITER_DELAY_NANOS) {
-      leaveDistantWaiters();
+    if (blockedInOutage && anyJob(job -> job.waiter != null) && !isLargeJob && !wasInDoubt()) {
+      leaveDownGroup();
+    }
+  }
+
+  /** Splits off the jobs that need no group that is down, which blocked commands have joined. */
+  private void leaveDownGroup() {
+    ByteString key = anyKey(each -> context.isDown(context.groupOf(each)));
+    if (key != null) {
+      awaitedGroup = context.groupOf(key);
+      if (blockedForGroup != awaitedGroup) {
+        stall();
+      }
+      if (!unaffected.isEmpty()) {
+        interrupt();
+      }
     }
   }
 
@@ -392,26 +385,31 @@ final class LaneBatch extends JobBatch {
     if (awaitsLock) {
       releaseTicket(/* isAnswered= */ false);
     }
+    blockedInOutage = context.hasDownGroup();
+    boolean isLongWait = awaitsLock || (group > 0 && context.isDown(group));
     Predicate<Assignment> isAwaited =
-        each -> awaitsLock ? each.key.equals(blockedForKey) : context.groupOf(each.key) == group;
+        withKeysOfWaiters(
+            each ->
+                awaitsLock ? each.key.equals(blockedForKey) : context.groupOf(each.key) == group,
+            awaitsLock);
     List<Assignment> toBlock = new ArrayList<>();
     Set<JobSource> others = new LinkedHashSet<>(jobs.stream().map(job -> job.source).toList());
     for (Job job : jobs) {
       // Do not split off a connection whose job needs the awaited group, nor one with a blocking
       // command, because those must keep their order. A probe is exempt.
       boolean waits = toBlock.addAll(job.assignments.stream().filter(isAwaited).toList());
-      if (waits || (job.mayBlock() && !job.isProbe && !awaitsLock)) {
+      if (waits || (job.mayBlock() && !job.isProbe && !isLongWait)) {
         others.remove(job.source);
       }
-      if (waits && awaitsLock) {
-        job.onLocked.run();
+      if (waits && isLongWait && !context.keepsTurn(job, awaitsLock)) {
+        job.onOutage.run();
       }
     }
     unaffected = toBlock.isEmpty() ? Set.of() : others;
     if (toBlock.isEmpty() && group != IN_DOUBT) {
       jobs.forEach(job -> toBlock.addAll(job.assignments));
     }
-    locked = awaitsLock || isLargeJob ? List.copyOf(toBlock) : List.of();
+    locked = isLongWait || isLargeJob ? List.copyOf(toBlock) : List.of();
     locked.forEach(key -> key.lockedJobs++);
     jobs.forEach(job -> toBlock.add(job.source.assignment));
     toBlock.forEach(assignment -> assignment.stalledJobs++);
@@ -421,17 +419,38 @@ final class LaneBatch extends JobBatch {
     lanes.scheduleIfReady(lane());
   }
 
+  /** Adds all keys of the blocked commands that wait for an awaited key, and keep their turn. */
+  private Predicate<Assignment> withKeysOfWaiters(
+      Predicate<Assignment> awaited, boolean awaitsLock) {
+    Set<Assignment> added = new LinkedHashSet<>();
+    Predicate<Assignment> all = awaited.or(added::contains);
+    List<Job> waiters = jobs.stream().filter(job -> context.keepsTurn(job, awaitsLock)).toList();
+    for (int before = -1; before < added.size(); ) {
+      before = added.size();
+      for (Job waiter : waiters) {
+        if (waiter.assignments.stream().anyMatch(all)) {
+          added.addAll(waiter.assignments);
+        }
+      }
+    }
+    return all;
+  }
+
   @Override
   protected List<JobBatch> splitBy(Function<JobSource, Object> classifier) {
+    if (anyJob(job -> job.waiter != null)) {
+      jobs.forEach(job -> job.waiterSplits++);
+    }
+    return partition(classifier);
+  }
+
+  private List<JobBatch> partition(Function<JobSource, Object> classifier) {
     Map<Object, List<Job>> partitions = new LinkedHashMap<>();
     for (Job job : jobs) {
       partitions.computeIfAbsent(classifier.apply(job.source), _ -> new ArrayList<>()).add(job);
     }
     if (partitions.size() < 2) {
       return List.of();
-    }
-    if (anyJob(job -> job.waiter != null)) {
-      jobs.forEach(job -> job.waiterSplits++);
     }
     setJobs(List.of());
     long now = context.nanoTime();
@@ -445,7 +464,7 @@ final class LaneBatch extends JobBatch {
   protected List<JobBatch> splitIfStalled() {
     Set<JobSource> free = unaffected;
     unaffected = Set.of();
-    return free.isEmpty() ? List.of() : splitBy(free::contains);
+    return free.isEmpty() ? List.of() : partition(free::contains);
   }
 
   @Override

@@ -107,9 +107,7 @@ public final class LaneScheduler {
     int maxJobs = context.commandsPerCommit();
     for (Lane lane : due) {
       List<Job> jobs =
-          lane.current().isReady()
-              ? lane.current().take(maxJobs, maxUnits, context::groupOf)
-              : List.of();
+          lane.current().isReady() ? lane.current().take(maxJobs, maxUnits, context) : List.of();
       if (jobs.stream().anyMatch(Job::needsCluster)) {
         lane.current().activeBatches++;
         BatchTicket ticket = new BatchTicket(context, lane, jobs, this::onWaitEnded);

@@ -143,7 +143,9 @@ final class BlockingJob implements Waiter.Command {
     Job job = new Job(source, List.of(call), database, null, next);
     context
         .lanes()
-        .add(job.blocking(isProbe, hasBlocked).forWaiter(waiter).whenLocked(this::stepAside), null);
+        .add(
+            job.blocking(isProbe, hasBlocked).forWaiter(waiter).duringOutage(this::stepAside),
+            null);
   }
 
   /** Leaves the wait queues, so that those who wait for this command's other keys can go on. */

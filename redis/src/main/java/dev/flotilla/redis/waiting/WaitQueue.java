@@ -7,6 +7,7 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,15 +106,12 @@ final class WaitQueue {
   void wakeForBatch(Waiters.Batch batch, int count, Set<Waiter> missing) {
     int room = batch.room() - missing.size();
     int wanted = isNonConsuming() ? room : Math.min(room, count);
-    for (Waiter waiter : oldest(batch.waiterCount() + missing.size() + wanted)) {
+    for (Waiter waiter : oldest(batch.waiterCount() + missing.size() + wanted, batch::accepts)) {
       if (wanted <= 0 || (batch.foundNothing(waiter) && !isNonConsuming())) {
         return;
       }
       if (batch.contains(waiter)) {
         continue;
-      }
-      if (!batch.accepts(waiter)) {
-        return;
       }
       if (missing.add(waiter)) {
         wanted--;
@@ -142,13 +140,20 @@ final class WaitQueue {
     }
   }
 
-  /** Returns the oldest waiters. The groups are nearly in order, so sorting is about linear. */
   private List<Waiter> oldest(int count) {
+    return oldest(count, _ -> true);
+  }
+
+  /** Returns the oldest waiters. The groups are nearly in order, so sorting is about linear. */
+  private List<Waiter> oldest(int count, Predicate<Waiter> isEligible) {
     List<Waiter> oldest = new ArrayList<>(groups.size());
     for (WaitingGroup group : groups) {
       Iterator<Waiter> next = group.waiters.iterator();
-      for (int i = 0; i < count && next.hasNext(); i++) {
-        oldest.add(next.next());
+      for (int start = oldest.size(); oldest.size() - start < count && next.hasNext(); ) {
+        Waiter waiter = next.next();
+        if (isEligible.test(waiter)) {
+          oldest.add(waiter);
+        }
       }
     }
     oldest.sort(Waiter.BY_ARRIVAL);

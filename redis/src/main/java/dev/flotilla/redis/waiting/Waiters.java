@@ -42,7 +42,7 @@ public final class Waiters {
     /** Returns whether the waiter has run before the batch's other commands. */
     boolean contains(Waiter waiter);
 
-    /** Returns whether the waiter may join. If not, younger ones must not overtake it. */
+    /** Returns false if the waiter needs a group that is down, so that it loses its turn. */
     boolean accepts(Waiter waiter);
 
     /** Returns whether the waiter is in the batch, and is still blocked at its end. */

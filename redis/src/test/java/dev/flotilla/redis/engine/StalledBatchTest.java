@@ -119,7 +119,8 @@ class StalledBatchTest {
     redis.advance(SOON);
     slowScript(a);
     redis.advance(SOON.dividedBy(2));
-    redis.run("RPUSH " + b + " job");
+    sent("RPUSH " + b + " job");
+    redis.advance(Duration.ofMillis(10));
     if (leaves) {
       first.session.close();
     }

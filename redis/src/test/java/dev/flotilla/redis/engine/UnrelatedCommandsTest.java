@@ -81,14 +81,18 @@ class UnrelatedCommandsTest {
   }
 
   @Test
-  void aParkedPopIsServedAlthoughAnOlderOneAlsoWaitsForALockedKey() {
+  void duringAnOutageAParkedPopIsServedAlthoughAnOlderOneAlsoWaitsForALockedKey() {
     Client both = send("BRPOP " + locked + " " + other + " 0");
     redis.advance(BRIEFLY);
     Client alone = send("BRPOP " + other + " 0");
     redis.advance(BRIEFLY);
     Runnable unlock = groups.lock(1, locked);
+    groups.set(2, Trouble.DOWN);
+    send("INCR " + groups.keyIn(2, "dead"));
 
+    long start = redis.now();
     redis.run("RPUSH " + other + " first");
+    assertThat(redis.now() - start).isLessThan(1_000);
     redis.advance(BRIEFLY);
 
     assertThat(ReplyText.of(alone.take().getFirst())).contains("first");

@@ -221,6 +221,69 @@ class ServedInBatchTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"DOWN", "COMMANDS_DELAYED"})
+  void aWaiterBehindThoseOfADeadGroupKeepsItsTurn(Trouble trouble) {
+    String dead = redis.groups.keyIn(1, "dead");
+    String live = redis.groups.keyIn(2, "live");
+    blocked(Stream.generate(() -> "BLPOP %s %s 0".formatted(dead, live)).limit(20));
+    List<Client> healthy = blocked(Stream.of("BLPOP " + live + " 0"));
+    redis.groups.set(1, trouble);
+    long start = redis.now();
+
+    assertThat(pipeline("RPUSH " + live + " a;DEL " + live)).isEqualTo(":1;:0");
+    assertThat(redis.now() - start).isLessThan(1_000);
+    assertThat(replies(healthy)).isEqualTo("[" + live + ", a]");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, BLPOP %s %s 0", "true, BLPOP %s %s 0", "false, BRPOPLPUSH %2$s %1$s 0"})
+  void aWaiterKeepsItsTurnWhileAnotherOfItsKeysIsLocked(boolean byLargeJob, String wait) {
+    redis.largeJobs = new LargeJobOptions(4, 2);
+    balancer = redis.addBalancer();
+    String locked = redis.groups.keyIn(1, "locked");
+    String queue = redis.groups.keyIn(2, "queue");
+    List<Client> line = blocked(Stream.of(wait.formatted(locked, queue), "BLPOP " + queue + " 0"));
+    Runnable unlock = byLargeJob ? lockByLargeJob(locked) : redis.groups.lock(1, locked);
+    Client pusher = balancer.connect();
+    Client thief = balancer.connect();
+
+    pusher.send("RPUSH " + queue + " a", "DEL " + queue);
+    redis.advance(Duration.ofSeconds(1));
+    thief.send("LPOP " + queue);
+    assertThat(pipeline("INCR " + redis.groups.keyIn(2, "bystander"))).isEqualTo(":1");
+    redis.advance(Duration.ofSeconds(1));
+    unlock.run();
+
+    assertThat(ReplyText.of(pusher.await())).containsExactly(":1", ":0");
+    assertThat(ReplyText.of(thief.await())).containsExactly("nil");
+    assertThat(replies(line)).matches("(a|\\[.*, a]);blocked");
+  }
+
+  @Test
+  void aLockThatNeverEndsDelaysAPushOnlyUntilItsWaiterHasFailed() {
+    String locked = redis.groups.keyIn(1, "locked");
+    String queue = redis.groups.keyIn(2, "queue");
+    blocked(Stream.generate(() -> "BLPOP " + locked + " " + queue + " 0").limit(50));
+    redis.groups.lock(1, locked);
+    long start = redis.now();
+
+    assertThat(pipeline("RPUSH " + queue + " a")).isEqualTo(":1");
+    assertThat(redis.now() - start).isLessThan(20_000);
+  }
+
+  private Runnable lockByLargeJob(String key) {
+    List<Runnable> held = new ArrayList<>();
+    balancer.locking = held::add;
+    balancer.connect().send("MULTI", "EXISTS " + key, "MSET " + words(10), "EXEC");
+    redis.advance(MOMENT);
+    assertThat(held).hasSize(1);
+    return () -> {
+      balancer.locking = redis.loop;
+      held.forEach(redis.loop::execute);
+    };
+  }
+
+  @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void theReaderOfAConsumerGroupLearnsOfAFlushBeforeTheSweep(boolean isLocal) {
     pipeline("MSET " + words(6_000));
