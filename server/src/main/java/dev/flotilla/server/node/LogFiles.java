@@ -8,7 +8,6 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.Layout;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
-import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
 import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.util.FileSize;
@@ -114,10 +113,7 @@ public final class LogFiles {
     return file;
   }
 
-  /**
-   * Starts the appender on {@code directory/name + suffix}. Rotated files are named {@code name.1 +
-   * suffix} and so on.
-   */
+  /** Starts the appender on {@code directory/name + suffix}. */
   private static RollingFileAppender<ILoggingEvent> startAppender(
       RollingFileAppender<ILoggingEvent> appender,
       LoggerContext context,
@@ -129,12 +125,9 @@ public final class LogFiles {
     appender.setFile(directory.resolve(name + suffix).toString());
     appender.setEncoder(encoder(context, layout));
 
-    FixedWindowRollingPolicy rolling = new FixedWindowRollingPolicy();
+    NumberedLogFiles rolling = new NumberedLogFiles(directory, name, suffix, MAX_ROTATED_FILES);
     rolling.setContext(context);
     rolling.setParent(appender);
-    rolling.setFileNamePattern(directory.resolve(name + ".%i" + suffix).toString());
-    rolling.setMinIndex(1);
-    rolling.setMaxIndex(MAX_ROTATED_FILES);
     rolling.start();
 
     SizeBasedTriggeringPolicy<ILoggingEvent> trigger = new SizeBasedTriggeringPolicy<>();
