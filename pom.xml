@@ -40,6 +40,7 @@
     <module>bench</module>
     <module>bench/micro</module>
     <module>launcher</module>
+    <module>client/test</module>
     <module>verification/system-tests</module>
   </modules>
 
@@ -63,7 +64,7 @@
 
     <!-- -Prelease and -Pfull also make what is published: bills of materials, sources, Javadoc, a Maven repository. -->
     <release.phase>none</release.phase>
-    <!-- Other builds fill the jar flotilla-client only when they install it. -->
+    <!-- Other builds fill the jars flotilla-client and flotilla-test only when they install them. -->
     <bundle.phase>install</bundle.phase>
 
     <!-- Compiled into every module's tests. -->
@@ -108,6 +109,7 @@
     <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version>
     <build-helper-maven-plugin.version>3.6.1</build-helper-maven-plugin.version>
     <maven-toolchains-plugin.version>3.2.0</maven-toolchains-plugin.version>
+    <maven-antrun-plugin.version>3.2.0</maven-antrun-plugin.version>
     <maven-clean-plugin.version>3.5.0</maven-clean-plugin.version>
     <maven-resources-plugin.version>3.5.0</maven-resources-plugin.version>
     <maven-compiler-plugin.version>3.16.0</maven-compiler-plugin.version>

@@ -47,7 +47,7 @@ install -D -m 644 -t "$home/lib" "$lib"/*.jar
 install -D -m 644 -t "$home/lib/backup" "$plugins"/*.jar
 install -m 755 -t "$home" "$root/flotilla" "$root"/deploy/docker/{start,probe}
 install -m 644 -t "$home" "$root"/{LICENSE,README.md,CHANGELOG.md}
-tar -C "$root" -c --mode=u=rwX,go=rX --exclude='.*' --exclude=__pycache__ --exclude=node_modules docs examples |
+tar -C "$root" -c --mode=u=rwX,go=rX --exclude='.*' --exclude=__pycache__ --exclude=node_modules --exclude=target docs examples |
   tar -C "$home" -x --no-same-owner
 install -D -m 644 -t "$home/share" "$here/cluster.yaml"
 install -D -m 644 -t "$home/share/systemd" "$root"/deploy/systemd/*

@@ -46,7 +46,7 @@ done
 if [[ -z "$built" ]]; then
   echo "Building Flotilla, without tests." >&2
   # From nothing, because jars and classes of an earlier build would be packed too.
-  (cd "$root" && mvn -Prelease -Dmaven.test.skip clean package -pl launcher,tools/backup-plugins,client/spring-boot-starter -am) >&2
+  (cd "$root" && mvn -Prelease -Dmaven.test.skip clean package -pl tools/backup-plugins,client/test -am) >&2
 fi
 for made in {launcher,tools/backup-plugins}/target/flotilla/sbom.cdx.json target/repository; do
   [[ -e "$root/$made" ]] || fail "there is no $made; run this without --built"

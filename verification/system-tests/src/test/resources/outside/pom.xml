@@ -46,22 +46,4 @@
       <version>7.10.1</version>
     </dependency>
   </dependencies>
-
-  <repositories>
-    <repository>
-      <id>flotilla</id>
-      <url>@REPOSITORY@</url>
-    </repository>
-    <!-- Saves downloads. -->
-    <repository>
-      <id>user</id>
-      <url>file:${user.home}/.m2/repository</url>
-    </repository>
-  </repositories>
-  <pluginRepositories>
-    <pluginRepository>
-      <id>user</id>
-      <url>file:${user.home}/.m2/repository</url>
-    </pluginRepository>
-  </pluginRepositories>
 </project>

@@ -49,13 +49,22 @@ public final class FlotillaAutoConfiguration {
   @ConditionalOnMissingBean
   FlotillaClient flotillaClient(
       FlotillaProperties properties,
+      ObjectProvider<FlotillaConnectionDetails> connectionDetails,
       ObjectProvider<RequestTracer> tracer,
       Environment environment) {
+    FlotillaConnectionDetails details = connectionDetails.getIfAvailable();
+    FlotillaClientBuilder builder =
+        details == null ? clientBuilder(properties, environment) : details.clientBuilder();
+    builder.timeout(properties.timeout()).connectTimeout(properties.connectTimeout());
+    tracer.ifUnique(builder::tracer);
+    return details == null ? connect(builder, properties) : builder.connect();
+  }
+
+  private static FlotillaClientBuilder clientBuilder(
+      FlotillaProperties properties, Environment environment) {
     refuseEmptyProtections(environment);
     FlotillaClientBuilder builder =
-        FlotillaClient.builder(properties.addresses().toArray(String[]::new))
-            .timeout(properties.timeout())
-            .connectTimeout(properties.connectTimeout());
+        FlotillaClient.builder(properties.addresses().toArray(String[]::new));
     if (properties.clusterId() != null) {
       builder.clusterId(properties.clusterId());
     }
@@ -68,11 +77,10 @@ public final class FlotillaAutoConfiguration {
     if (properties.throughBalancers()) {
       builder.throughBalancers();
     }
-    tracer.ifUnique(builder::tracer);
     if (properties.secretFile() != null) {
       builder.secretFile(properties.secretFile());
     }
-    return connect(builder, properties);
+    return builder;
   }
 
   /** Spring binds an empty path as null, which would mean plaintext or no login. */

@@ -137,7 +137,7 @@ class ContainerIT {
     assertThat(members.getStdout()).contains("n1").contains("n2").contains("n3");
   }
 
-  /** The lines of docs/start/install.md for Testcontainers, and the health check for Compose. */
+  /** The command and the health check that docs/start/install.md gives for Compose. */
   @Test
   @Order(4)
   void theSingleClusterServesRedisClientsOutsideItsContainer() throws Exception {

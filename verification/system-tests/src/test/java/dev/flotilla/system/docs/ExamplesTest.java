@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Runs every program in {@code examples}, as a reader would. */
+/** Runs every program in {@code examples}, as a reader would. OrdersExampleIT tests the orders. */
 @Tag("slow")
 class ExamplesTest {
   private static final Path EXAMPLES = Checkout.ROOT.resolve("examples");
@@ -57,7 +57,11 @@ class ExamplesTest {
 
   private static List<Path> programs() throws IOException {
     try (Stream<Path> files = Files.walk(EXAMPLES)) {
-      return files.filter(file -> !command(file).isEmpty()).sorted().toList();
+      return files
+          .filter(file -> !file.startsWith(EXAMPLES.resolve("orders")))
+          .filter(file -> !command(file).isEmpty())
+          .sorted()
+          .toList();
     }
   }
 

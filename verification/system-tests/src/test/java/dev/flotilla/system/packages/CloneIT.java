@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class CloneIT {
   private static final List<String> ARTIFACTS =
-      List.of("flotilla-client", "flotilla-spring-boot-starter");
+      List.of("flotilla-client", "flotilla-spring-boot-starter", "flotilla-test");
 
   @TempDir private static Path temp;
   private static Path localRepository;

@@ -2,7 +2,6 @@ package dev.flotilla.system.packages;
 
 import static dev.flotilla.system.packages.Workplace.CHECKOUT;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
@@ -44,12 +43,11 @@ import org.slf4j.Logger;
  * -Dflotilla.matrix=4.0.0,4.2.1} runs the listed versions.
  */
 final class OutsideProjectsIT {
-  private static final List<String> BOOTS = List.of("3.5.16", "4.0.10", "4.1.3", "4.2.0");
-  private static final Path PROJECT = Path.of("src/test/resources/outside").toAbsolutePath();
-  private static final Path REPOSITORY = CHECKOUT.resolve("target/repository");
+  private static final Path PROJECT = PublishedJars.PROGRAMS;
   private static final Path THIS_JAVA = Path.of(System.getProperty("java.home"));
   private static final Pattern PROGRAM =
       Pattern.compile("## From Java\n.*?```java\n(.*?)```", Pattern.DOTALL);
+  private static final String PROGRAM_OUTPUT = "ordered\nshipped\n";
   private static final String CONNECT = "FlotillaClient.connect(\"127.0.0.1:7001\")";
 
   @TempDir private static Path temp;
@@ -65,9 +63,7 @@ final class OutsideProjectsIT {
 
   @BeforeAll
   static void start() throws IOException {
-    try (Stream<Path> entries = Files.list(REPOSITORY.resolve("dev/flotilla/flotilla-client"))) {
-      version = entries.filter(Files::isDirectory).findAny().orElseThrow().getFileName().toString();
-    }
+    version = PublishedJars.version();
     cluster = new SmallCluster(Files.createDirectory(temp.resolve("cluster")));
     open = new SmallCluster(Files.createDirectory(temp.resolve("open")));
     token = addAnn(temp, "--cluster " + cluster.balancer);
@@ -109,7 +105,7 @@ final class OutsideProjectsIT {
                 twoJars(),
                 "Example.java");
 
-    assertThat(result.out()).isEqualTo("hello\n1\nthe lock is mine\n");
+    assertThat(result.out()).isEqualTo(PROGRAM_OUTPUT);
     assertThat(result.err()).isEmpty();
   }
 
@@ -214,7 +210,6 @@ final class OutsideProjectsIT {
         "package shop;\n"
             + readmesProgram()
                 .replace("127.0.0.1:7001", open.node)
-                .replace("\"visits", "\"module/visits")
                 .replace("void main()", "class Example { void main()")
             + "}");
     Workplace project = new Workplace(folder, Map.of());
@@ -227,7 +222,6 @@ final class OutsideProjectsIT {
         "module-info.java",
         "Example.java");
 
-    int visits = 0;
     String micrometer = jarOf(Metrics.class) + File.pathSeparator + jarOf(KeyValue.class);
     for (String option : List.of("--limit-modules=shop", "--class-path=" + micrometer)) {
       Workplace.Result result =
@@ -238,7 +232,7 @@ final class OutsideProjectsIT {
               "--module-path=classes" + File.pathSeparator + twoJars(),
               "--module=shop/shop.Example");
 
-      assertThat(result.out()).isEqualTo("hello\n" + ++visits + "\nthe lock is mine\n");
+      assertThat(result.out()).isEqualTo(PROGRAM_OUTPUT);
       assertThat(result.err()).isEmpty();
     }
   }
@@ -285,36 +279,23 @@ final class OutsideProjectsIT {
     }
   }
 
-  private static Path clientJar() {
-    return REPOSITORY.resolve(
-        "dev/flotilla/flotilla-client/%1$s/flotilla-client-%1$s.jar".formatted(version));
+  private static Path clientJar() throws IOException {
+    return PublishedJars.jar("flotilla-client");
   }
 
   private static Path jarOf(Class<?> type) throws URISyntaxException {
     return Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI());
   }
 
-  private static String twoJars() throws URISyntaxException {
+  private static String twoJars() throws IOException, URISyntaxException {
     return clientJar() + File.pathSeparator + jarOf(Logger.class);
   }
 
-  static List<String> boots() {
-    String matrix = System.getProperty("flotilla.matrix");
-    if (matrix == null) {
-      return List.of(BOOTS.getFirst(), BOOTS.getLast());
-    }
-    return matrix.contains(".") ? List.of(matrix.split(",", -1)) : BOOTS;
-  }
-
   @ParameterizedTest
-  @MethodSource("boots")
+  @MethodSource("dev.flotilla.system.packages.PublishedJars#boots")
   void aSpringBootApplicationWorksWithinItsPrefix(String boot, @TempDir Path folder)
       throws Exception {
-    String java21 = System.getenv("JAVA_21_HOME");
-    boolean matrix = System.getProperty("flotilla.matrix") != null;
-    assertThat(java21 != null || !matrix).as("JAVA_21_HOME names a JDK 21").isTrue();
-    assumeTrue(java21 != null, "JAVA_21_HOME does not name a JDK 21");
-
+    Path java21 = PublishedJars.java21();
     Workplace project =
         new Workplace(folder, Map.of("MAVEN_OPTS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"));
     String classPath = resolve(project, boot);
@@ -326,8 +307,8 @@ final class OutsideProjectsIT {
             "flotilla-client-" + version + ".jar",
             "flotilla-spring-boot-starter-" + version + ".jar");
 
-    runShop(project, Path.of(java21), classPath, "shop/" + boot + "/21/");
-    if (matrix) {
+    runShop(project, java21, classPath, "shop/" + boot + "/21/");
+    if (System.getProperty("flotilla.matrix") != null) {
       runShop(project, THIS_JAVA, classPath, "shop/" + boot + "/25/");
     }
   }
@@ -372,9 +353,8 @@ final class OutsideProjectsIT {
     assertThat(result.out().lines())
         .as("%s: %s", prefix, result)
         .containsSubsequence(
-            "hello",
-            "1",
-            "the lock is mine",
+            "ordered",
+            "shipped",
             "prices: 1 1",
             "cache entries: 1",
             "reports while locked: 0",
@@ -389,26 +369,14 @@ final class OutsideProjectsIT {
     assertThat(result.err()).as(prefix).isEmpty();
   }
 
-  /**
-   * Returns the project's class path as resolved by Maven. Uses a separate local repository,
-   * because the user's repository would cache this build's client forever. Artifacts that the
-   * user's repository has are not downloaded.
-   */
+  /** Returns the project's class path as resolved by Maven. */
   private static String resolve(Workplace project, String boot) throws Exception {
-    Path local = Path.of("target/outside-repository").toAbsolutePath();
-    project.run("rm", "-rf", local.resolve("dev/flotilla"));
-    Files.writeString(
-        project.folder().resolve("pom.xml"),
+    PublishedJars.maven(
+        project,
         Files.readString(PROJECT.resolve("pom.xml"))
             .replace("@BOOT@", boot)
             .replace("@VERSION@", version)
-            .replace("@WEB@", boot.startsWith("3.") ? "web" : "webmvc")
-            .replace("@REPOSITORY@", REPOSITORY.toUri().toString()));
-    project.run(
-        "mvn",
-        "--batch-mode",
-        "--quiet",
-        "-Dmaven.repo.local=" + local,
+            .replace("@WEB@", boot.startsWith("3.") ? "web" : "webmvc"),
         "-Dmdep.outputFile=class-path",
         "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath");
     return Files.readString(project.folder().resolve("class-path"));
@@ -430,20 +398,22 @@ final class OutsideProjectsIT {
         "FlotillaClient.builder(\"%s\").token(\"%s\").connect()".formatted(cluster.balancer, token);
     return readmesProgram()
             .replace(CONNECT, connect)
-            .replaceAll("\\.(put|get|add|lock)\\(\"", "$0" + prefix)
+            .replaceAll("\\.(store|add|shardedLock)\\(\"", "$0" + prefix)
             .replace("IO.println", "System.out.println")
             .replace("void main()", "public class Example { public static void run()")
         + "}";
   }
 
   /**
-   * Enables access control and returns the token of a user who may read and write the prefix shop/.
+   * Enables access control and returns the token of a user who may read and write the prefix shop/
+   * and the README's queue.
    */
   private static String addAnn(Path folder, String options) throws IOException {
     Path root =
         Files.writeString(folder.resolve("root.token"), tokenIn(access("enable " + options)));
     String asRoot = options + " --token-file " + root;
     access("grant shop --read shop/ --write shop/ " + asRoot);
+    access("grant shop --read jobs/shipping/ --write jobs/shipping/ " + asRoot);
     return tokenIn(access("add-user ann --role shop " + asRoot));
   }
 
